@@ -1,3 +1,5 @@
+/* With `--lan`, one port answers both https and http: WebGPU needs https, and iOS does not accept the lab's own certificate for WebSockets. */
+
 import type { Server } from 'node:http'
 import { connect, createServer, type Server as NetServer, type Socket } from 'node:net'
 import { pipeline } from 'node:stream'

@@ -1,3 +1,8 @@
+/*
+ * How kernels store their numbers. With `wgsl-f16`, activations and their gradients are float16 in memory, which halves the memory traffic; arithmetic
+ * and sums stay float32. Each kernel exists once, and reads and writes through functions that this file writes for either type.
+ */
+
 import { type Operation, type Region, regionsOf } from '../../plan/index.ts'
 import type { Binding, ElementType, Kernel } from './kernel.ts'
 
