@@ -59,7 +59,7 @@ const SCHEMA = 'tabswarm/sweep/1'
 const summary = z.object({
   schema: z.literal(SCHEMA),
   name: z.string(),
-  /** The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this is missing, as in sweeps of commit 071fe518. */
+  /** The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this is missing, as in sweeps up to 2026-12-21. */
   defaults: z.int().min(1).optional(),
   /** An `unfinished` sweep is under way or was interrupted. */
   status: z.enum(['finished', 'stopped', 'unfinished']),

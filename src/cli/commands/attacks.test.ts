@@ -31,7 +31,7 @@ it('fills a table run by run, and takes from its file what is there already', as
     first.cells[0].accuracy = { mean: 0.987, worst: 0.9 }
     // In older tables, a trimmed mean cuts a fixed share.
     first.cells.push({ ...first.cells[0], defence: 'trimmed-mean', accuracy: { mean: 0.123, worst: 0.1 } })
-    // Tables of commit 41407ff lack what came later.
+    // Tables of version 1 lack what came later.
     delete first.config.version
     delete first.defaults
     delete first.config.evaluateBetweenRounds

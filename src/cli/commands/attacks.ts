@@ -57,7 +57,7 @@ interface AttackTable {
   schema: 'tabswarm/attacks/1'
   /** the settings that all runs share */
   config: StoredConfig
-  /** the version whose defaults the algorithms have; 1 if this is missing, as in tables of commit 071fe518 */
+  /** the version whose defaults the algorithms have; 1 if this is missing, as in tables from releases up to 2026-12-21 */
   defaults?: number
   cells: AttackedRun[]
 }

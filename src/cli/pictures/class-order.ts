@@ -32,7 +32,7 @@ export interface ClassOrder {
   folders: readonly string[] | null
   /** Without them, folders that have the same names as one of these lists take its order. All others are sorted by name. */
   lists: readonly (readonly string[])[]
-  /** Whether the run was begun by commit 071fe518 or an earlier one, which sorted folders by the codes of their letters: 1, 10, 2, and Dog, cat */
+  /** Whether the run was begun by a release up to 2026-12-21, which sorted folders by the codes of their letters: 1, 10, 2, and Dog, cat */
   isOld: boolean
 }
 

@@ -169,12 +169,12 @@ describe('a sweep', () => {
 it.each([
   ['56cf6228efbe60c39562365fb9f5b3b8', { defence: 'median', workers: 8 }],
   ['aaaf64c2704cb66dbee9b6e8fbc9f327', { algorithm: { id: 'diloco' }, sizeAlpha: 1 }],
-])('%s is the key that commit 071fe518 gave this run, which today’s rules would compute otherwise', (key, settings) => {
+])('%s is the key that the release of 2026-12-21 gave this run, which today’s rules would compute otherwise', (key, settings) => {
   expect(keyOf(parseRunConfig(upToDate({ version: 3, ...settings })))).toBe(key)
   expect(keyOf(parseRunConfig(settings))).not.toBe(key)
 })
 
-it('knows the runs of a sweep that commit 41407ff has computed: whatever a run can have since, their keys stay', async () => {
+it('knows the runs of a sweep that version 1 has computed: whatever a run can have since, their keys stay', async () => {
   const stored = (name: string) => fileURLToPath(new URL(`../../released/41407ff/${name}`, import.meta.url))
   const plan = planOf(await readSweepFile(stored('sweep.yaml')))
   const { runs } = readSweepSummary(await readFile(stored('sweep-summary.json'), 'utf8'))
@@ -196,7 +196,7 @@ it('a sweep keeps the defaults with which it has begun, here or on another machi
   const first = planOf(sweep, 1)
   expect(await begunIn(queueOf(first), sweep, today)).toEqual(first)
   expect(defaultsNote(sweep, first)).toContain('keeps them: algorithm.momentumChanges each-step.')
-  // Commit 071fe518 and earlier ones did not write `defaults` into the summary.
+  // Releases up to 2026-12-21 did not write `defaults` into the summary.
   await mkdir(out)
   await writeFile(path.join(out, 'summary.json'), '{"runs": []}')
   expect(await planIn(out, sweep)).toEqual(first)

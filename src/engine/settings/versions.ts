@@ -17,10 +17,10 @@ function leftOut(settings: WrittenConfig, field: string, meant: unknown): void {
 /**
  * One upgrade for each former version, from 0, which turns its settings into those of the next. When you change a default or the meaning of a
  * field, add an upgrade, so that settings without this field keep their meaning. `src/released` has the defaults of each release, and
- * config-versions.test.ts compares them.
+ * versions.test.ts compares them.
  */
 const upgrades: readonly ((settings: WrittenConfig) => void)[] = [
-  // Version 0 is commit c548bf4, which always wrote every field that it had. Commit 41407ff has version 1.
+  // Version 0 always wrote every field that it had.
   (settings) => {
     leftOut(settings, 'evaluateAveraged', 'always')
     const algorithm = settings.algorithm as WrittenConfig
@@ -49,8 +49,8 @@ const upgrades: readonly ((settings: WrittenConfig) => void)[] = [
 export const CONFIG_VERSION = upgrades.length
 
 /**
- * The version that new settings say: the oldest, from 3 on, in which they mean the same. So links from this release open in 071fe518 too, which reads
- * versions up to 3, unless they need something newer.
+ * The version that new settings say: the oldest, from 3 on, in which they mean the same. So links from this release also open in that of 2026-12-21,
+ * which reads versions up to 3, unless they need something newer.
  */
 export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
@@ -63,7 +63,7 @@ export type StoredConfig = RunConfig & { version: number }
 
 export const storedConfig = (config: RunConfig): StoredConfig => ({ version: versionOfNew(config), ...config })
 
-/** The fields that c548bf4 wrote in each configuration. No other program writes all of these and leaves out the newer ones. */
+/** The fields that version 0 wrote in each configuration. No other program writes all of these and leaves out the newer ones. */
 const fieldsOfVersion0 = [
   'dataset',
   'trainImages',
@@ -90,7 +90,7 @@ const fieldsOfVersion0 = [
   'backend',
 ]
 
-/** Finds the version of settings that do not name one, which commit 41407ff or an earlier one has written. */
+/** Finds the version of settings that do not name one: 0 or 1. */
 const versionOf = (settings: WrittenConfig) =>
   fieldsOfVersion0.every((name) => Object.hasOwn(settings, name)) && isObject(settings.algorithm) ? 0 : 1
 

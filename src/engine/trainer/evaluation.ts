@@ -1,4 +1,4 @@
-/* How good are the models? Every worker tests its own, and all of them together test the mean of their models. */
+/* Measures how good the models are. Every worker tests its own, and all of them together test the mean of their models. */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import type { Algorithm } from '../algorithms/types.ts'

@@ -117,7 +117,7 @@ export class StepContexts {
     }
   }
 
-  /** @param uploads does this worker's part count? Workers that rest only receive the average. */
+  /** @param uploads whether this worker's part counts. Workers that rest only receive the average. */
   private average(step: number, exchanged: Exchanged, average: (arrays: RoundArray[]) => Promise<void>, uploads = true): Promise<void> {
     const vectors = this.withState(exchanged)
     const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)

@@ -1,4 +1,4 @@
-/* How long would a round take, and how many bytes, with a thousand workers on a slow network? */
+/* Predicts the time and the bytes of a round, even for a thousand workers on a slow network. */
 
 import { averageArrays } from '../exchange/average.ts'
 import { gather } from '../exchange/gather.ts'

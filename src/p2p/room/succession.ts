@@ -1,5 +1,5 @@
 /*
- * Who is host when the host is gone? The first remaining tab in order of admission. It takes over when it has lost the host itself and at least half
+ * When the host is gone, the first remaining tab in order of admission is next. It takes over when it has lost the host itself and at least half
  * of the tabs linked to it report the same. The only state that this reads from outside is that of the channels.
  */
 

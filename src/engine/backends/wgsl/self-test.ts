@@ -1,4 +1,4 @@
-/* Can this graphics card be trusted, and is it worth using? */
+/* Finds out whether this graphics card can be trusted, and is worth using. */
 
 import { byteTable, imageBytes, textFormat } from '../../data/index.ts'
 import { LabError } from '../../errors.ts'
