@@ -13,7 +13,7 @@ export function reportCommand(): Command {
       'the page, with its figures beside it; only the part that this command has written is replaced',
       isPackage ? 'results.md' : path.join(projectFolder, 'docs/results.md'),
     )
-    .option('--no-rows', 'leave out the tables with every row of the sweeps')
+    .option('--no-rows', 'a short page: leave out the tables with every row of the sweeps, and sentences that repeat a table or a map')
     .action(async (folders: string[], { out, rows }: { out: string; rows: boolean }) => {
       const sweeps = (await Promise.all(folders.map(sweepsIn))).flat()
       await writeReport(out, sweeps, rows)

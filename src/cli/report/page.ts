@@ -52,7 +52,7 @@ export const methodsIn = ({ summary, configs }: ReportedSweep): Method[] =>
 
 /**
  * Writes a page of results in Markdown, and its figures, by file name.
- * @param rows with a table of all rows of each sweep
+ * @param rows with a table of all rows of each sweep. Without it, the page is short: it does not spell out what its overview and its maps show
  */
 export function reportOf(
   sweeps: readonly ReportedSweep[],
@@ -113,9 +113,9 @@ function benchmarksText(benchmarks: readonly (ReportedSweep & { claim: Claim })[
   return ['## Benchmarks', markdownTable(['benchmark', ...besideHeader, 'seeds'], rows), ...notes].join('\n\n')
 }
 
-const EXPLANATION = `Differences are of the averaged models' accuracy on test images, in percentage points, with 95 % confidence intervals (Student's t) over seeds: runs of a seed have the same
-data, shards and starting weights, and are compared with each other. A comparison *holds* if its whole interval lies in the range that the claim expects, *does not hold* if all of it lies outside,
-and is *not decided* otherwise. A claim holds if all of its comparisons do. Figures show the expected range shaded, intervals as lines, and published values as diamonds.`
+const EXPLANATION = `A comparison is the difference in the averaged model's test accuracy, in percentage points, between runs with the same seed, and so with the same data, shards and starting weights.
+It *holds* if its whole 95 % confidence interval over seeds (Student's t) lies in the range that the claim expects, *does not hold* if all of it lies outside, and is *not decided* otherwise.
+A claim holds if all of its comparisons do. Figures show the expected range shaded, intervals as lines, and published values as diamonds.`
 
 const shareText = (compared: readonly Compared[]) =>
   `${compared.filter(({ verdict }) => verdict === 'holds').length} of ${compared.length} comparisons hold`
@@ -154,10 +154,10 @@ function sectionText({ title, claim, maps, compared, curves, sweep }: Section, f
   return [
     `## ${title}`,
     ...(status === 'finished' ? [] : [`${runs.length} of ${runCount} runs are done.`]),
-    ...maps.flatMap((one) => [mapText(one), `![${one.map.says}](${figuresFolder}/${mapFile(name, one)})`]),
+    ...maps.flatMap((one) => [...(rows ? [mapText(one)] : []), `![${one.map.says}](${figuresFolder}/${mapFile(name, one)})`]),
     ...(claim && compared.length > 0
       ? [
-          `${claim.says}.`,
+          ...(rows ? [`${claim.says}.`] : []),
           markdownTable(['comparison', 'verdict', 'difference, points', 'seeds', 'published'], comparisons),
           `![Differences of accuracy](${figuresFolder}/${name}.svg)`,
         ]
