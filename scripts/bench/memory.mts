@@ -1,5 +1,5 @@
 /**
- * Compares the memory of simulations with what `lab simulate` says before they begin, and writes the table into docs/scaling.md. Linux only, several
+ * Compares the memory of simulations with what `lab simulate` says before they begin, and writes docs/results/memory.csv. Linux only, several
  * minutes: npx tsx scripts/bench/memory.mts
  */
 import { spawn } from 'node:child_process'
@@ -8,10 +8,9 @@ import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { markdownTable } from '../../src/cli/sweep/index.ts'
-import { memorySection } from './scaling-page.mts'
+import { csvOf } from '../../src/export/index.ts'
 
-const page = fileURLToPath(new URL('../../docs/scaling.md', import.meta.url))
+const file = fileURLToPath(new URL('../../docs/results/memory.csv', import.meta.url))
 const lab = fileURLToPath(new URL('../lab.mjs', import.meta.url))
 const COMMON = '--threads 2 --steps 2 --local-steps 1 --test-images 10 --batch-size 8 --evaluate-every 0'
 const RUNS = [
@@ -49,18 +48,10 @@ async function measure(flags: string): Promise<[string, string]> {
   return [/needs about ([\d.]+) GB/.exec(told)?.[1] ?? 'refused', ((mostKib * 1024) / 1e9).toPrecision(2)]
 }
 
-const rows: string[][] = []
+const rows = [['command', 'predicted, GB', 'measured, GB', 'processor']]
 for (const flags of RUNS) {
-  rows.push([`\`${flags}\``, ...(await measure(flags))])
-  process.stderr.write(`${rows[rows.length - 1].join(' ')}\n`)
+  const gigabytes = await measure(flags)
+  rows.push([`lab simulate ${COMMON} ${flags}`, ...gigabytes, cpus()[0].model.trim()])
+  process.stderr.write(`${flags}: ${gigabytes.join(', ')}\n`)
 }
-const table = markdownTable(['`lab simulate`', 'said before, GB', 'measured, GB'], rows)
-const text = `Vectors as long as the model take most of it: those that each worker has, and those under way while all exchange. \`lab simulate\` says before the start what a run needs, and refuses one that cannot fit.
-With averages over everybody, such as those of \`fedavg\`, workers forward what they receive, which takes most with many workers. \`--aggregation server\` gives the same numbers without that.
-
-\`npx tsx scripts/bench/memory.mts\` on ${cpus()[0].model}, 2 threads; the other flags were \`${COMMON}\`.
-
-${table}
-`
-const written = await readFile(page, 'utf8')
-await writeFile(page, `${written.replace(memorySection(written), '').trimEnd()}\n\n## Memory of a simulation\n\n${text}`)
+await writeFile(file, csvOf(rows, { lineEnd: '\n' }))

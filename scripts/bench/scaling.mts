@@ -1,9 +1,10 @@
 /**
- * Writes docs/scaling.md: what a round costs with 4 to 1,024 workers. It uses the lab's own byte counts and simulated clocks, and times measured on
- * this machine. It also trains real peers, to compare them with the prediction. `npm run scaling -- --help`
+ * Writes the section "Scaling" of docs/benchmarks.md: what a round costs with 4 to 1,024 workers. It uses the lab's own byte counts and simulated clocks,
+ * and times measured on this machine. It also trains real peers, to compare them with the prediction. `npm run scaling -- --help`
  */
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism, cpus } from 'node:os'
+import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -26,19 +27,19 @@ import {
 import { addMessage } from '../../src/p2p/exchange/combine.ts'
 import { roundCost } from '../../src/p2p/memory/round-cost.ts'
 import { decodeFrame, encodeFrame, type RoundFrame } from '../../src/p2p/wire/frame.ts'
-import { type MachineTimes, memorySection, type PeersMeasured, scalingPage } from './scaling-page.mts'
+import { COSTS_FILE, type MachineTimes, type PeersMeasured, scalingTexts, withSection } from './scaling-page.mts'
 
 const BATCH = 32
 const TRIES = 5
 const PEERS_MODEL = 'cnn-tiny'
 const LIMIT_MS = 10 * 60_000
-const HELP = `npm run scaling -- [flags]: writes docs/scaling.md
+const HELP = `npm run scaling -- [flags]: writes the section "Scaling" of a page, and ${COSTS_FILE} beside it
   --model <name>         whose parameters are sent: ${modelNames.join(', ')} (default cnn)
   --compute-ms <number>  what a gradient takes, of ${BATCH} images (default: measured here)
   --coding-ms <number>   what it takes to write a megabyte into a message, or to read one and add it up (default: measured here)
   --peers <number>       real peers to train beside their prediction, 2 to 64 (default 40)
   --steps <number>       rounds that they train (default 30)
-  --out <file>           (default docs/scaling.md)`
+  --out <file>           the page (default docs/benchmarks.md)`
 
 const { values: flags } = parseArgs({
   options: {
@@ -47,7 +48,7 @@ const { values: flags } = parseArgs({
     'coding-ms': { type: 'string' },
     peers: { type: 'string', default: '40' },
     steps: { type: 'string', default: '30' },
-    out: { type: 'string', default: fileURLToPath(new URL('../../docs/scaling.md', import.meta.url)) },
+    out: { type: 'string', default: fileURLToPath(new URL('../../docs/benchmarks.md', import.meta.url)) },
     help: { type: 'boolean', default: false },
   },
 })
@@ -62,10 +63,12 @@ const steps = numberOf('steps', 5, 10_000)
 
 const times = await timesOf(model, flags['compute-ms'], flags['coding-ms'])
 const measured = await trainPeers(await timesOf(PEERS_MODEL))
-const aboutMemory = memorySection(await readFile(flags.out, 'utf8').catch(() => ''))
-const text = await scalingPage({ model, batch: BATCH, times, peers: measured, machine: machine() })
-await writeFile(flags.out, `${text}${aboutMemory}`)
-process.stderr.write(`${flags.out} is written\n`)
+const { section, csv } = await scalingTexts({ model, batch: BATCH, times, peers: measured, machine: machine() })
+const costsFile = path.join(path.dirname(flags.out), COSTS_FILE)
+await mkdir(path.dirname(costsFile), { recursive: true })
+await writeFile(costsFile, csv)
+await writeFile(flags.out, withSection(await readFile(flags.out, 'utf8').catch(() => ''), section))
+process.stderr.write(`${flags.out} and ${costsFile} are written\n`)
 process.exit()
 
 function refuse(flag: keyof typeof flags, allowed: string): never {

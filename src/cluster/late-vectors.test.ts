@@ -13,7 +13,7 @@ import { uniformFrom } from '../p2p/wire/messages.fixture.ts'
 import { createRunWorker } from './run-worker.ts'
 import { stragglingBackend } from './trouble.ts'
 
-/** Number of seeds for the table in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=3 npx vitest run cluster/late-vectors` makes. */
+/** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run cluster/late-vectors` measures. */
 const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)
 
 const STEP_MS = 100

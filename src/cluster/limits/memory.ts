@@ -1,6 +1,6 @@
 /*
  * Says before a simulation begins how much memory it will need. Most of it are vectors as long as the model: those that every worker has, and those
- * that are under way while workers exchange. docs/scaling.md compares this with measurements.
+ * that are under way while workers exchange. docs/results/memory.csv compares this with measurements.
  */
 
 import {
