@@ -178,6 +178,7 @@ function classifierPage(): Plugin {
 
 /** What only the training worker imports, or a page that is given an archive. */
 export const workerPackages = [
+  'comlink',
   '@noble/hashes/sha2.js',
   '@noble/hashes/utils.js',
   '@stdlib/math-base-special-cos',

@@ -93,6 +93,7 @@ export const pageTexts = {
   log: 'Log',
   quadratic: 'Compression in 2D',
   undo: 'Undo',
+  noThread: 'A part of the lab could not be loaded, or memory ran out. Reload the page and try again.',
   notDropped: 'What you dropped cannot be read here. Save it as a file first.',
   dismiss: 'Dismiss',
   close: 'Close',

@@ -1,6 +1,6 @@
 import { Group, Tooltip } from '@mantine/core'
 import { useEffect, useState } from 'react'
-import { type Limit, limitText, type RunPace } from '../../../cluster/index.ts'
+import { limitText, type RunPace } from '../../../cluster/index.ts'
 import { countedIn, imagesPerStep } from '../../../engine/index.ts'
 import { formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -9,6 +9,7 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics } from '../../lab/metrics/use-live-metrics.ts'
 import { useRateText } from '../../lab/metrics/use-rate-text.ts'
 import { useLab } from '../../lab/store.ts'
+import { inThread } from '../../lab/worker/job-thread.ts'
 import { ownRank } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { type StepTimes, stepTimes, type TimePart, timeParts } from '../../record/metrics/step-times.ts'
@@ -123,7 +124,6 @@ function Parts({ times }: { times: StepTimes }) {
 
 /** Estimates start after this many steps, because the first ones take longer. */
 const FIRST_STEPS = 4
-/** Number of recent steps that are averaged. */
 
 /** What limits the speed of a run in tabs, and what would help most. Updated whenever the number of steps has doubled. */
 function LimitNote() {
@@ -135,13 +135,13 @@ function LimitNote() {
   // biome-ignore lint/correctness/useExhaustiveDependencies: the limit is not updated at every step
   useEffect(() => {
     if (!run || doublings === 0) return
-    const worker = new Worker(new URL('../../lab/worker/limit.ts', import.meta.url), { type: 'module' })
-    worker.onmessage = ({ data: limit }: MessageEvent<Limit | null>) => {
-      setText(limit ? limitText(limit, (rank) => run.workers[rank]?.name ?? pageTexts.worker(rank)) : '')
-      worker.terminate()
-    }
-    worker.postMessage(paceOf(run, metrics))
-    return () => worker.terminate()
+    const outdated = new AbortController()
+    const nameOf = (rank: number) => run.workers[rank]?.name ?? pageTexts.worker(rank)
+    inThread((jobs) => jobs.findLimit(paceOf(run, metrics)), outdated.signal).then(
+      (limit) => setText(limit ? limitText(limit, nameOf) : ''),
+      () => setText(''),
+    )
+    return () => outdated.abort()
   }, [run?.id, metrics, doublings])
   return doublings > 0 && text && <p className="small">{text}</p>
 }

@@ -39,7 +39,6 @@ export const runTexts = {
   datasetMissing: 'not available',
   drop: (files: string[]) => `To use it in this browser, drop ${inWords(files)} anywhere on this page.`,
   moreInArchive: 'Its ZIP file has more data sets: choose one under “Data set”, and drop the file again.',
-  preparerFailed: 'The files could not be prepared. Reload the page, and drop them again.',
   stillMissing: (files: string[]) => `To prepare the data set, drop ${inWords(files)} as well.`,
 } as const
 

@@ -1,10 +1,11 @@
+import { proxy } from 'comlink'
 import {
-  type DatasetManifest,
   datasetFormats,
   idxFileName,
   idxFormatOfFile,
   isFormatName,
   listOpfsDatasets,
+  messageOf,
   missingIdxFiles,
   type OpfsProgress,
 } from '../../../engine/index.ts'
@@ -12,7 +13,7 @@ import type { DatasetStatus } from '../../../form/index.ts'
 import { followDatasets } from '../../base/datasets.ts'
 import { runTexts } from '../run/texts.ts'
 import { addToLog, useLab } from '../store.ts'
-import type { PreparingNews, PreparingOrder } from '../worker/dataset-preparer.ts'
+import { inThread } from '../worker/job-thread.ts'
 
 /** Data sets in this browser's own storage. They can be used even if the server lacks them. */
 const own = new Map<string, DatasetStatus>()
@@ -80,38 +81,27 @@ async function prepareIdxFiles(set: string, files: readonly File[]): Promise<voi
 async function prepare(files: readonly File[]): Promise<void> {
   let known: OpfsProgress['format'] | null = null
   const chosen = String(useLab.getState().draft.dataset)
+  const show = ({ format, stage, fraction }: OpfsProgress) => {
+    known = format
+    setOwn(format.name, { title: format.title, state: 'preparing', fraction, message: stages[stage] })
+  }
+  // A page that the browser keeps for going back would keep the half-written data set from later pages.
+  const left = new AbortController()
+  window.addEventListener('pagehide', () => left.abort(), { once: true })
   try {
-    const manifest = await prepareInWorker({ files, chosen }, ({ format, stage, fraction }) => {
-      known = format
-      setOwn(format.name, { title: format.title, state: 'preparing', fraction, message: stages[stage] })
-    })
+    const manifest = await inThread((jobs) => jobs.prepareDataset(files, chosen, proxy(show)), left.signal)
     setOwn(manifest.name, { title: manifest.title, state: 'ready', fraction: 1, message: 'prepared in this browser' })
     addToLog('info', `${manifest.title} is ready in this browser; other tabs of this browser have it too.`)
     // Only EMNIST comes in a ZIP file.
     if (/\.zip$/i.test(files[0].name) && manifest.name !== chosen) addToLog('info', runTexts.moreInArchive)
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = messageOf(error)
     // TypeScript does not see that the callback assigns it.
     const format = known as OpfsProgress['format'] | null
     if (format) setOwn(format.name, { title: format.title, state: 'unavailable', fraction: 0, message })
     addToLog('error', message)
     throw error
   }
-}
-
-function prepareInWorker(order: PreparingOrder, onProgress: (progress: OpfsProgress) => void): Promise<DatasetManifest> {
-  const worker = new Worker(new URL('../worker/dataset-preparer.ts', import.meta.url), { type: 'module' })
-  // A page that the browser keeps for going back would keep the half-written data set from later pages.
-  window.addEventListener('pagehide', () => worker.terminate(), { once: true })
-  return new Promise<DatasetManifest>((resolve, reject) => {
-    worker.onmessage = ({ data: news }: MessageEvent<PreparingNews>) => {
-      if (news.type === 'progress') onProgress(news.progress)
-      else if (news.type === 'ready') resolve(news.manifest)
-      else reject(new Error(news.message))
-    }
-    worker.onerror = ({ message }) => reject(new Error(message || runTexts.preparerFailed))
-    worker.postMessage(order)
-  }).finally(() => worker.terminate())
 }
 
 const stages = { check: 'checking the files', unpack: 'unpacking', convert: 'converting', store: 'storing' }

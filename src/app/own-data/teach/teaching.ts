@@ -8,6 +8,7 @@ import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
 import type { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { addToLog, type LabState, useLab } from '../../lab/store.ts'
+import { inThread } from '../../lab/worker/job-thread.ts'
 import { type KeptModels, packModels, unpackModels, useTaught } from './taught-models.ts'
 import { teachingWork } from './teaching-run.ts'
 
@@ -74,7 +75,11 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     reportSoon()
     if (room.classes.length > 0 && !hasMeasured) {
       hasMeasured = true
-      measureSpeed((seconds) => coordinator.say({ largePicturesSeconds: seconds }))
+      inThread((jobs) => jobs.timePictures(teachingWork)).then(
+        (seconds) => coordinator.say({ largePicturesSeconds: seconds }),
+        // A device that cannot train on its processor says nothing about its speed.
+        () => {},
+      )
     }
     // When somebody begins to teach, the other tabs of the room open “Teach it together” too.
     if (before.length === 0 && room.classes.length > 0 && isFree(state)) {
@@ -109,13 +114,6 @@ function showSolo(solo: SimulatedRun): void {
       if (insight.type === 'models') useTaught.setState(({ models }) => ({ models: models && { ...models, alone: insight.own } }))
     },
   })
-}
-
-/** Measures how long this device would take to learn from large pictures. */
-function measureSpeed(onMeasured: (seconds: number) => void): void {
-  const worker = new Worker(new URL('./picture-speed.ts', import.meta.url), { type: 'module' })
-  worker.onmessage = ({ data: seconds }: MessageEvent<number>) => onMeasured(seconds)
-  worker.postMessage(teachingWork)
 }
 
 /** Restores the classes of a room whose only tab was reloaded. */

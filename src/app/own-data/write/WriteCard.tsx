@@ -7,12 +7,12 @@ import type { ShownRun } from '../../base/state.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
+import { MOST_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { addToLog } from '../../lab/store.ts'
+import { write } from '../../lab/worker/job-thread.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
-import { MOST_CHARACTERS } from './words.ts'
-import { write } from './write.ts'
 
 interface Writer {
   value: string

@@ -1,8 +1,8 @@
 import type { PageModel } from '../../../cluster/index.ts'
 import { isTextModel } from '../../../engine/models/index.ts'
 import { continueText, USUAL_TEMPERATURE } from '../../../engine/trained/index.ts'
+import { inWords, MOST_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
-import { inWords, MOST_CHARACTERS } from '../../own-data/write/words.ts'
 import { find } from './find.ts'
 import { classifyPictures } from './pictures.ts'
 

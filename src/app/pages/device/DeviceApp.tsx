@@ -1,3 +1,7 @@
+import { proxy } from 'comlink'
+import { messageOf } from '../../../engine/index.ts'
+import { inThread } from '../../lab/worker/job-thread.ts'
+import type { MeasureRequest } from '../../lab/worker/jobs.ts'
 import './device.css'
 import { Button, Group, Progress } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
@@ -9,7 +13,6 @@ import { HeadedTable } from '../../base/widgets/HeadedTable.tsx'
 import { Page } from '../../base/widgets/page.tsx'
 import { browserName } from '../../lab/worker/browser-name.ts'
 import { requestOf } from './address.ts'
-import type { MeasureAnswer, MeasureRequest } from './measure.ts'
 import { texts } from './texts.ts'
 
 /** Measures how fast this device trains. */
@@ -153,27 +156,24 @@ interface Measurement {
 
 const idle: Measurement = { speed: null, state: 'idle', problem: null }
 
-/** Measures in a worker, which ends with the measurement or the page. */
+/** Measures in a thread, which ends with the measurement or the page. */
 function useMeasurement(request: MeasureRequest) {
   const [measurement, setMeasurement] = useState(idle)
-  const [worker, setWorker] = useState<Worker | null>(null)
-  useEffect(() => () => worker?.terminate(), [worker])
+  const [stopping, setStopping] = useState<AbortController | null>(null)
+  useEffect(() => () => stopping?.abort(), [stopping])
+  const end = (problem: string | null) => {
+    setMeasurement((current) => ({ ...current, state: 'finished', problem }))
+    setStopping(null)
+  }
   const start = () => {
-    const next = new Worker(new URL('./measure.ts', import.meta.url), { type: 'module' })
-    const end = (problem: string | null) => {
-      setMeasurement((current) => ({ ...current, state: 'finished', problem }))
-      setWorker(null)
-    }
-    next.onmessage = ({ data }: MessageEvent<MeasureAnswer>) =>
-      'speed' in data ? setMeasurement((current) => ({ ...current, speed: data.speed })) : end(data.ended)
-    next.onerror = () => end(texts.died)
-    next.postMessage(request)
+    const next = new AbortController()
+    const show = (speed: DeviceSpeed) => setMeasurement((current) => ({ ...current, speed }))
+    inThread((jobs) => jobs.measureDevice(request, proxy(show)), next.signal).then(
+      () => end(null),
+      (error: unknown) => end(messageOf(error)),
+    )
     setMeasurement({ ...idle, state: 'running' })
-    setWorker(next)
+    setStopping(next)
   }
-  const stop = () => {
-    setMeasurement((current) => ({ ...current, state: 'finished' }))
-    setWorker(null)
-  }
-  return { ...measurement, start, stop }
+  return { ...measurement, start, stop: () => end(null) }
 }

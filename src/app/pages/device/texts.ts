@@ -13,7 +13,6 @@ export const texts = {
   limits: 'Now what limits it …',
   finished: (model: string, rate: string, engine: string) => `This device learns from ${rate} pictures a second with ${model}, ${engine}.`,
   nothing: 'Nothing was measured.',
-  died: 'The browser ended the measurement, probably because memory ran out.',
   speeds: 'Images a second',
   speedsHelp:
     'The middle of three rounds. The lab chooses the fastest engine by itself, but never the one with 16-bit floats, whose results are less exact. TensorFlow.js is here to compare.',

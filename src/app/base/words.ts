@@ -5,11 +5,11 @@ export const MOST_CHARACTERS = 2_000
 const LONGEST_WORD = 20
 
 /** Collects what a model writes into words to show. Ends after `most` characters, or when the signal stops it, in the middle of a word too. */
-export async function* inWords(characters: AsyncIterable<string>, most: number, signal: AbortSignal): AsyncGenerator<string> {
+export async function* inWords(characters: AsyncIterable<string>, most: number, signal?: AbortSignal): AsyncGenerator<string> {
   let word = ''
   let written = 0
   for await (const character of characters) {
-    if (signal.aborted) return
+    if (signal?.aborted) return
     word += character
     written++
     if (/\s/.test(character) || word.length >= LONGEST_WORD || written === most) {

@@ -1,0 +1,94 @@
+/*
+ * Work that would keep a page or its training waiting, and so runs in a thread of its own. Pages call these functions through `job-thread.ts`.
+ * Each callback has a channel of its own, so a job waits for its last call: otherwise its result could arrive first.
+ */
+
+import { expose } from 'comlink'
+import { findLimit } from '../../../cluster/index.ts'
+import {
+  buildModel,
+  byteTable,
+  chooseBackend,
+  imageBytes,
+  type ModelName,
+  type OpfsProgress,
+  openBackend,
+  ownFormatOf,
+  prepareInOpfs,
+  type Secret,
+  type TrainedModel,
+} from '../../../engine/index.ts'
+import { type DeviceSpeed, enginesHere, labLoop, measureDevice } from '../../../engine/speed/index.ts'
+import { continueText, exposureOf, type WritingOptions } from '../../../engine/trained/index.ts'
+import { inWords } from '../../base/words.ts'
+
+/** What a model is to write. */
+export interface WritingOrder extends WritingOptions {
+  trained: TrainedModel
+  beginning: string
+  /** the most characters to write */
+  most: number
+  /** tells afterwards how much the model gives away of it */
+  secret?: Secret | null
+}
+
+/** What a run of pictures trains. */
+export interface PictureWork {
+  model: ModelName
+  batchSize: number
+  steps: number
+}
+
+export interface MeasureRequest {
+  models: ModelName[]
+  batch: number
+  /** time for each model on each engine */
+  seconds: number
+}
+
+/** As many as show the usual speed. The first step also compiles. */
+const TIMED_STEPS = 4
+
+const jobs = {
+  findLimit,
+
+  /** Continues a text for as long as `onWord` answers true. Returns how much the model gives away of the secret, if it wrote to the end. */
+  async write({ trained, beginning, most, secret, ...options }: WritingOrder, onWord: (word: string) => boolean | Promise<boolean>) {
+    for await (const word of inWords(continueText(trained, beginning, options), most)) if (!(await onWord(word))) return null
+    return secret ? exposureOf(trained, secret) : null
+  },
+
+  /** Prepares official files of a data set. Safari before version 26 lets only threads write into its storage. */
+  async prepareDataset(files: readonly File[], chosen: string, tell: (progress: OpfsProgress) => unknown) {
+    let told: unknown
+    const onProgress = (progress: OpfsProgress) => {
+      told = tell(progress)
+    }
+    return prepareInOpfs(files, { chosen, onProgress }).finally(() => told)
+  },
+
+  /** The seconds that this device takes to learn from pictures of 64 x 64 pixels on its processor, which every device has. */
+  async timePictures({ model, batchSize, steps }: PictureWork) {
+    const format = ownFormatOf(64)
+    const images = {
+      bytes: new Uint8Array(batchSize * imageBytes(format.imageShape)),
+      crops: new Int8Array(batchSize * 3),
+      table: byteTable(format),
+    }
+    const backend = await openBackend(await chooseBackend('simd'))
+    const loop = await labLoop(backend, buildModel(model, { ...format, classes: 2 }), { images, labels: new Uint8Array(batchSize) })
+    await loop.step()
+    const start = performance.now()
+    for (let step = 0; step < TIMED_STEPS; step++) await loop.step()
+    return (steps * (performance.now() - start)) / TIMED_STEPS / 1000
+  },
+
+  /** Measures models on every engine of this device, and tells all that is known after each of them. */
+  async measureDevice(request: MeasureRequest, tell: (speed: DeviceSpeed) => unknown) {
+    for await (const speed of measureDevice({ ...request, engines: await enginesHere() })) await tell(speed)
+  },
+}
+
+export type Jobs = typeof jobs
+
+expose(jobs)
