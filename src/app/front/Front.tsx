@@ -1,3 +1,4 @@
+import { leaveFront, showScreen } from '../lab/page-actions.ts'
 import './front.css'
 import { Button, Slider } from '@mantine/core'
 import { BookOpenIcon, ChartSplineIcon, PlayIcon, SquareIcon, UsersRoundIcon } from 'lucide-react'
@@ -79,9 +80,9 @@ export default function Front() {
         </div>
       </div>
       <nav className="front-doors">
-        <Door icon={<UsersRoundIcon />} text={words.teach} go={() => useLab.setState({ front: false, teaching: true })} />
+        <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />
         <Door icon={<BookOpenIcon />} text={words.lead} go={() => setAsksForClass(true)} />
-        <Door icon={<ChartSplineIcon />} text={words.experiment} go={() => useLab.setState({ front: false })} />
+        <Door icon={<ChartSplineIcon />} text={words.experiment} go={leaveFront} />
       </nav>
       <ClassDoor opened={asksForClass} onClose={() => setAsksForClass(false)} />
     </main>

@@ -13,6 +13,7 @@ import { keptRunOf } from '../record/runs/kept-run.ts'
 import { type IsAnybodyIn, joinClass, lockFor, rememberLock } from './class/leading.ts'
 import { enterStep } from './lessons/visit.ts'
 import { ownImagesFor } from './own-data/own-images.ts'
+import { leaveFront, offerUndo } from './page-actions.ts'
 import { insightOf, useInsight } from './predictions/insight-store.ts'
 import { restoreDefaults } from './run/first-settings.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
@@ -23,7 +24,7 @@ import { downloadRun, readRunFile } from './runs/saved-run-file.ts'
 import { pastRunTexts } from './runs/texts.ts'
 import { prepareFiles } from './session/data-sets.ts'
 import type { PageWorker } from './session/page-worker.ts'
-import { addToLog, offerUndo, useLab } from './store.ts'
+import { addToLog, useLab } from './store.ts'
 
 /** Storage key of the name that the user gave this tab. The name lasts as long as the tab. */
 export const NAME_KEY = 'tabswarm-name'
@@ -68,7 +69,7 @@ export class Actions {
       const { saved, metrics } = await readRunFile(file)
       const run: Run = saved.simulated || useLab.getState().simulated ? this.simulation : this.tab.coordinator
       await run.start(saved.config, saved.workers)
-      useLab.setState({ front: false })
+      leaveFront()
       // The new run has cleared the charts, so the saved metrics are put back.
       useLab.setState(({ metricsVersion }) => ({ metrics, metricsVersion: metricsVersion + 1, view: 'charts' }))
       addToLog('info', pastRunTexts.savedRun.opened(file.name, atStep(saved.config, saved.workers[0].steps)))

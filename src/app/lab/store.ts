@@ -3,16 +3,22 @@ import { noTrouble, type Trouble } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../form/index.ts'
 import type { LinkBytes, LogEntry, Meeting, Notice, ReachView, ShownRoom, ShownRun } from '../base/state.ts'
-import { pageTexts as page } from '../base/texts/page.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { EarlierRun } from '../record/runs/earlier-runs.ts'
 import type { Replay } from '../record/runs/replay-state.ts'
 import type { LessonPlace } from './lessons/place.ts'
-import type { ViewName } from './view-names.ts'
 
-/** Everything that the screen shows. */
+/** What fills the page: the first screen, the dashboard, or “Teach it together”. */
+export type ScreenName = 'front' | 'dashboard' | 'teach'
+
+/** The views in the middle of the dashboard, in the order of their tabs. That of an assignment is there while one is open. */
+export const viewNames = ['assignment', 'charts', 'predictions', 'workers', 'class', 'runs', 'method'] as const
+
+export type ViewName = (typeof viewNames)[number]
+
+/** Everything that the screen shows. Components read it, and change it only through actions: `page-actions.ts` and `actions.ts`. */
 export interface LabState {
   room: ShownRoom
   /** bytes over this tab's own links, refreshed once a second */
@@ -56,10 +62,7 @@ export interface LabState {
   log: LogEntry[]
   /** the last warning, error or offer to undo something, until the user has dismissed it */
   notice: Notice | null
-  /** the screen for first visitors is shown instead of the dashboard */
-  front: boolean
-  /** “Teach it together” is on screen instead of the dashboard */
-  teaching: boolean
+  screen: ScreenName
   /** what the middle of the dashboard shows */
   view: ViewName
   xAxis: XAxis
@@ -141,8 +144,7 @@ const initialState = (): LabState => ({
   datasets: {},
   log: [],
   notice: null,
-  front: false,
-  teaching: false,
+  screen: 'dashboard',
   view: 'charts',
   xAxis: 'steps',
   smoothing: 'off',
@@ -162,14 +164,4 @@ useLab.subscribe(({ draft, run }, before) => {
 export function addToLog(level: LogEntry['level'], text: string, way?: Notice['way']): void {
   const entry = { atMs: Date.now(), level, text }
   useLab.setState(({ log, notice }) => ({ log: [...log, entry].slice(-LOG_LIMIT), notice: level === 'info' ? notice : { ...entry, way } }))
-}
-
-/** Tells the user what has just been done, with a button that takes it back. */
-export function offerUndo(text: string, undo: () => void): void {
-  addToLog('info', text)
-  useLab.setState({ notice: { atMs: Date.now(), level: 'info', text, way: { label: page.undo, go: undo } } })
-}
-
-export function setDraft(draft: Draft): void {
-  useLab.setState({ draft })
 }

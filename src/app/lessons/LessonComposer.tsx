@@ -10,10 +10,11 @@ import { allLessons } from '../lab/lessons/library/index.ts'
 import { type ControlName, controlNames, type Lesson, LessonError, parseLesson } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
+import { setDraft, showComposer } from '../lab/page-actions.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
 import { runTexts } from '../lab/run/texts.ts'
-import { offerUndo, setDraft, useLab } from '../lab/store.ts'
+import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
 import { differenceText } from '../record/runs/difference.ts'
 import { composedIssue } from './composed-field.ts'
@@ -21,11 +22,14 @@ import {
   type ComposedRun,
   type ComposedStep,
   type Composition,
+  changeComposition,
+  changeStep,
   clearComposition,
   composeFrom,
   lessonOf,
   moveStep,
   newStep,
+  removeStep,
   useComposition,
 } from './composition.ts'
 import { saveLesson } from './lesson-file.ts'
@@ -46,7 +50,7 @@ export function LessonComposer() {
   const { title, summary, conclusion, controls, steps } = composition
   const addStep = () =>
     taken &&
-    change({
+    changeComposition({
       ...(steps.length === 0 && { simulated: useLab.getState().simulated }),
       steps: [
         ...steps,
@@ -66,14 +70,24 @@ export function LessonComposer() {
         <h2 ref={heading} tabIndex={-1}>
           {t.title}
         </h2>
-        <button type="button" className="plain" onClick={() => useLab.setState({ composing: false })}>
+        <button type="button" className="plain" onClick={() => showComposer(false)}>
           {t.close}
         </button>
       </header>
       <p className="dim">{t.help}</p>
       <Beginning />
-      <TextInput label={t.lessonTitle} value={title} maxLength={80} onChange={(event) => change({ title: event.target.value })} />
-      <TextInput label={t.summary} value={summary} maxLength={240} onChange={(event) => change({ summary: event.target.value })} />
+      <TextInput
+        label={t.lessonTitle}
+        value={title}
+        maxLength={80}
+        onChange={(event) => changeComposition({ title: event.target.value })}
+      />
+      <TextInput
+        label={t.summary}
+        value={summary}
+        maxLength={240}
+        onChange={(event) => changeComposition({ summary: event.target.value })}
+      />
       {steps.map((step, index) => (
         <StepEditor key={step.key} step={step} index={index} />
       ))}
@@ -86,7 +100,7 @@ export function LessonComposer() {
         minRows={2}
         value={conclusion}
         maxLength={1_000}
-        onChange={(event) => change({ conclusion: event.target.value })}
+        onChange={(event) => changeComposition({ conclusion: event.target.value })}
       />
       <MultiSelect
         label={t.controls}
@@ -95,7 +109,7 @@ export function LessonComposer() {
         value={controls}
         clearable
         searchable
-        onChange={(chosen) => change({ controls: chosen as ControlName[] })}
+        onChange={(chosen) => changeComposition({ controls: chosen as ControlName[] })}
       />
       {steps.length > 0 && <Share composition={composition} />}
     </section>
@@ -106,7 +120,7 @@ export function LessonComposer() {
 function Beginning() {
   const open = useLab(({ lesson }) => lesson)
   const lessons = [...(open?.code ? [open.lesson] : []), ...allLessons()]
-  const take = (lesson: Lesson | undefined) => lesson && offerUndo(t.began(lesson.title), composeFrom(lesson))
+  const take = (lesson: Lesson | undefined) => lesson && composeFrom(lesson)
   return (
     <NativeSelect
       label={t.beginWith}
@@ -116,8 +130,6 @@ function Beginning() {
     />
   )
 }
-
-const change = (changes: Partial<Composition>) => useComposition.setState(changes)
 
 const controlLabel = (name: ControlName) =>
   name === 'where' ? runTexts.where.label : fieldLabel(name === 'algorithm' ? 'algorithm.id' : name)
@@ -132,8 +144,7 @@ function useTakenConfig() {
 function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
   const id = useId()
   const taken = useTakenConfig()
-  const put = (changes: Partial<ComposedStep>) =>
-    useComposition.setState(({ steps }) => ({ steps: steps.map((other) => (other.key === step.key ? { ...other, ...changes } : other)) }))
+  const put = (changes: Partial<ComposedStep>) => changeStep(step.key, changes)
   const putRun = (i: number, changes: Partial<ComposedRun>) => put({ runs: runs.map((run, j) => (j === i ? { ...run, ...changes } : run)) })
   const { title, text, watch, questions, runs } = step
   return (
@@ -212,7 +223,6 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
 /** Buttons that move a step or remove it. */
 function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
   const last = useComposition(({ steps }) => steps.length - 1)
-  const remove = () => useComposition.setState(({ steps }) => ({ steps: steps.filter(({ key }) => key !== step.key) }))
   return (
     <Group gap={2}>
       <ActionIcon variant="subtle" size="sm" aria-label={t.earlier(index + 1)} disabled={index === 0} onClick={() => moveStep(index, -1)}>
@@ -221,7 +231,7 @@ function StepButtons({ step, index }: { step: ComposedStep; index: number }) {
       <ActionIcon variant="subtle" size="sm" aria-label={t.later(index + 1)} disabled={index === last} onClick={() => moveStep(index, 1)}>
         <ArrowDownIcon size={12} />
       </ActionIcon>
-      <button type="button" className="plain" onClick={remove}>
+      <button type="button" className="plain" onClick={() => removeStep(step)}>
         {t.remove}
       </button>
     </Group>
@@ -271,7 +281,7 @@ function Share({ composition }: { composition: Composition }) {
 }
 
 function tryLesson(lesson: Lesson, code: string): void {
-  useLab.setState({ composing: false })
+  showComposer(false)
   openLesson(lesson, code)
 }
 

@@ -4,6 +4,7 @@ import { allLessons } from '../lab/lessons/library/index.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { teachTexts } from '../lab/own-data/teach-texts.ts'
+import { showComposer, showScreen } from '../lab/page-actions.ts'
 import { useLab } from '../lab/store.ts'
 import { openCheck } from './hand-in/handed-in.ts'
 import { handInTexts } from './hand-in/texts.ts'
@@ -23,11 +24,11 @@ export function LessonMenu() {
       <Menu.Dropdown className="lesson-menu">
         <Lessons />
         <Menu.Divider />
-        <Menu.Item onClick={() => useLab.setState({ teaching: true })}>
+        <Menu.Item onClick={() => showScreen('teach')}>
           <strong>{teachTexts.title}</strong>
           <span className="dim small">{teachTexts.summary}</span>
         </Menu.Item>
-        <Menu.Item onClick={() => useLab.setState({ composing: true })}>{lessonTexts.composer.menu}</Menu.Item>
+        <Menu.Item onClick={() => showComposer(true)}>{lessonTexts.composer.menu}</Menu.Item>
         <Menu.Item onClick={openCheck}>{handInTexts.check.menu}</Menu.Item>
       </Menu.Dropdown>
     </Menu>

@@ -4,7 +4,9 @@ import { createJSONStorage, persist } from 'zustand/middleware'
 import { parseRunConfig, type RunConfig, readPastConfig, storedConfig, versionOfNew } from '../../engine/index.ts'
 import { browserStorage } from '../base/storage.ts'
 import { type ControlName, configsOf, type Lesson, type LessonInput, type LessonStep } from '../lab/lessons/schema.ts'
-import type { ViewName } from '../lab/view-names.ts'
+import { lessonTexts } from '../lab/lessons/texts.ts'
+import { changeWithUndo, removeWithUndo } from '../lab/page-actions.ts'
+import type { ViewName } from '../lab/store.ts'
 
 /** A configuration taken from the form, and the text of its button. */
 export interface ComposedRun {
@@ -66,12 +68,9 @@ function withQuestions(kept: Composition): Composition {
 
 export const newStep = (step: Omit<ComposedStep, 'key'>): ComposedStep => ({ ...step, key: bytesToHex(randomBytes(8)) })
 
-/** Takes a lesson as the beginning of a new one. Returns a function that brings back what was written before. */
-export function composeFrom(lesson: Lesson): () => void {
-  const before = useComposition.getState()
-  useComposition.setState(compositionOf(lesson))
-  return () => useComposition.setState(before)
-}
+/** Takes a lesson as the beginning of a new one. Can be undone. */
+export const composeFrom = (lesson: Lesson): void =>
+  changeWithUndo(useComposition, compositionOf(lesson), lessonTexts.composer.began(lesson.title))
 
 /** The reverse of `lessonOf`. */
 export const compositionOf = (lesson: Lesson): Composition => ({
@@ -92,7 +91,15 @@ export const compositionOf = (lesson: Lesson): Composition => ({
   }),
 })
 
-export const clearComposition = () => useComposition.setState(empty)
+export const clearComposition = (): void => changeWithUndo(useComposition, empty, lessonTexts.composer.cleared)
+
+export const changeComposition = (changes: Partial<Composition>): void => void useComposition.setState(changes)
+
+export function changeStep(key: string, changes: Partial<ComposedStep>): void {
+  useComposition.setState(({ steps }) => ({ steps: steps.map((step) => (step.key === key ? { ...step, ...changes } : step)) }))
+}
+
+export const removeStep = (step: ComposedStep): void => removeWithUndo(useComposition, 'steps', step, lessonTexts.composer.removed)
 
 /** Swaps a step with the one before it (-1) or after it (1), if there is one. */
 export function moveStep(index: number, by: -1 | 1): void {

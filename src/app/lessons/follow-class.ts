@@ -3,6 +3,7 @@ import { messageOf } from '../../engine/index.ts'
 import { isForAll, placeOf, shownLessonOf } from '../lab/lessons/class-lesson.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { chooseTrial, chosenTrial, enterStep, leaveLesson } from '../lab/lessons/visit.ts'
+import { setSimulated, showScreen } from '../lab/page-actions.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
 
 /**
@@ -15,7 +16,7 @@ export function keepClassLesson(showLesson: (shown: ShownLesson | null) => void)
     if (room.tabs.some(({ self, host }) => self && host)) lead(showLesson, state, before)
     else if (room.lesson !== before.room.lesson) follow(room.lesson, before)
     // A lesson for all trains the room's tabs.
-    if (isForAll(lesson, room) && !isForAll(before.lesson, before.room)) useLab.setState({ simulated: false })
+    if (isForAll(lesson, room) && !isForAll(before.lesson, before.room)) setSimulated(false)
   })
 }
 
@@ -45,7 +46,7 @@ export function goToShown(shown: ShownLesson): void {
     const { lesson, room } = useLab.getState()
     if (!isForAll(lesson, { ...room, lesson: shown }) || lesson?.step !== shown.step) enterStep(place)
     chooseTrial(place, shown.trial)
-    useLab.setState({ teaching: false })
+    showScreen('dashboard')
   } catch (error) {
     addToLog('warning', messageOf(error))
   }

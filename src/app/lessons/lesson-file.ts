@@ -3,7 +3,8 @@ import { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
 import type { LessonInput } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { addToLog, useLab } from '../lab/store.ts'
+import { leaveFront } from '../lab/page-actions.ts'
+import { addToLog } from '../lab/store.ts'
 import { download, fileNameOf } from '../record/runs/export.ts'
 
 /** Is this the kind of file in which the composer saves lessons? */
@@ -20,7 +21,7 @@ export async function openLessonFile(file: File): Promise<void> {
     // The address has to hold the lesson, so that it is still there after a reload.
     const code = encodeLesson(JSON.parse(decodeText(new Uint8Array(await file.arrayBuffer()))))
     openLesson(decodeLesson(code), code)
-    useLab.setState({ front: false })
+    leaveFront()
   } catch (error) {
     addToLog(
       'error',

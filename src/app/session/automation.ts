@@ -9,6 +9,7 @@ import {
 } from '../../cluster/index.ts'
 import { type BackendChoice, parseRunConfig, upToDate } from '../../engine/index.ts'
 import type { ShownRun } from '../base/state.ts'
+import { leaveFront } from '../lab/page-actions.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
@@ -35,7 +36,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       if (!chosen) throw new Error(`the form of this tab is not valid: ${JSON.stringify(form.issues)}`)
       await actions.start(chosen, simulated)
       // Scripts expect the dashboard.
-      useLab.setState({ front: false })
+      leaveFront()
     },
     pause: actions.pause,
     resume: actions.resume,

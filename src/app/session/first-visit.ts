@@ -1,6 +1,7 @@
 import { isOwnData } from '../../engine/index.ts'
 import { isActive } from '../base/state.ts'
 import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
+import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
 import { areUnchosen, greetWith, isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { keptRuns, recordingOf, useKeptRuns } from '../lab/runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/runs/replay.ts'
@@ -48,25 +49,25 @@ export async function greet(address: URL): Promise<void> {
   }
   const shown = goOnWith(kept)
   onLateRuns((late) => {
-    const { run, front, draft } = useLab.getState()
-    if (run || front) return
+    const { run, screen, draft } = useLab.getState()
+    if (run || screen === 'front') return
     const isUntouched = isGreeting(draft)
     goOnWith(late)
     if (isUntouched) simulateWhileAlone()
   })
   const { draft, lesson } = useLab.getState()
   // Somebody has come with a link to a rule.
-  if (!shown && !lesson && draft['algorithm.id'] === 'own-rule') useLab.setState({ view: 'method' })
+  if (!shown && !lesson && draft['algorithm.id'] === 'own-rule') showView('method')
   if (!asksForNothing) return
   simulateWhileAlone()
   isLaterVisit = trained || kept.length > 0
   if (isLaterVisit) return
   // A browser that stores nothing would show the first screen at each visit.
-  useLab.setState({ front: keepsData() })
-  const stop = useLab.subscribe(({ front, room, run }) => {
+  if (keepsData()) showScreen('front')
+  const stop = useLab.subscribe(({ screen, room, run }) => {
     // The screen should show who is really there.
-    if (front && room.tabs.length > 1 && !isActive(run)) useLab.setState({ front: false })
-    if (front) return
+    if (screen === 'front' && room.tabs.length > 1 && !isActive(run)) leaveFront()
+    if (screen === 'front') return
     stop()
     if (room.tabs.length > 1) return
     hideFromCompany()
@@ -103,8 +104,8 @@ function showAgain(last: ArchivedRun, alone: boolean): void {
   afterEntering(() =>
     recordingOf(last).then(
       ({ metrics, insight }) => {
-        const { run, room, teaching, lesson, view } = useLab.getState()
-        if (run || teaching || lesson || room.classes.length > 0 || (alone && room.tabs.length > 1)) return
+        const { run, room, screen, lesson, view } = useLab.getState()
+        if (run || screen === 'teach' || lesson || room.classes.length > 0 || (alone && room.tabs.length > 1)) return
         openReplay(last, metrics, insight, 'own run')
         // Whoever is typing a rule, or came with a link to one, still sees it.
         useLab.setState({ view, changedDuring: last.id })

@@ -11,6 +11,7 @@ import { keepClass } from '../lab/class/leading.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { ownImagesFor } from '../lab/own-data/own-images.ts'
 import { keepOwnTexts, takeWriter } from '../lab/own-data/share-own-texts.ts'
+import { setCores } from '../lab/page-actions.ts'
 import { takeInsight } from '../lab/predictions/insight-store.ts'
 import { keepConnections } from '../lab/room/connections.ts'
 import { privateRoom } from '../lab/room/private-room.ts'
@@ -126,7 +127,7 @@ function startWorker(tabOf: () => Tab): PageWorker {
     onSilence: () => addToLog('warning', pageTexts.workerSilent, { label: pageTexts.restartWorker, go: worker.restart }),
   })
   useLab.subscribe(({ cores }, before) => cores !== before.cores && worker.post({ type: 'cores', most: cores }))
-  useLab.setState({ cores: navigator.hardwareConcurrency || 1 })
+  setCores(navigator.hardwareConcurrency || 1)
   return worker
 }
 

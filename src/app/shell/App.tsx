@@ -1,4 +1,5 @@
 import { ActionsProvider, type LabActions } from '../lab/actions.ts'
+import { leaveFront, showScreen } from '../lab/page-actions.ts'
 import { openFiles } from './open-files.ts'
 import './columns.css'
 import { Button } from '@mantine/core'
@@ -50,11 +51,11 @@ export function App({ actions }: { actions: LabActions }) {
 function Screen({ actions }: { actions: LabActions }) {
   const [area, setArea] = useArea()
   const dropping = useFileDrop(actions)
-  const front = useLab((state) => state.front)
-  const teaching = useLab((state) => state.teaching)
-  if (front)
+  const screen = useLab((state) => state.screen)
+  const teaching = screen === 'teach'
+  if (screen === 'front')
     return (
-      <DashboardPart name={headerTexts.brand} way={{ label: teachTexts.close, go: () => useLab.setState({ front: false }) }}>
+      <DashboardPart name={headerTexts.brand} way={{ label: teachTexts.close, go: leaveFront }}>
         <Suspense>
           <Front />
         </Suspense>
@@ -101,7 +102,7 @@ function SkipButton() {
   )
 }
 
-const toDashboard = { label: teachTexts.close, go: () => useLab.setState({ teaching: false }) }
+const toDashboard = { label: teachTexts.close, go: () => showScreen('dashboard') }
 
 /** Three columns. On narrower screens, buttons choose which of them are shown. */
 function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
@@ -183,7 +184,7 @@ function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
     const over = (event: DragEvent) => {
       if (!hasFiles(event)) return
       event.preventDefault()
-      setDragging(!useLab.getState().teaching)
+      setDragging(useLab.getState().screen !== 'teach')
     }
     // This event also fires between two elements. Only when the pointer leaves the window is there no related target.
     const leave = (event: DragEvent) => event.relatedTarget === null && setDragging(false)
@@ -192,7 +193,7 @@ function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
       event.preventDefault()
       setDragging(false)
       // “Teach it together” accepts pictures on a class only. Dropped elsewhere, they are ignored.
-      if (useLab.getState().teaching) return
+      if (useLab.getState().screen === 'teach') return
       take(event).catch(() => addToLog('error', pageTexts.notDropped))
     }
     const take = async (event: DragEvent) => {

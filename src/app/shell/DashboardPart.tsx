@@ -14,7 +14,7 @@ interface Props {
 
 /** A part of the dashboard. After an error, it is drawn again as soon as another run, recording, view or lesson is shown. */
 export function DashboardPart({ name, way, children }: Props) {
-  const shows = useLab(useShallow(({ run, replay, view, lesson, teaching }) => [run?.id, replay?.kept, view, lesson, teaching]))
+  const shows = useLab(useShallow(({ run, replay, view, lesson, screen }) => [run?.id, replay?.kept, view, lesson, screen]))
   const replays = useLab((state) => state.replay !== null)
   return (
     <Part name={name} shows={shows} way={replays ? { label: pastRunTexts.replay.leave, go: leaveReplay } : way}>

@@ -1,4 +1,5 @@
 import { useActions } from '../lab/actions.ts'
+import { showComposer } from '../lab/page-actions.ts'
 import './footer.css'
 import { Button, Drawer, Group, Menu } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
@@ -96,7 +97,7 @@ function LogButton() {
 /** Opens the composer, in which the settings of the form become a lesson. */
 function ShareButton() {
   return (
-    <Button variant="subtle" color="gray" leftSection={<Share2Icon />} onClick={() => useLab.setState({ composing: true })}>
+    <Button variant="subtle" color="gray" leftSection={<Share2Icon />} onClick={() => showComposer(true)}>
       {lessonTexts.composer.title}
     </Button>
   )

@@ -1,4 +1,5 @@
 import { isSteered } from '../base/state.ts'
+import { showScreen } from '../lab/page-actions.ts'
 import './header.css'
 import { Button, UnstyledButton } from '@mantine/core'
 import { useEffect, useRef } from 'react'
@@ -15,7 +16,7 @@ import { useLab } from '../lab/store.ts'
 import { LessonMenu } from '../lessons/LessonMenu.tsx'
 
 export function Header() {
-  const teaching = useLab((state) => state.teaching)
+  const teaching = useLab(({ screen }) => screen === 'teach')
   const heading = useRef<HTMLHeadingElement>(null)
   const shown = useRef(teaching)
   // The button that opened another screen is gone, and the focus with it. The heading takes the focus, so that the keyboard starts at the top.
@@ -51,7 +52,7 @@ export function Header() {
 function HomeButton() {
   const steered = useLab(({ room }) => isSteered(room))
   if (steered) return <Logo />
-  const go = () => useLab.setState({ front: true, teaching: false })
+  const go = () => showScreen('front')
   return (
     <UnstyledButton className="home-button" aria-label={headerTexts.home} title={headerTexts.home} onClick={go}>
       <Logo />
@@ -61,7 +62,7 @@ function HomeButton() {
 
 function BackButton() {
   return (
-    <Button className="back-button" variant="subtle" color="gray" onClick={() => useLab.setState({ teaching: false })}>
+    <Button className="back-button" variant="subtle" color="gray" onClick={() => showScreen('dashboard')}>
       {teachTexts.close}
     </Button>
   )

@@ -1,3 +1,4 @@
+import { dismissNotice } from '../lab/page-actions.ts'
 import './notices.css'
 import { Button, Notification, Progress } from '@mantine/core'
 import { useEffect } from 'react'
@@ -25,16 +26,16 @@ export function Notices() {
 function Notice() {
   const notice = useLab((state) => state.notice)
   // A problem of one run says nothing about the next one. A recording takes nothing away, such as the example with which the page may begin.
-  useEffect(() => useLab.subscribe(({ run }, before) => void (run?.id !== before.run?.id && isActive(run) && dismiss())), [])
+  useEffect(() => useLab.subscribe(({ run }, before) => void (run?.id !== before.run?.id && isActive(run) && dismissNotice())), [])
   useEffect(() => {
     if (!notice) return
-    const timer = setTimeout(dismiss, notice.way ? WAY_SHOWN_MS : SHOWN_MS)
+    const timer = setTimeout(dismissNotice, notice.way ? WAY_SHOWN_MS : SHOWN_MS)
     return () => clearTimeout(timer)
   }, [notice])
   if (!notice) return null
   const { level, text, way } = notice
   return (
-    <Notification color={colors[level]} withBorder onClose={dismiss} closeButtonProps={{ 'aria-label': pageTexts.dismiss }}>
+    <Notification color={colors[level]} withBorder onClose={dismissNotice} closeButtonProps={{ 'aria-label': pageTexts.dismiss }}>
       {text}
       {way && (
         <Button
@@ -42,7 +43,7 @@ function Notice() {
           size="compact-xs"
           variant="light"
           onClick={() => {
-            dismiss()
+            dismissNotice()
             way.go()
           }}
         >
@@ -54,8 +55,6 @@ function Notice() {
 }
 
 const colors = { error: 'red', warning: 'yellow', info: 'indigo' } satisfies Record<LogEntry['level'], string>
-
-const dismiss = () => useLab.setState({ notice: null })
 
 /** Progress of a recording that takes long to open. */
 function OpeningNote() {

@@ -1,4 +1,5 @@
 import { useActions } from '../lab/actions.ts'
+import { showView } from '../lab/page-actions.ts'
 import { importRun } from '../lab/runs/import-run.ts'
 import { openFiles } from './open-files.ts'
 import './views.css'
@@ -13,8 +14,7 @@ import { Runs } from '../dashboard/runs/Runs.tsx'
 import { Workers } from '../dashboard/workers/Workers.tsx'
 import { isAssignment } from '../lab/lessons/schema.ts'
 import { pastRunTexts } from '../lab/runs/texts.ts'
-import { useLab } from '../lab/store.ts'
-import { type ViewName, viewNames } from '../lab/view-names.ts'
+import { useLab, type ViewName, viewNames } from '../lab/store.ts'
 import { ClassView } from '../lessons/class/ClassView.tsx'
 import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { showsText } from '../record/cluster-view.ts'
@@ -35,7 +35,7 @@ export function Views() {
     root.current?.parentElement?.scrollTo({ top: 0 })
   }, [view])
   return (
-    <Tabs ref={root} className="views" value={view} onChange={(value) => useLab.setState({ view: value as ViewName })} keepMounted={false}>
+    <Tabs ref={root} className="views" value={view} onChange={(value) => showView(value as ViewName)} keepMounted={false}>
       <DashboardPart name={pastRunTexts.replay.title}>
         <InterruptedBar />
         <ReplayBar />
@@ -68,7 +68,7 @@ function PastRuns() {
   return <Runs onOpen={(file) => openFiles([file], actions, ([other]) => void importRun(other))} />
 }
 
-const toCharts = { label: pageTexts.failedPart.toCharts, go: () => useLab.setState({ view: 'charts' }) }
+const toCharts = { label: pageTexts.failedPart.toCharts, go: () => showView('charts') }
 
 interface View {
   label: string

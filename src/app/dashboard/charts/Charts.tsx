@@ -1,4 +1,6 @@
-import { useWorkerLines } from './LiveChart.tsx'
+import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
+import { endComparison, endComparisons } from '../../lab/runs/compare.ts'
+import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import './charts.css'
 import { Button, Group, Stack } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
@@ -12,7 +14,6 @@ import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { useLiveMetrics } from '../../lab/metrics/use-live-metrics.ts'
 import { savePage, useTrained } from '../../lab/model-page.ts'
 import { partitionChoiceOf, usePlannedShards } from '../../lab/run/planned-shards.ts'
-import { endComparison } from '../../lab/runs/compare.ts'
 import { useKeptRuns } from '../../lab/runs/kept-runs.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { axisFor } from '../../record/charts/chart.ts'
@@ -30,7 +31,6 @@ import { RunSample } from '../../record/runs/RunSample.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { OwnPart } from '../shards/OwnPart.tsx'
 import { Shards } from '../shards/Shards.tsx'
-import { countedOnScreen, LiveChart } from './LiveChart.tsx'
 import { Numbers } from './Numbers.tsx'
 
 /** The charts and the latest numbers, over a common x axis. Each earlier run adds one line to the lines of the current run. */
@@ -68,7 +68,7 @@ function SmoothingControl() {
       aria-label={chartTexts.smoothing.label}
       title={chartTexts.smoothing.help}
       value={smoothing}
-      onChange={(event) => useLab.setState({ smoothing: event.currentTarget.value as Smoothing })}
+      onChange={(event) => setSmoothing(event.currentTarget.value as Smoothing)}
     >
       {smoothings.map((value) => (
         <option key={value} value={value}>
@@ -101,7 +101,7 @@ function ChartBar({ workers }: { workers: ChartLine[] }) {
         label={pageTexts.regions.xAxis}
         options={Object.fromEntries(all.filter(([name]) => axisFor(name, counted) === name)) as Record<XAxis, string>}
         value={axisFor(axis, counted)}
-        onChange={(value) => useLab.setState({ xAxis: value })}
+        onChange={setAxis}
       />
     </div>
   )
@@ -184,7 +184,7 @@ function EarlierRuns({ runs }: { runs: NamedRun[] }) {
           </li>
         ))}
       </ul>
-      <button type="button" className="plain" title={chartTexts.runs.clearHint} onClick={() => useLab.setState({ earlier: [] })}>
+      <button type="button" className="plain" title={chartTexts.runs.clearHint} onClick={endComparisons}>
         {chartTexts.runs.clear}
       </button>
     </section>

@@ -1,3 +1,4 @@
+import { changeMethod } from '../../lab/page-actions.ts'
 import './method.css'
 import 'katex/dist/katex.min.css'
 import { Button, Group } from '@mantine/core'
@@ -144,7 +145,7 @@ function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boo
               onClick={() => {
                 // The button makes way for the editor, which takes over the focus.
                 flushSync(() => {
-                  useLab.setState({ changedFrom: algorithm })
+                  changeMethod(algorithm)
                   setRule(rule)
                 })
                 document.querySelector<HTMLElement>('.own-rule textarea')?.focus()

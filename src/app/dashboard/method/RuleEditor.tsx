@@ -1,7 +1,8 @@
 import { Group, Textarea, TextInput } from '@mantine/core'
 import { useRef } from 'react'
 import { numbersInRule, ruleOf, withNumber } from '../../../engine/index.ts'
-import { setDraft, useLab } from '../../lab/store.ts'
+import { setDraft } from '../../lab/page-actions.ts'
+import { useLab } from '../../lab/store.ts'
 import { methodTexts } from './texts.ts'
 
 /** Writes a rule into the form for the next run. */

@@ -1,3 +1,4 @@
+import { setDraft, setSimulated } from '../../lab/page-actions.ts'
 import { isGreeting } from '../../lab/run/first-settings.ts'
 import './add-worker.css'
 import { Button, SimpleGrid, Stack } from '@mantine/core'
@@ -9,7 +10,7 @@ import { type Invitation, invitationTo } from '../../lab/room/invitation.ts'
 import { canReachOthers } from '../../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { checkRun, simulatedWorkers } from '../../lab/run/check-run.ts'
-import { type LabState, setDraft, useLab } from '../../lab/store.ts'
+import { type LabState, useLab } from '../../lab/store.ts'
 import { writeUrl } from '../../lab/url-state.ts'
 
 /**
@@ -26,7 +27,7 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
   const title = others ? swarmTexts.add.invite : swarmTexts.add.title
   const openTab = () => {
     // The new tab joins the room's runs, so this tab must not simulate the next one.
-    useLab.setState({ simulated: false })
+    setSimulated(false)
     window.open(link, '_blank', 'noopener')
   }
   return (
@@ -85,7 +86,7 @@ function SimulateButton() {
       variant="default"
       leftSection={<LayoutGridIcon />}
       disabled={full}
-      onClick={() => (planned === null ? useLab.setState({ simulated: true }) : setDraft(more))}
+      onClick={() => (planned === null ? setSimulated(true) : setDraft(more))}
     >
       {planned === null ? swarmTexts.add.simulate : swarmTexts.add.oneMore}
     </Button>

@@ -13,6 +13,7 @@ import { typedKey } from '../../base/widgets/typed-key.ts'
 import { useActions } from '../../lab/actions.ts'
 import { classTexts } from '../../lab/class/texts.ts'
 import { useRateText } from '../../lab/metrics/use-rate-text.ts'
+import { showWhy } from '../../lab/page-actions.ts'
 import { invitationTo } from '../../lab/room/invitation.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { statusOf } from '../../lab/status.ts'
@@ -151,7 +152,7 @@ function ReachTag({ peer }: { peer: string }) {
       className={`tag ${kind === 'unreached' ? 'warn' : ''}`}
       aria-haspopup="dialog"
       title={reachTexts.title}
-      onClick={() => useLab.setState({ asksWhy: true })}
+      onClick={() => showWhy(true)}
     >
       {reachTexts.tag[kind]}
     </button>

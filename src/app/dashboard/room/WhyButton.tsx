@@ -1,5 +1,5 @@
 import { UnstyledButton } from '@mantine/core'
-import { useLab } from '../../lab/store.ts'
+import { showWhy } from '../../lab/page-actions.ts'
 import { reachTexts } from './reach-words.ts'
 
 /**
@@ -7,7 +7,7 @@ import { reachTexts } from './reach-words.ts'
  * @param plain looks like a link within a sentence
  */
 export function WhyButton({ plain = false }: { plain?: boolean }) {
-  const ask = () => useLab.setState({ asksWhy: true })
+  const ask = () => showWhy(true)
   return plain ? (
     <button type="button" className="plain" aria-haspopup="dialog" onClick={ask}>
       {reachTexts.title}

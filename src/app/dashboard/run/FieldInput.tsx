@@ -1,3 +1,4 @@
+import { setField } from '../../lab/page-actions.ts'
 import './algorithm-select.css'
 import { type ComboboxItem, type ComboboxParsedItemGroup, type OptionsFilter, type SelectProps, Switch, TextInput } from '@mantine/core'
 import { CheckIcon } from 'lucide-react'
@@ -8,12 +9,9 @@ import { fieldLabel, fieldUnit, inPassages, optionLabel } from '../../base/texts
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { algorithmChoices, goodForOf, isFound } from '../../lab/run/algorithm-choices.ts'
-import { withField } from '../../lab/run/dataset-settings.ts'
 import { runTexts } from '../../lab/run/texts.ts'
-import { setDraft, useLab } from '../../lab/store.ts'
+import { useLab } from '../../lab/store.ts'
 import { RuleEditor } from '../method/RuleEditor.tsx'
-
-const change = (path: string, value: string | boolean) => setDraft(withField(useLab.getState().draft, path, value))
 
 interface Props {
   field: FieldSpec
@@ -39,7 +37,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     label,
     value: String(value),
     error,
-    onChange: (option: string | null) => option !== null && change(path, option),
+    onChange: (option: string | null) => option !== null && setField(path, option),
   }
   switch (field.kind) {
     case 'switch':
@@ -51,7 +49,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             label={label}
             checked={value === true}
             error={error}
-            onChange={(event) => change(path, event.currentTarget.checked)}
+            onChange={(event) => setField(path, event.currentTarget.checked)}
           />
           {mark}
         </div>
@@ -95,7 +93,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             rightSectionWidth={unit ? 56 : undefined}
             rightSectionPointerEvents="none"
             error={error}
-            onChange={(event) => change(path, event.currentTarget.value)}
+            onChange={(event) => setField(path, event.currentTarget.value)}
           />
           {note && (
             <p className="field-note" role="status">

@@ -2,8 +2,9 @@ import { isText } from '../../../engine/index.ts'
 import { recipeIn, withRecipe } from '../../../form/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
+import { setDraft } from '../../lab/page-actions.ts'
 import { runTexts } from '../../lab/run/texts.ts'
-import { setDraft, useLab } from '../../lab/store.ts'
+import { useLab } from '../../lab/store.ts'
 
 const words = runTexts.recipe
 

@@ -1,3 +1,4 @@
+import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
 import './form.css'
 import { Collapse, Group, Progress, Stack, UnstyledButton } from '@mantine/core'
 import { useId, useMemo, useState } from 'react'
@@ -61,7 +62,7 @@ const knownPaths = new Set(allFields(runFields).map(({ path }) => path))
 function UrlProblems() {
   const problems = useLab((state) => state.urlProblems)
   const said = problems.map(({ field, message }) => ({ field, message: issueText(field, message) }))
-  return <AddressProblems problems={said} onDismiss={() => useLab.setState({ urlProblems: [] })} />
+  return <AddressProblems problems={said} onDismiss={dismissUrlProblems} />
 }
 
 /** Says during a run that the changed settings apply to the next one. */
@@ -139,7 +140,7 @@ function HiddenControls() {
   const all = useLab((state) => state.allControls)
   if (!hides) return null
   return (
-    <UnstyledButton className="more" aria-pressed={all} onClick={() => useLab.setState({ allControls: !all })}>
+    <UnstyledButton className="more" aria-pressed={all} onClick={() => showAllControls(!all)}>
       {all ? lessonTexts.lessons.fewControls : lessonTexts.lessons.allControls}
     </UnstyledButton>
   )
@@ -179,7 +180,7 @@ function WhereToRun() {
           label={runTexts.where.label}
           options={{ tabs: runTexts.where.tabs, simulated: runTexts.where.simulated }}
           value={simulated ? 'simulated' : 'tabs'}
-          onChange={(value) => useLab.setState({ simulated: value === 'simulated' })}
+          onChange={(value) => setSimulated(value === 'simulated')}
         />
         <HelpMark label={runTexts.where.label} help={runTexts.where.help} />
       </div>
@@ -194,7 +195,7 @@ function WhereToRun() {
               label: i + 1 === most ? runTexts.where.allCores(most) : String(i + 1),
             }))}
             value={String(cores)}
-            onChange={(value) => value && useLab.setState({ cores: Number(value) })}
+            onChange={(value) => value && setCores(Number(value))}
           />
         </div>
       )}

@@ -1,8 +1,8 @@
+import { takeSettings } from '../../lab/page-actions.ts'
 import './replay-bar.css'
 import { Button, Group, Tooltip } from '@mantine/core'
 import { PauseIcon, PlayIcon, SkipForwardIcon } from 'lucide-react'
 import { useEffect, useRef } from 'react'
-import { draftOf } from '../../../form/index.ts'
 import { formatDateTime, formatDuration } from '../../base/format.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { atStep } from '../../base/texts/index.ts'
@@ -64,7 +64,7 @@ function Bar({ replay }: { replay: Replay }) {
       </p>
       <div className="replay-buttons">
         <Tooltip label={pastRunTexts.replay.settingsHint}>
-          <Button size="compact-xs" variant="default" onClick={() => takeSettings(replay)}>
+          <Button size="compact-xs" variant="default" onClick={() => takeSettings(replay.kept)}>
             {pastRunTexts.replay.settings}
           </Button>
         </Tooltip>
@@ -145,12 +145,6 @@ function usePlaying(playing: boolean, speed: Speed, tickMs: number): void {
     }, tickMs)
     return () => clearInterval(timer)
   }, [playing, speed, tickMs])
-}
-
-function takeSettings({ kept: { config, simulated } }: Replay): void {
-  const { workers, ...draft } = draftOf(config)
-  // In a room, the number of workers is the number of tabs.
-  useLab.setState({ draft: simulated ? { ...draft, workers } : draft, simulated })
 }
 
 /** The button disappears together with its focus, so the selected tab of the view takes the focus. */

@@ -8,10 +8,13 @@ import { reportTexts } from '../../record/runs/report/texts.ts'
 const KEY = 'tabswarm-spreadsheets'
 
 /** Excel follows the region of the computer, which no page gets to know. The browser's language is only a guess, so people can choose. */
-export const useSheetForm = create<{ form: SheetForm }>()(() => {
-  const kept = browserStorage.getItem(KEY)
-  return { form: sheetForms.find((form) => form === kept) ?? usualSheetForm() }
-})
+export const useSheetForm = create<{ form: SheetForm; choose(form: SheetForm): void }>()((set) => ({
+  form: sheetForms.find((form) => form === browserStorage.getItem(KEY)) ?? usualSheetForm(),
+  choose(form) {
+    browserStorage.setItem(KEY, form)
+    set({ form })
+  },
+}))
 
 /** Downloads a table in the form that this browser's user has chosen. */
 export function saveSheet(name: string, table: Parameters<typeof forSpreadsheets>[0]): void {
@@ -20,11 +23,7 @@ export function saveSheet(name: string, table: Parameters<typeof forSpreadsheets
 
 /** Menu items to choose how tables write numbers. */
 export function SheetForms() {
-  const chosen = useSheetForm((state) => state.form)
-  const choose = (form: SheetForm) => {
-    browserStorage.setItem(KEY, form)
-    useSheetForm.setState({ form })
-  }
+  const { form: chosen, choose } = useSheetForm()
   return (
     <Menu.RadioGroup value={chosen} onChange={(form) => choose(form as SheetForm)}>
       {sheetForms.map((form) => (

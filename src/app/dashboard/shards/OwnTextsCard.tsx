@@ -53,10 +53,10 @@ function Collect() {
       />
       {own.files.length > 0 && (
         <Group component="ul" className="text-files" gap="4px 10px">
-          {own.files.map(({ name }) => (
-            <Group component="li" key={name} gap={2}>
-              <bdi>{name}</bdi>
-              <ActionIcon size="xs" variant="subtle" color="gray" aria-label={words.removeFile(name)} onClick={() => removeFile(name)}>
+          {own.files.map((file) => (
+            <Group component="li" key={file.name} gap={2}>
+              <bdi>{file.name}</bdi>
+              <ActionIcon size="xs" variant="subtle" color="gray" aria-label={words.removeFile(file.name)} onClick={() => removeFile(file)}>
                 <XIcon size={12} />
               </ActionIcon>
             </Group>

@@ -3,9 +3,10 @@ import { hasClients } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { followsLesson } from '../../lab/lessons/class-lesson.ts'
 import { shownControls } from '../../lab/lessons/visit.ts'
+import { setDraft } from '../../lab/page-actions.ts'
 import { simulatedWorkers } from '../../lab/run/check-run.ts'
 import { type PlannedPartition, partitionChoiceOf, usePlannedPartition, usePlannedShards } from '../../lab/run/planned-shards.ts'
-import { setDraft, useLab } from '../../lab/store.ts'
+import { useLab } from '../../lab/store.ts'
 import { ownRank, workersOf } from '../../record/cluster-view.ts'
 
 /** Who has which images, in the run on screen or in the next one. */

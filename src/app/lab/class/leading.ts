@@ -1,9 +1,9 @@
 import { noTrouble, type ShownLesson, type Trouble } from '../../../cluster/index.ts'
 import { type ConfigIssue, secretStream } from '../../../engine/index.ts'
 import { DEFAULT_ROOM, mendedLink, readRoomPlace } from '../../../p2p/index.ts'
-import type { ShownRoom } from '../../base/state.ts'
-import { isSteered } from '../../base/state.ts'
+import { isSteered, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
+import { showView } from '../page-actions.ts'
 import { useLab } from '../store.ts'
 import { writeUrl } from '../url-state.ts'
 import { classTexts } from './texts.ts'
@@ -88,7 +88,7 @@ export function keepClass({ setLocked, rename, misbehave }: ClassActions): void 
     if (room.name !== tabStorage.getItem(CLASS_KEY) || !self?.host || room.tabs.length > 1) return
     setLocked(true)
     if (unnamed.test(self.name)) rename(classTexts.teacherName)
-    useLab.setState({ view: 'class' })
+    showView('class')
   })
 }
 

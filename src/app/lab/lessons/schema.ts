@@ -14,7 +14,7 @@ import {
 } from '../../../engine/index.ts'
 import { issueText, withNumbers } from '../../../form/index.ts'
 import { xAxes } from '../../record/charts/rows.ts'
-import { viewNames } from '../view-names.ts'
+import { viewNames } from '../store.ts'
 
 function text(most: number) {
   const allowed = `allowed: 1 to ${most} characters`

@@ -55,6 +55,7 @@ export const lessonTexts = {
     aTitle: 'a title',
     aText: 'a text',
     remove: 'Remove step',
+    removed: 'The step was removed.',
     earlier: (step: number) => `Move step ${step} up`,
     later: (step: number) => `Move step ${step} down`,
     stepTitle: 'Title of the step',
@@ -83,6 +84,7 @@ export const lessonTexts = {
     saveHint: 'To open it, drop the file onto the lab',
     try: 'Try it',
     clear: 'Start over',
+    cleared: 'The composer is empty again.',
     length: (characters: number) => `The link has ${formatCount(characters)} characters.`,
   },
 } as const

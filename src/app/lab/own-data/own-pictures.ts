@@ -1,7 +1,8 @@
 import { create } from 'zustand'
 import type { PictureCounts, TaughtClass } from '../../../cluster/index.ts'
 import { atSize, imageBytes, type LabeledImages, ownFormatOf, pictureSizes, type RunConfig } from '../../../engine/index.ts'
-import { offerUndo, useLab } from '../store.ts'
+import { removeWithUndo } from '../page-actions.ts'
+import { useLab } from '../store.ts'
 import { shrunk } from './shrink.ts'
 
 /** Width and height of the largest pictures from which a run can learn. */
@@ -36,10 +37,7 @@ export function addPictures(key: string, added: readonly Uint8Array[]): void {
 }
 
 /** Removes a picture, which the user can take back. @param told says so */
-export function removePicture(removed: OwnPicture, told: string): void {
-  useOwnPictures.setState(({ pictures }) => ({ pictures: pictures.filter(({ id }) => id !== removed.id) }))
-  offerUndo(told, () => useOwnPictures.setState(({ pictures }) => ({ pictures: [...pictures, removed].sort((a, b) => a.id - b.id) })))
-}
+export const removePicture = (picture: OwnPicture, told: string): void => removeWithUndo(useOwnPictures, 'pictures', picture, told)
 
 export function countsOf(pictures: readonly OwnPicture[], classes: readonly TaughtClass[]): PictureCounts {
   return classes.map(({ key }) => ({ key, count: pictures.reduce((count, picture) => count + Number(picture.key === key), 0) }))

@@ -35,7 +35,7 @@ it('what was typed and what is in files become passages together', async () => {
   expect(ownPassages().images).toEqual(passagesIn(`one\n\none\n${words(400, 'Möwe')}\n${words(3, 'brief')}\n`))
 
   const before = ownPassages().labels.length
-  removeFile('a.txt')
+  removeFile(useOwnTexts.getState().files.filter(({ name }) => name === 'a.txt')[0])
   expect(ownPassages().labels.length).toBeLessThan(before)
 })
 

@@ -14,6 +14,7 @@ import {
   passagesIn,
   unpackZip,
 } from '../../../engine/index.ts'
+import { offerUndo, removeWithUndo } from '../page-actions.ts'
 import { ownTextTexts as words } from './write-texts.ts'
 
 /** Most characters that a tab may have: a long novel. */
@@ -62,11 +63,13 @@ function change(next: OwnTexts): string | null {
 
 export const setTyped = (typed: string): string | null => change({ ...useOwnTexts.getState(), typed })
 
-export function removeFile(name: string): void {
-  useOwnTexts.setState(({ files }) => ({ files: files.filter((file) => file.name !== name) }))
-}
+export const removeFile = (file: AddedText): void => removeWithUndo(useOwnTexts, 'files', file, words.removedFile(file.name))
 
-export const removeTexts = (): void => useOwnTexts.setState(nothing)
+export function removeTexts(): void {
+  const removed = useOwnTexts.getState()
+  useOwnTexts.setState(nothing)
+  offerUndo(words.removed, () => useOwnTexts.setState((added) => joinedTexts(removed, added)))
+}
 
 interface AddedText {
   name: string

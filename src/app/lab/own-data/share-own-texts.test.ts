@@ -3,7 +3,7 @@ import { type Tab, trainedIn } from '../../../cluster/index.ts'
 import { buildModel, parseRunConfig } from '../../../engine/index.ts'
 import { memberOf, roomWith, runWith } from '../../base/state.fixture.ts'
 import { takeInsight, useInsight } from '../predictions/insight-store.ts'
-import { ownTextSettings } from '../run/dataset-settings.ts'
+import { ownTextSettings } from '../run/first-settings.ts'
 import { useLab } from '../store.ts'
 import { removeTexts, setTyped } from './own-texts.ts'
 import { keepOwnTexts, takeWriter } from './share-own-texts.ts'
@@ -55,9 +55,9 @@ it('in a locked room, only the host makes the others bring texts', async () => {
   useLab.setState({ room: locked(withOther(3)) })
   expect(useLab.getState().draft).toEqual({})
   const led = (passages: number | null) => locked(roomWith([memberOf('a', 0, { self: false, passages }), memberOf('b', 1, { self: true })]))
-  useLab.setState({ room: led(null), teaching: true })
+  useLab.setState({ room: led(null), screen: 'teach' })
   useLab.setState({ room: led(3) })
-  expect(useLab.getState(), 'wherever this tab is').toMatchObject({ draft: ownTextSettings, teaching: false })
+  expect(useLab.getState(), 'wherever this tab is').toMatchObject({ draft: ownTextSettings, screen: 'dashboard' })
 })
 
 it('whoever was alone trains with the tabs that come', async () => {

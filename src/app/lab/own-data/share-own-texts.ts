@@ -1,11 +1,12 @@
 import { type Tab, trainedIn } from '../../../cluster/index.ts'
 import type { TrainedModel } from '../../../engine/index.ts'
 import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
+import { changeWithUndo, setSimulated } from '../page-actions.ts'
 import { takeInsight, useInsight } from '../predictions/insight-store.ts'
-import { ownTextSettings } from '../run/dataset-settings.ts'
+import { ownTextSettings } from '../run/first-settings.ts'
 import { leaveReplay } from '../runs/replay.ts'
 import { atMostEvery } from '../session/at-most-every.ts'
-import { type LabState, offerUndo, useLab } from '../store.ts'
+import { type LabState, useLab } from '../store.ts'
 import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
 import { TabShelf } from './tab-shelf.ts'
 import { ownTextTexts } from './write-texts.ts'
@@ -69,8 +70,7 @@ function follow(state: LabState, before: ShownRoom | null): void {
   const collector = collectorIn(state.room, locked)
   if (collector && !(before && collectorIn(before, locked)) && !collects(state) && isFree(state)) joinIn(collector.name)
   // Whoever was alone has simulated workers. From now on, the others bring texts too.
-  else if (collects(state) && before?.tabs.length === 1 && state.room.tabs.length > 1 && !isActive(state.run))
-    useLab.setState({ simulated: false })
+  else if (collects(state) && before?.tabs.length === 1 && state.room.tabs.length > 1 && !isActive(state.run)) setSimulated(false)
 }
 
 /** Another tab that collects texts. In a locked room, only the host takes the others along. */
@@ -78,12 +78,10 @@ const collectorIn = ({ tabs }: ShownRoom, locked: boolean) =>
   tabs.find(({ self, host, passages }) => !self && passages !== null && (host || !locked))
 
 /** Would nothing be lost from the screen if this tab collected texts now? Settings are not, because that can be undone. A teacher takes everybody along anyway. */
-const isFree = ({ room, run, replay, lesson, composing, teaching }: LabState) =>
-  isSteered(room) || (!isActive(run) && (!replay || replay.example) && !lesson && !composing && !teaching)
+const isFree = ({ room, run, replay, lesson, composing, screen }: LabState) =>
+  isSteered(room) || (!isActive(run) && (!replay || replay.example) && !lesson && !composing && screen !== 'teach')
 
 function joinIn(name: string): void {
   leaveReplay()
-  const { draft, simulated, view, teaching } = useLab.getState()
-  useLab.setState({ draft: ownTextSettings, simulated: false, view: 'predictions', teaching: false })
-  offerUndo(ownTextTexts.joined(name), () => useLab.setState({ draft, simulated, view, teaching }))
+  changeWithUndo(useLab, { draft: ownTextSettings, simulated: false, view: 'predictions', screen: 'dashboard' }, ownTextTexts.joined(name))
 }

@@ -65,10 +65,9 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
 /** Takes this tab along when somebody starts another activity, wherever in the page it is. */
 function showItsScreen({ config, simulation }: ShownRun): void {
   if (simulation || config.dataset === 'own') return
-  useLab.setState(({ view, teaching }) => ({
-    front: false,
-    teaching: false,
-    view: teaching && isText(config.dataset) ? 'predictions' : view,
+  useLab.setState(({ view, screen }) => ({
+    screen: 'dashboard',
+    view: screen === 'teach' && isText(config.dataset) ? 'predictions' : view,
   }))
 }
 
@@ -94,7 +93,7 @@ function showLater(view: RunState | null): void {
 /** Puts the settings of the current run into the form, whoever started it. What was typed stays if it means the same. */
 function showInForm({ config, simulation }: ShownRun): void {
   // “Teach it together” chooses its own settings, which do not belong in the form.
-  if (config.dataset === 'own' && (!simulation || useLab.getState().teaching)) return
+  if (config.dataset === 'own' && (!simulation || useLab.getState().screen === 'teach')) return
   const { draft } = useLab.getState()
   const simulated = simulation !== null
   useLab.setState({ simulated })

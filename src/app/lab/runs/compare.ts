@@ -4,6 +4,7 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import type { ArchivedRun } from '../../record/runs/archive.ts'
 import { withChosen, withPrevious } from '../../record/runs/earlier-runs.ts'
 import { runTitle } from '../../record/runs/kept-run.ts'
+import { changeWithUndo } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
 import { metricsOf } from './kept-runs.ts'
 import { pastRunTexts } from './texts.ts'
@@ -21,6 +22,9 @@ export async function toggleComparison(run: ArchivedRun): Promise<void> {
 export function endComparison(id: string): void {
   useLab.setState(({ earlier }) => ({ earlier: earlier.filter((other) => other.id !== id) }))
 }
+
+/** Removes the lines of all earlier runs from the charts. Can be undone. */
+export const endComparisons = (): void => changeWithUndo(useLab, { earlier: [] }, chartTexts.runs.cleared)
 
 /**
  * Keeps the lines of the run on screen when the next one replaces it. If another run has to give way, or there is no room for this one, that is

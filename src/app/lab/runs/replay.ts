@@ -13,11 +13,11 @@ import { pastRunTexts } from './texts.ts'
  * @throws Error during a run
  */
 export function openReplay(kept: KeptRun, metrics: MetricsStore, insight: RecordedInsight | null, greeting?: 'example' | 'own run'): void {
-  const { run, metrics: shown, replay, metricsVersion } = useLab.getState()
+  const { run, metrics: shown, replay, metricsVersion, screen } = useLab.getState()
   if (isActive(run)) throw new Error(pastRunTexts.replay.busy)
   const cursor = new ReplayCursor(new Recording(metrics))
   useLab.setState({
-    front: false,
+    screen: screen === 'front' ? 'dashboard' : screen,
     run: replayedRun(kept),
     metrics: cursor.metrics,
     metricsVersion: metricsVersion + 1,

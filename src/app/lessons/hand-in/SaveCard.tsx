@@ -5,11 +5,11 @@ import { Card } from '../../base/widgets/Card.tsx'
 import type { LessonPlace } from '../../lab/lessons/place.ts'
 import { questionsOf } from '../../lab/lessons/schema.ts'
 import { enterStep } from '../../lab/lessons/visit.ts'
-import { offerUndo, useLab } from '../../lab/store.ts'
+import { useLab } from '../../lab/store.ts'
 import { download, fileNameOf } from '../../record/runs/export.ts'
 import { forgetStudent, useAnswers, useStudent } from './answers.ts'
 import { type HandIn, LONGEST_NAME } from './file.ts'
-import { useHandedIn } from './handed-in.ts'
+import { reachedName, useHandedIn } from './handed-in.ts'
 import { handInPage } from './page.ts'
 import type { Results } from './results.ts'
 import type { Row } from './rows.ts'
@@ -37,7 +37,7 @@ export function SaveCard({ place, rows, results }: Props) {
   useEffect(() => {
     if (!handsIn) return
     name.current?.focus()
-    useHandedIn.setState({ handsIn: false })
+    reachedName()
   }, [handsIn])
   const page = () => {
     const handIn: HandIn = {
@@ -78,7 +78,7 @@ export function SaveCard({ place, rows, results }: Props) {
         <Button variant="default" leftSection={<EyeIcon size={14} />} onClick={preview}>
           {words.preview}
         </Button>
-        <button type="button" className="plain" onClick={() => offerUndo(words.forgotten, forgetStudent(lesson))}>
+        <button type="button" className="plain" onClick={() => forgetStudent(lesson)}>
           {words.forget}
         </button>
       </Group>

@@ -2,6 +2,8 @@ import { useEffect } from 'react'
 import { create } from 'zustand'
 import { browserStorage } from '../../base/storage.ts'
 import { type Lesson, questionsOf } from '../../lab/lessons/schema.ts'
+import { offerUndo } from '../../lab/page-actions.ts'
+import { handInTexts } from './texts.ts'
 
 /*
  * What a student has written: answers, and the name below which they are handed in. The browser stores each text by itself, so that two tabs do not
@@ -50,14 +52,14 @@ export function useAnswers(lesson: Pick<Lesson, 'id'>): {
   }
 }
 
-/** Clears the name and the answers to a lesson, for the next student at this computer. Returns a function that brings them back. */
-export function forgetStudent(lesson: Lesson): () => void {
+/** Clears the name and the answers to a lesson, for the next student at this computer. Can be undone. */
+export function forgetStudent(lesson: Lesson): void {
   const keys = [NAME_KEY, ...questionsOf(lesson).map((question) => answerKey(lesson, question))]
   const before = keys.map((key) => [key, textIn(useTexts.getState(), key)] as const)
   for (const key of keys) write(key, '')
-  return () => {
+  offerUndo(handInTexts.save.forgotten, () => {
     for (const [key, text] of before) write(key, text)
-  }
+  })
 }
 
 /** The name of whoever hands in. */

@@ -46,9 +46,12 @@ export function openHandIn(): void {
   show({ handsIn: true })
 }
 
+/** Called once the field for the name has the focus. */
+export const reachedName = (): void => useHandedIn.setState({ handsIn: false })
+
 function show(changes: Partial<OpenedFiles>): void {
   useHandedIn.setState(({ asked }) => ({ ...changes, asked: asked + 1 }))
-  useLab.setState({ view: 'assignment', front: false, teaching: false })
+  useLab.setState({ view: 'assignment', screen: 'dashboard' })
 }
 
 export function closeCheck(): void {

@@ -3,6 +3,7 @@ import { isActive } from '../../base/state.ts'
 import type { LabActions } from '../../lab/actions.ts'
 import { placeOf } from '../../lab/lessons/class-lesson.ts'
 import { openLesson } from '../../lab/lessons/visit.ts'
+import { leaveFront } from '../../lab/page-actions.ts'
 import { keepRun, keptRuns } from '../../lab/runs/kept-runs.ts'
 import { useLab } from '../../lab/store.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -49,12 +50,12 @@ export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): vo
 
 async function takePart(shared: { id: string; code: string | null }, actions: Actions): Promise<void> {
   const place = placeOf({ ...shared, step: 0, trial: 0 })
-  const { lesson, run, teaching, room } = useLab.getState()
-  const isElsewhere = isActive(run) || teaching || (lesson !== null && lesson.lesson.id !== place?.lesson.id)
+  const { lesson, run, screen, room } = useLab.getState()
+  const isElsewhere = isActive(run) || screen === 'teach' || (lesson !== null && lesson.lesson.id !== place?.lesson.id)
   // Whoever is busy with something else is left alone, and so is a tab that sits out.
   if (!place || isElsewhere || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
   if (!lesson) openLesson(place.lesson, place.code)
-  useLab.setState({ front: false })
+  leaveFront()
   await runMissingRows(place.lesson, actions)
   const { tabs, sharedRows } = useLab.getState().room
   if (sharedRows && tabs.some(({ self, host }) => self && host)) actions.decide({ sharedRows: null })

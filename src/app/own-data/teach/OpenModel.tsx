@@ -4,14 +4,14 @@ import { useActions } from '../../lab/actions.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
-import { useTaught } from './taught-models.ts'
+import { openTaught } from './taught-models.ts'
 
 /** Opens a model from a file, to try it and to continue training from it. A room without classes gets those of the model. */
 export function OpenModel() {
   const { nameClass } = useActions()
   const open = async (trained: TrainedModel, name: string) => {
     if (isTextModel(trained.model)) throw new LabError('model', words.onlyPictures(trained.model))
-    useTaught.setState({ models: { together: trained, own: null, alone: null }, opened: { name, trained } })
+    openTaught(trained, name)
     if (useLab.getState().room.classes.length > 0) return
     for (const name of trained.classNames) await nameClass(keyFor(useLab.getState().room.classes, name), name)
   }

@@ -1,28 +1,12 @@
 import { Button, Group, Tooltip } from '@mantine/core'
 import { FileUpIcon, PencilIcon, UsersRoundIcon } from 'lucide-react'
-import type { Draft } from '../../../form/index.ts'
 import { isActive, isSteered } from '../../base/state.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { ownTextTexts, writingTexts } from '../../lab/own-data/write-texts.ts'
-import { ownTextSettings, textSettings } from '../../lab/run/dataset-settings.ts'
-import { leaveReplay } from '../../lab/runs/replay.ts'
+import { showScreen } from '../../lab/page-actions.ts'
+import { prepareWriting } from '../../lab/run/first-settings.ts'
 import { useLab } from '../../lab/store.ts'
-
-/** So few simulated workers learn words within two minutes on two cores. */
-const WRITERS = '4'
-/** With more simulated workers, one person would have to bring a lot of text. */
-const SHARING = '2'
-
-/** Prepares a run that learns from text, with simulated workers if this tab is alone. */
-function prepare(settings: Draft): void {
-  leaveReplay()
-  useLab.setState(({ simulated, room }) => ({
-    draft: settings,
-    simulated: simulated || room.tabs.length <= 1,
-    view: 'predictions',
-  }))
-}
 
 /**
  * Leads to “Teach it together”, “Write together” and people's own texts. A lesson needs the room for itself. In a room that another tab has locked, this
@@ -39,28 +23,18 @@ export function TeachCard() {
     <Card title={teachTexts.title} gap={6} className="teach-card">
       <p className="dim">{teachTexts.summary}</p>
       <Group gap={6}>
-        <Button variant="light" disabled={disabled} leftSection={<UsersRoundIcon />} onClick={() => useLab.setState({ teaching: true })}>
+        <Button variant="light" disabled={disabled} leftSection={<UsersRoundIcon />} onClick={() => showScreen('teach')}>
           {teachTexts.begin}
         </Button>
         {!steered && (
           <>
             <Tooltip label={writingTexts.togetherHint}>
-              <Button
-                variant="light"
-                disabled={disabled}
-                leftSection={<PencilIcon />}
-                onClick={() => prepare({ ...textSettings, workers: WRITERS })}
-              >
+              <Button variant="light" disabled={disabled} leftSection={<PencilIcon />} onClick={() => prepareWriting('speeches')}>
                 {writingTexts.together}
               </Button>
             </Tooltip>
             <Tooltip label={ownTextTexts.beginHint}>
-              <Button
-                variant="light"
-                disabled={disabled}
-                leftSection={<FileUpIcon />}
-                onClick={() => prepare({ ...ownTextSettings, workers: SHARING })}
-              >
+              <Button variant="light" disabled={disabled} leftSection={<FileUpIcon />} onClick={() => prepareWriting('own-texts')}>
                 {ownTextTexts.begin}
               </Button>
             </Tooltip>

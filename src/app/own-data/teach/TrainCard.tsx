@@ -10,7 +10,7 @@ import { friendsIn } from '../../lab/own-data/friends.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { latestResult } from '../../record/metrics/latest.ts'
-import { useTaught } from './taught-models.ts'
+import { forgetOpened, useTaught } from './taught-models.ts'
 import { adviceOn, pictureSizeIn, teachingRun } from './teaching-run.ts'
 
 /** The button that starts training, its progress, and what would improve the model. */
@@ -59,10 +59,7 @@ function Start({ onStart }: { onStart(): void }) {
       ? actions.startFrom(opened.trained, { ...config, model: opened.trained.model, startFrom: 'scratch', workers })
       : actions.start({ ...config, workers }, friendsIn(room).length > 0)
     // A refusal appears as a notice.
-    started.then(
-      () => useTaught.setState({ opened: null }),
-      () => {},
-    )
+    started.then(forgetOpened, () => {})
   }
   return (
     <>
@@ -77,7 +74,7 @@ function Start({ onStart }: { onStart(): void }) {
         {opened && (
           <p>
             {words.goesOn(opened.name)}{' '}
-            <button type="button" className="plain" onClick={() => useTaught.setState({ opened: null })}>
+            <button type="button" className="plain" onClick={forgetOpened}>
               {words.afresh}
             </button>
           </p>

@@ -23,6 +23,12 @@ interface Taught {
 
 export const useTaught = create<Taught>()(() => ({ models: null, aloneProgress: null, opened: null }))
 
+/** Shows a model from a file. The next training continues from it, unless it is forgotten before. */
+export const openTaught = (trained: TrainedModel, name: string): void =>
+  useTaught.setState({ models: { together: trained, own: null, alone: null }, opened: { name, trained } })
+
+export const forgetOpened = (): void => useTaught.setState({ opened: null })
+
 /** The answers of all models for one picture: a probability for each class. */
 export type Answers = Record<'together' | 'own' | 'alone', Float32Array | null>
 

@@ -5,6 +5,7 @@ import { friendsIn } from '../../lab/own-data/friends.ts'
 import { addPictures, countsOf, ownPicturesFor, useOwnPictures } from '../../lab/own-data/own-pictures.ts'
 import { TabShelf } from '../../lab/own-data/tab-shelf.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
+import { leaveFront, showScreen } from '../../lab/page-actions.ts'
 import { ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
 import type { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { addToLog, type LabState, useLab } from '../../lab/store.ts'
@@ -35,7 +36,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
   if (kept?.room === useLab.getState().room.name) {
     if (kept.models) bringBackModels(kept.models)
     // Somebody who has never trained would otherwise see the first screen instead of what they have drawn.
-    if (kept.classes.length > 0) useLab.setState({ front: false })
+    if (kept.classes.length > 0) leaveFront()
   }
   let due = false
   const report = () => {
@@ -83,7 +84,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     }
     // When somebody begins to teach, the other tabs of the room open “Teach it together” too.
     if (before.length === 0 && room.classes.length > 0 && isFree(state)) {
-      useLab.setState({ teaching: true })
+      showScreen('teach')
       addToLog('info', teachTexts.begun(room.classes.map(({ name }) => name)))
     }
   }

@@ -1,18 +1,15 @@
 import { Button, Group, NativeSelect, Slider, Textarea } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
-import { create } from 'zustand'
 import { trainedIn } from '../../../cluster/index.ts'
-import { isTextModel, LabError, messageOf, type TrainedModel, USUAL_TEMPERATURE } from '../../../engine/index.ts'
+import type { TrainedModel } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
-import { MOST_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
-import { addToLog } from '../../lab/store.ts'
-import { write } from '../../lab/worker/job-thread.ts'
 import { OpenModelButton } from '../OpenModelButton.tsx'
+import { chooseWriting, EVERYONE, OPENED, openWriter, startWriting, stopWriting, useWriting } from './writing-store.ts'
 
 interface Writer {
   value: string
@@ -40,12 +37,6 @@ function useWriters(run: ShownRun | null): Writer[] {
   return writers
 }
 
-/** Opens a model of text from a file, to write with it. */
-function open(trained: TrainedModel, name: string): void {
-  if (!isTextModel(trained.model)) throw new LabError('model', words.onlyTexts(trained.model))
-  useWriting.setState({ opened: { name, trained }, chosen: OPENED })
-}
-
 /** Lets a model continue what people type: one of the run, or from a file. */
 export function WriteCard({ run }: { run: ShownRun | null }) {
   const { beginning: typed, text, isWriting, chosen } = useWriting()
@@ -55,7 +46,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
     return (
       <Group gap="8px 14px">
         {run?.phase === 'replay' && <p className="dim">{words.replayed}</p>}
-        <OpenModelButton onOpen={open} />
+        <OpenModelButton onOpen={openWriter} />
       </Group>
     )
   const beginning = typed ?? (run?.config.dataset === 'own-texts' ? '' : words.example)
@@ -69,7 +60,7 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
         minRows={1}
         maxRows={6}
         value={beginning}
-        onChange={(event) => useWriting.setState({ beginning: event.currentTarget.value })}
+        onChange={(event) => chooseWriting({ beginning: event.currentTarget.value })}
       />
       <Group gap="8px 14px">
         {/* One button, so that the focus stays where it is. */}
@@ -84,11 +75,11 @@ export function WriteCard({ run }: { run: ShownRun | null }) {
           <NativeSelect
             aria-label={words.model}
             value={writer.value}
-            onChange={(event) => useWriting.setState({ chosen: event.currentTarget.value })}
+            onChange={(event) => chooseWriting({ chosen: event.currentTarget.value })}
             data={writers.map(({ value, label }) => ({ value, label }))}
           />
         )}
-        <OpenModelButton onOpen={open} />
+        <OpenModelButton onOpen={openWriter} />
         <Temperature />
       </Group>
       {text && (
@@ -117,56 +108,11 @@ function Temperature() {
         max={1.5}
         step={0.1}
         value={temperature}
-        onChange={(temperature) => useWriting.setState({ temperature })}
+        onChange={(temperature) => chooseWriting({ temperature })}
         thumbLabel={words.temperature}
         thumbValueText={temperature.toFixed(1)}
       />
       <HelpMark label={words.temperature} help={words.temperatureHelp} />
     </div>
   )
-}
-
-/** What people have typed and a model has continued. It stays while they look at other views. */
-interface Writing {
-  /** null until they type one */
-  beginning: string | null
-  temperature: number
-  /** null before the first text */
-  text: { beginning: string; continued: string } | null
-  isWriting: boolean
-  /** a model from a file */
-  opened: { name: string; trained: TrainedModel } | null
-  /** which of the models writes, as in WriteCard */
-  chosen: string
-}
-
-/** Choices of a model, besides the ranks of workers. */
-const [EVERYONE, OPENED] = ['everyone', 'opened']
-
-const useWriting = create<Writing>()(() => ({
-  beginning: null,
-  temperature: USUAL_TEMPERATURE,
-  text: null,
-  isWriting: false,
-  opened: null,
-  chosen: EVERYONE,
-}))
-
-let stopping = new AbortController()
-
-const stopWriting = (): void => stopping.abort()
-
-/** Lets a model continue a beginning, in another way each time. */
-async function startWriting(trained: TrainedModel, beginning: string): Promise<void> {
-  const { temperature } = useWriting.getState()
-  stopping = new AbortController()
-  useWriting.setState({ text: { beginning, continued: '' }, isWriting: true })
-  const add = (word: string) => useWriting.setState(({ text }) => ({ text: { beginning, continued: (text?.continued ?? '') + word } }))
-  const [seed] = crypto.getRandomValues(new Uint32Array(1))
-  try {
-    await write({ trained, beginning, temperature, seed, most: MOST_CHARACTERS }, add, stopping.signal)
-  } catch (error) {
-    addToLog('error', words.failed(messageOf(error)))
-  }
-  useWriting.setState({ isWriting: false })
 }

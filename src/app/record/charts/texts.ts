@@ -44,6 +44,7 @@ export const chartTexts = {
       `“${name}” is not in the charts, because you are already comparing six runs. Remove one under Runs to add it.`,
     remove: (name: string) => `Remove “${name}” from the charts`,
     clear: 'Clear',
+    cleared: 'The earlier runs are gone from the charts.',
     clearHint: 'Remove earlier runs from the charts',
     same: 'same settings',
     switch: { true: 'on', false: 'off' },

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { checkDraft, recipeIn, recipes, withRecipe } from '../../../form/index.ts'
-import { textSettings, withField } from './dataset-settings.ts'
+import { textSettings, withField } from './first-settings.ts'
 
 it('brings settings that learn when text is chosen, and takes them back with it', () => {
   const before = { workers: '6', learningRate: '0.05', model: 'vit' }

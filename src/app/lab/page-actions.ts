@@ -1,0 +1,69 @@
+/*
+ * What a person can do that concerns only this page, with one name for each. What needs the room or the training worker is in `actions.ts`, and
+ * the actions of a feature lie beside its store. An action that takes something away offers to undo that.
+ */
+
+import type { StoreApi } from 'zustand'
+import type { AlgorithmConfig } from '../../engine/index.ts'
+import { type Draft, draftOf } from '../../form/index.ts'
+import { pageTexts } from '../base/texts/page.ts'
+import type { XAxis } from '../record/charts/rows.ts'
+import type { Smoothing } from '../record/metrics/smoothing.ts'
+import type { KeptRun } from '../record/runs/kept-run.ts'
+import { withField } from './run/first-settings.ts'
+import { addToLog, type ScreenName, useLab, type ViewName } from './store.ts'
+
+const set = useLab.setState
+
+export const showScreen = (screen: ScreenName): void => set({ screen })
+/** Shows the dashboard in place of the first screen. Whoever is teaching goes on with that. */
+export const leaveFront = (): void => set(({ screen }) => (screen === 'front' ? { screen: 'dashboard' } : {}))
+export const showView = (view: ViewName): void => set({ view })
+export const showComposer = (composing: boolean): void => set({ composing })
+export const showAllControls = (allControls: boolean): void => set({ allControls })
+export const showWhy = (asksWhy: boolean): void => set({ asksWhy })
+export const dismissNotice = (): void => set({ notice: null })
+export const dismissUrlProblems = (): void => set({ urlProblems: [] })
+
+export const setDraft = (draft: Draft): void => set({ draft })
+export const setField = (path: string, value: string | boolean): void => set(({ draft }) => ({ draft: withField(draft, path, value) }))
+export const setSimulated = (simulated: boolean): void => set({ simulated })
+export const setCores = (cores: number): void => set({ cores })
+export const setAxis = (xAxis: XAxis): void => set({ xAxis })
+export const setSmoothing = (smoothing: Smoothing): void => set({ smoothing })
+/** Remembers the method from which somebody makes a rule of their own. */
+export const changeMethod = (changedFrom: AlgorithmConfig): void => set({ changedFrom })
+
+/** Puts the settings of an earlier run into the form. */
+export function takeSettings({ config, simulated }: Pick<KeptRun, 'config' | 'simulated'>): void {
+  const { workers, ...draft } = draftOf(config)
+  // In a room, the number of workers is the number of tabs.
+  set({ draft: simulated ? { ...draft, workers } : draft, simulated })
+}
+
+/** Tells the user what has just been done, with a button that takes it back. */
+export function offerUndo(text: string, undo: () => void): void {
+  addToLog('info', text)
+  set({ notice: { atMs: Date.now(), level: 'info', text, way: { label: pageTexts.undo, go: undo } } })
+}
+
+/** Changes fields of a store, says so, and offers to bring back what they held. */
+export function changeWithUndo<State extends object>(store: StoreApi<State>, changes: Partial<State>, told: string): void {
+  const before = Object.entries(store.getState()).filter(([field]) => field in changes)
+  store.setState(changes)
+  offerUndo(told, () => store.setState(Object.fromEntries(before) as Partial<State>))
+}
+
+/** Removes an item from a list in a store, says so, and offers to put it back. What happens to the other items meanwhile stays. */
+export function removeWithUndo<Field extends string, Item, State extends Record<Field, readonly Item[]>>(
+  store: StoreApi<State>,
+  field: Field,
+  item: Item,
+  told: string,
+): void {
+  const place = store.getState()[field].indexOf(item)
+  if (place < 0) return
+  const change = (changed: (items: readonly Item[]) => Item[]) => store.setState((state) => ({ ...state, [field]: changed(state[field]) }))
+  change((items) => items.toSpliced(place, 1))
+  offerUndo(told, () => change((items) => items.toSpliced(place, 0, item)))
+}
