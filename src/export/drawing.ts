@@ -19,13 +19,29 @@ export interface Drawing {
   shapes: readonly Shape[]
 }
 
+export const lineOf = (color: string, width: number, ...points: Point[]): Shape => ({ kind: 'line', points, color, width })
+
+export const textAt = (text: string, at: Point, size: number, anchor: Anchor = 'middle'): Shape => ({
+  kind: 'text',
+  at,
+  text,
+  size,
+  anchor,
+})
+
+/** A rectangle between two opposite corners. */
+export function boxOf(color: string, [left, top]: Point, [right, bottom]: Point): Shape {
+  const corner = (x: number, y: number): Point => [x, y]
+  return { kind: 'area', color, points: [corner(left, top), corner(right, top), corner(right, bottom), corner(left, bottom)] }
+}
+
 /** The width of an area's outline. */
 export const EDGE_WIDTH = 0.7
 
 /** Writes a drawing as SVG. Its texts stay texts, which drawing programs can change. */
 export function svgOf({ title, width, height, shapes }: Drawing): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}pt" height="${height}pt" viewBox="0 0 ${width} ${height}" font-family="Helvetica, Arial, sans-serif">
-<title>${escaped(title)}</title>
+<title>${escapeText(title)}</title>
 <rect width="100%" height="100%" fill="#fff"/>
 ${shapes.map(elementOf).join('\n')}
 </svg>
@@ -45,7 +61,7 @@ function elementOf(shape: Shape): string {
     case 'text': {
       const [x, y] = shape.at.map(rounded)
       const place = shape.upwards ? `transform="translate(${x} ${y}) rotate(-90)"` : `x="${x}" y="${y}"`
-      return `<text ${place} font-size="${shape.size}" text-anchor="${shape.anchor}">${escaped(shape.text)}</text>`
+      return `<text ${place} font-size="${shape.size}" text-anchor="${shape.anchor}">${escapeText(shape.text)}</text>`
     }
     default:
       return shape satisfies never
@@ -57,10 +73,11 @@ const pathOf = (points: readonly Point[]) => `M${points.map((point) => point.map
 /** Hundredths of a point are finer than any printer. */
 export const rounded = (length: number): number => Math.round(100 * length) / 100
 
-/** Text for XML, which forbids control characters. */
-const escaped = (text: string) =>
-  text
-    .replace(/(?![\n\t])\p{Cc}/gu, '')
-    .replaceAll('&', '&amp;')
-    .replaceAll('<', '&lt;')
-    .replaceAll('>', '&gt;')
+const entities: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
+
+/** Characters that XML 1.0 does not allow, not even as entities. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the expression is meant to match control characters
+const forbidden = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g
+
+/** Escapes text for HTML and SVG, between tags or in a quoted attribute. Names and messages may come from anybody. */
+export const escapeText = (text: string): string => text.replace(forbidden, '').replace(/[&<>"']/g, (character) => entities[character])

@@ -1,6 +1,6 @@
-import { type Drawing, type Point, rounded, type Shape } from './drawing.ts'
+import { type Drawing, lineOf, type Point, rounded, type Shape, textAt } from './drawing.ts'
 import { widthOf } from './font.ts'
-import { niceTicks } from './ticks.ts'
+import { niceTicks, placeOn } from './ticks.ts'
 
 /*
  * Draws curves for paper: as wide as a column, with letters that can be read at that size, and lines that differ in color, dashes and marks, so that
@@ -75,7 +75,7 @@ const marks = [polygon(20), polygon(4, 0.5), polygon(3), polygon(4)].map((outlin
 )
 
 /** How a line looks, by its place in the figure. */
-function lookOf(line: number) {
+export function lookOf(line: number) {
   const color = colors[line % colors.length]
   const outline = marks[line % marks.length]
   const isHollow = Math.floor(line / marks.length) % 2 === 1
@@ -109,48 +109,23 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
     bottom - up.at(value) * (bottom - top),
   ]
 
-  const grid = up.ticks.flatMap((tick): Shape[] => {
+  const grid = up.ticks.flatMap((tick) => {
     const height = bottom - up.at(tick) * (bottom - top)
     return [
-      {
-        kind: 'line',
-        points: [
-          [left, height],
-          [right, height],
-        ],
-        color: GRID,
-        width: 0.5,
-      },
-      { kind: 'text', at: [left - 3, height + 0.35 * SMALL_LETTERS], text: tickText(tick), size: SMALL_LETTERS, anchor: 'end' },
+      lineOf(GRID, 0.5, [left, height], [right, height]),
+      textAt(tickText(tick), [left - 3, height + 0.35 * SMALL_LETTERS], SMALL_LETTERS, 'end'),
     ]
   })
-  const foot = across.ticks.flatMap((tick): Shape[] => {
+  const foot = across.ticks.flatMap((tick) => {
     const place = left + across.at(tick) * (right - left)
     return [
-      {
-        kind: 'line',
-        points: [
-          [place, bottom],
-          [place, bottom + 2.5],
-        ],
-        color: INK,
-        width: 0.6,
-      },
-      { kind: 'text', at: [place, bottom + 4 + SMALL_LETTERS], text: tickText(tick), size: SMALL_LETTERS, anchor: 'middle' },
+      lineOf(INK, 0.6, [place, bottom], [place, bottom + 2.5]),
+      textAt(tickText(tick), [place, bottom + 4 + SMALL_LETTERS], SMALL_LETTERS),
     ]
   })
   const labels: Shape[] = [
-    {
-      kind: 'line',
-      points: [
-        [left, top],
-        [left, bottom],
-        [right, bottom],
-      ],
-      color: INK,
-      width: 0.6,
-    },
-    { kind: 'text', at: [(left + right) / 2, bottom + 6 + SMALL_LETTERS + LETTERS], text: x.label, size: LETTERS, anchor: 'middle' },
+    lineOf(INK, 0.6, [left, top], [left, bottom], [right, bottom]),
+    textAt(x.label, [(left + right) / 2, bottom + 6 + SMALL_LETTERS + LETTERS], LETTERS),
     { kind: 'text', at: [LETTERS - 1, (top + bottom) / 2], text: y.label, size: LETTERS, anchor: 'middle', upwards: true },
   ]
   const bands = lines.flatMap(({ points }, i): Shape[] => {
@@ -165,10 +140,8 @@ export function drawFigure({ title, x, y, lines }: Figure, width: number): Drawi
   const drawn = lines.flatMap(({ points }, i): Shape[] => {
     const { color, dash, markAt } = lookOf(i)
     const places = points.map((point) => placeOf(point, point.y))
-    const texts = points.flatMap(({ label }, at): Shape[] =>
-      label
-        ? [{ kind: 'text', at: [places[at][0], places[at][1] + 5 + SMALL_LETTERS], text: label, size: SMALL_LETTERS, anchor: 'middle' }]
-        : [],
+    const texts = points.flatMap(({ label }, at) =>
+      label ? textAt(label, [places[at][0], places[at][1] + 5 + SMALL_LETTERS], SMALL_LETTERS) : [],
     )
     // Each line has its marks elsewhere, because those of curves that meet would cover each other.
     const every = Math.ceil(points.length / MARKS)
@@ -192,10 +165,9 @@ function axisOf(values: readonly number[], { log, count, isTight }: { log: boole
   const [min, max] = [Math.min(...values), Math.max(...values)]
   const { domain, ticks } = log && min < max ? { domain: [min, max], ticks: logTicks(min, max) } : niceTicks({ min, max }, { log, count })
   const [low, high] = isTight && max > domain[0] ? [domain[0], max] : domain
-  const scale = log ? Math.log10 : (value: number) => value
   return {
     ticks: ticks.filter((tick) => tick <= high),
-    at: (value: number) => (scale(Math.min(high, Math.max(low, value))) - scale(low)) / (scale(high) - scale(low)),
+    at: (value: number) => placeOn([low, high], log, Math.min(high, Math.max(low, value))),
   }
 }
 
@@ -230,20 +202,8 @@ function legendOf(lines: readonly FigureLine[], width: number): { shapes: Shape[
     x += space + GAP
     const { color, dash, markAt } = lookOf(i)
     const middle = y - 0.33 * LETTERS
-    return [
-      {
-        kind: 'line',
-        points: [
-          [from, middle],
-          [from + SAMPLE, middle],
-        ],
-        color,
-        width: LINE,
-        dash,
-      },
-      markAt([from + SAMPLE / 2, middle]),
-      { kind: 'text', at: [from + SAMPLE + 4, y], text, size: LETTERS, anchor: 'start' },
-    ]
+    const sample = { ...lineOf(color, LINE, [from, middle], [from + SAMPLE, middle]), dash }
+    return [sample, markAt([from + SAMPLE / 2, middle]), textAt(text, [from + SAMPLE + 4, y], LETTERS, 'start')]
   })
   return { shapes, height: y + 3 }
 }

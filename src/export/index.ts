@@ -9,8 +9,8 @@ export {
   usualSheetForm,
   workerTable,
 } from './csv.ts'
-export { svgOf } from './drawing.ts'
-export { drawFigure, type Figure, figureWidths, MOST_LINES } from './figure.ts'
+export { boxOf, type Drawing, escapeText, lineOf, type Shape, svgOf, textAt } from './drawing.ts'
+export { drawFigure, type Figure, figureWidths, lookOf, MOST_LINES } from './figure.ts'
 export { loadFont, printable } from './font.ts'
 export {
   axisLabelOf,
@@ -29,4 +29,4 @@ export {
 } from './methods.ts'
 export { notebookOfRun, notebookOfSweep } from './notebook.ts'
 export { pdfOf } from './pdf.ts'
-export { type AxisTicks, niceTicks } from './ticks.ts'
+export { type AxisTicks, niceTicks, placeOn } from './ticks.ts'

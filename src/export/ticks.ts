@@ -15,6 +15,12 @@ export function niceTicks(
   return log ? logTicks(min, max) : linearTicks(min, max, count, fromZero)
 }
 
+/** Where a value is on an axis, from 0 at its beginning to 1 at its end. */
+export function placeOn([low, high]: readonly number[], log: boolean, value: number): number {
+  const scale = log ? Math.log10 : (value: number) => value
+  return (scale(value) - scale(low)) / (scale(high) - scale(low))
+}
+
 function linearTicks(min: number, max: number, count: number, fromZero: boolean): AxisTicks {
   // Flat lines, and lines that would fill most of the height anyway, look best above zero.
   const low = min >= 0 && (fromZero || min < max * 0.7 || max - min < max * 0.01) ? 0 : min

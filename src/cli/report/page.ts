@@ -24,8 +24,7 @@ import {
   type WantedSettings,
 } from '../paper/index.ts'
 import { estimateText, markdownTable, type SweepPlan, settingNames, settingsText, settingText, type TableRow } from '../sweep/index.ts'
-import { differencesSvg } from './figure.ts'
-import { mapSvg } from './map-figure.ts'
+import { drawDifferences, drawMap } from './drawings.ts'
 
 export interface ReportedSweep {
   summary: SweepSummary
@@ -65,8 +64,8 @@ export function reportOf(
   const claimed = sections.filter(({ claim }) => claim)
   const figures = new Map(
     sections.flatMap(({ maps, compared, curves, sweep: { summary } }) => [
-      ...maps.map((one): [string, string] => [mapFile(summary.name, one), mapSvg(one)]),
-      ...(compared.length > 0 ? [[`${summary.name}.svg`, differencesSvg(compared)] as [string, string]] : []),
+      ...maps.map((one): [string, string] => [mapFile(summary.name, one), svgOf(drawMap(one))]),
+      ...(compared.length > 0 ? [[`${summary.name}.svg`, svgOf(drawDifferences(compared))] as [string, string]] : []),
       ...(curves ? [[`${summary.name}.svg`, svgOf(drawFigure(curves.figure, figureWidths.page))] as [string, string]] : []),
     ]),
   )

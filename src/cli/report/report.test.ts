@@ -79,7 +79,7 @@ it('says what holds, and leaves alone what was written by hand', async () => {
   // The runs of 2 workers have 625 steps, one more than 156 rounds of 4. Those of 4 and 8 workers end with a round.
   expect(text.match(/^\| [1248] .* \* \|/gm)).toEqual([expect.stringMatching(/^\| 2 +\| 0.004 +\| 4 /)])
   expect(text).toContain('These runs end in the middle of a round.')
-  expect(await readFile(path.join(folder, 'figures/pr-sgd-minutes.svg'), 'utf8')).toMatch(/^<svg .*<circle /s)
+  expect(await readFile(path.join(folder, 'figures/pr-sgd-minutes.svg'), 'utf8')).toMatch(/^<svg .*>2 workers .*Z" fill="#0072b2"/s)
 
   await writeFile(page, `# By hand\n${text.slice(text.indexOf('\n'))}\n## Also by hand\n`)
   await writeReport(page, await sweepsIn(path.join(folder, 'pr-sgd-minutes')))

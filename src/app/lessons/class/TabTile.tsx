@@ -8,6 +8,7 @@ import { classTexts } from '../../lab/class/texts.ts'
 import { useRateText } from '../../lab/metrics/use-rate-text.ts'
 import { writingTexts } from '../../lab/own-data/write-texts.ts'
 import { useLab } from '../../lab/store.ts'
+import { linePath } from '../../record/charts/drawing/line-path.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { WorkerMetrics } from '../../record/metrics/metrics-store.ts'
 import { lossCurve } from './loss-curve.ts'
@@ -140,12 +141,12 @@ function Sparkline({ values, name, color }: { values: number[]; name: string; co
   if (values.length < 2) return <span className="sparkline" />
   const high = Math.max(...values)
   const span = Math.max(high - Math.min(...values), 1e-9)
-  const points = values.map((value, i) => `${(100 * i) / (values.length - 1)},${1 + (18 * (high - value)) / span}`)
+  const points = values.map((value, i) => [(100 * i) / (values.length - 1), 1 + (18 * (high - value)) / span] as const)
   const label = classTexts.loss(name, formatNumber(values[0]), formatNumber(values[values.length - 1]))
   return (
     <svg className="sparkline" viewBox="0 0 100 20" preserveAspectRatio="none" role="img" aria-label={label}>
       <title>{label}</title>
-      <polyline points={points.join(' ')} style={{ stroke: color }} />
+      <path d={linePath(points)} style={{ stroke: color }} />
     </svg>
   )
 }

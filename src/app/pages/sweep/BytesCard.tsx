@@ -1,5 +1,5 @@
 import { useElementSize } from '@mantine/hooks'
-import { axisLabelOf, niceTicks } from '../../../export/index.ts'
+import { axisLabelOf, niceTicks, placeOn } from '../../../export/index.ts'
 import { formatPercent, formatPlace } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -46,8 +46,7 @@ function Drawing({ curves, size, area }: { curves: SweepCurve[]; size: Size; are
   const tops = curves.flatMap(({ row, points }) => [row.accuracy?.interval?.[1] ?? 0, ...points.map(({ mean }) => mean)])
   const across = niceTicks({ min: Math.min(...megabytes), max: Math.max(...megabytes) }, { log: true, count: 5 })
   const up = niceTicks({ min: 0, max: Math.min(100, 100 * Math.max(...tops)) }, { log: false, count: 5, fromZero: true })
-  const [low, high] = across.domain.map(Math.log10)
-  const x = (megabytes: number) => (area.width * (Math.log10(megabytes) - low)) / (high - low)
+  const x = (megabytes: number) => area.width * placeOn(across.domain, true, megabytes)
   // Confidence intervals from Student's t can go beyond 0 and 100 %.
   const y = (fraction: number) => area.height * (1 - (100 * Math.min(1, Math.max(0, fraction))) / up.domain[1])
   return (

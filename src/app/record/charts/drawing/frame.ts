@@ -1,4 +1,4 @@
-import { type AxisTicks, niceTicks } from '../../../../export/index.ts'
+import { type AxisTicks, niceTicks, placeOn } from '../../../../export/index.ts'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
 
@@ -40,8 +40,6 @@ export function frameOf(
   const last = Math.max(0, ...[rows, ...earlier.map(({ points }) => points)].map((line) => line.at(-1)?.x ?? 0))
   const across = niceTicks({ min: 0, max: last }, { log: false, count: 5 })
   const end = last || 1
-  const scale = log ? (value: number) => Math.log10(Math.max(value, foot)) : (value: number) => value
-  const [bottom, top] = [scale(foot), scale(high)]
   const placeOf = (place: number) => (width * place) / end
   return {
     width,
@@ -50,7 +48,7 @@ export function frameOf(
     x: { domain: [0, end], ticks: across.ticks.filter((tick) => tick <= last), log: false },
     y: { domain: [foot, high], ticks: hasZero ? [foot, ...ticks] : ticks, log, zeroAt: hasZero ? foot : undefined },
     point: (place, value) => {
-      const at = value === undefined ? Number.NaN : height * (1 - (scale(value) - bottom) / (top - bottom))
+      const at = value === undefined ? Number.NaN : height * (1 - placeOn([foot, high], log, log ? Math.max(value, foot) : value))
       return Number.isFinite(at) ? [placeOf(place), at] : null
     },
   }

@@ -1,4 +1,4 @@
-import { escapeText } from './escape.ts'
+import { escapeText } from '../../../../export/index.ts'
 import { REPORT_STYLE } from './report-style.ts'
 
 /* Parts of the pages that people take along: a single file, which needs no script, no other file and no network. */
