@@ -4,9 +4,9 @@ import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { pageTexts } from './base/texts/page.ts'
 import { Failed, Part } from './base/widgets/Part.tsx'
-import { tellStrayErrors } from './lab/session/stray-errors.ts'
 import { automationOf } from './session/automation.ts'
 import { startSession } from './session/session.ts'
+import { tellStrayErrors } from './session/stray-errors.ts'
 import { App } from './shell/App.tsx'
 
 const element = document.getElementById('app')

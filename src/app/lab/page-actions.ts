@@ -9,7 +9,7 @@ import { type Draft, draftOf } from '../../form/index.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
-import type { KeptRun } from '../record/runs/kept-run.ts'
+import type { KeptRun } from '../record/past-runs/kept-run.ts'
 import { withField } from './run/first-settings.ts'
 import { addToLog, type ScreenName, useLab, type ViewName } from './store.ts'
 

@@ -9,8 +9,8 @@ import { fewNames, freeTabs } from '../record/cluster-view.ts'
 import { isAgreement, latestResult } from '../record/metrics/latest.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { shardTexts } from '../record/shard-texts.ts'
+import { pastRunTexts } from './past-runs/texts.ts'
 import { checkRun, simulatedWorkers, tabWorkers } from './run/check-run.ts'
-import { pastRunTexts } from './runs/texts.ts'
 import type { LabState } from './store.ts'
 
 type ShownLab = Pick<LabState, 'room' | 'run' | 'metrics' | 'draft' | 'simulated'> & Partial<Pick<LabState, 'replay' | 'lesson'>>

@@ -6,8 +6,8 @@ import type { LinkBytes, LogEntry, Meeting, Notice, ReachView, ShownRoom, ShownR
 import type { XAxis } from '../record/charts/rows.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
-import type { EarlierRun } from '../record/runs/earlier-runs.ts'
-import type { Replay } from '../record/runs/replay-state.ts'
+import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
+import type { Replay } from '../record/past-runs/replay-state.ts'
 import type { LessonPlace } from './lessons/place.ts'
 
 /** What fills the page: the first screen, the dashboard, or “Teach it together”. */

@@ -16,7 +16,7 @@ import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
 import { runTexts } from '../lab/run/texts.ts'
 import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
-import { differenceText } from '../record/runs/difference.ts'
+import { differenceText } from '../record/past-runs/difference.ts'
 import { composedIssue } from './composed-field.ts'
 import {
   type ComposedRun,

@@ -1,11 +1,11 @@
 import { decodeText, messageOf } from '../../engine/index.ts'
+import { download, fileNameOf } from '../base/download.ts'
 import { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
 import type { LessonInput } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront } from '../lab/page-actions.ts'
 import { addToLog } from '../lab/store.ts'
-import { download, fileNameOf } from '../record/runs/export.ts'
 
 /** Is this the kind of file in which the composer saves lessons? */
 export const isLessonFile = ({ name }: Pick<File, 'name'>): boolean => /\.json$/i.test(name)

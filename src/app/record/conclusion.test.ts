@@ -4,7 +4,7 @@ import { simulate } from '../../cluster/index.ts'
 import { chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { conclusion, type EarlierResult, type EndedRun } from './conclusion.ts'
 import { storeOf } from './metrics/store.fixture.ts'
-import { figuresOf } from './runs/kept-run.ts'
+import { figuresOf } from './past-runs/kept-run.ts'
 
 interface Numbers {
   /** accuracy of each worker's own model */

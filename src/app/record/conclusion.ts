@@ -17,8 +17,8 @@ import { atStep, inPassages, stepsText } from '../base/texts/index.ts'
 import { fewNames } from './cluster-view.ts'
 import { isAgreement, latestByClass, latestResult } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
-import { changeText, onlyDifference } from './runs/difference.ts'
-import { figuresOf, type KeptRun, type RunEnd, type RunFigures } from './runs/kept-run.ts'
+import { changeText, onlyDifference } from './past-runs/difference.ts'
+import { figuresOf, type KeptRun, type RunEnd, type RunFigures } from './past-runs/kept-run.ts'
 
 /** A run that is over, with all of its metrics. */
 export interface EndedRun {

@@ -13,7 +13,7 @@ import { leaveFront } from '../lab/page-actions.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
-import { endOf } from '../record/runs/kept-run.ts'
+import { endOf } from '../record/past-runs/kept-run.ts'
 import { simulatesForScripts } from './first-visit.ts'
 import type { Session } from './session.ts'
 

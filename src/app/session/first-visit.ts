@@ -2,11 +2,11 @@ import { isOwnData } from '../../engine/index.ts'
 import { isActive } from '../base/state.ts'
 import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
+import { keptRuns, recordingOf, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
+import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
 import { areUnchosen, greetWith, isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
-import { keptRuns, recordingOf, useKeptRuns } from '../lab/runs/kept-runs.ts'
-import { leaveReplay, openReplay } from '../lab/runs/replay.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
-import type { ArchivedRun } from '../record/runs/archive.ts'
+import type { ArchivedRun } from '../record/past-runs/archive.ts'
 
 /** Set once this browser has trained. */
 const TRAINED_KEY = 'tabswarm-has-trained'
@@ -71,7 +71,7 @@ export async function greet(address: URL): Promise<void> {
     stop()
     if (room.tabs.length > 1) return
     hideFromCompany()
-    import('../dashboard/runs/example/example.ts')
+    import('../dashboard/past-runs/example/example.ts')
       .then(({ showExample }) => showExample())
       .catch((error: unknown) => addToLog('info', `The example cannot be shown: ${error instanceof Error ? error.message : String(error)}`))
   })

@@ -12,28 +12,28 @@ import { enterStep } from '../lab/lessons/visit.ts'
 import { ownImagesFor } from '../lab/own-data/own-images.ts'
 import { keepOwnTexts, takeWriter } from '../lab/own-data/share-own-texts.ts'
 import { setCores } from '../lab/page-actions.ts'
+import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
+import { keepRuns } from '../lab/past-runs/keep-runs.ts'
 import { takeInsight } from '../lab/predictions/insight-store.ts'
 import { keepConnections } from '../lab/room/connections.ts'
 import { privateRoom } from '../lab/room/private-room.ts'
 import { canReachOthers, keepRoomOnScreen, showLinks } from '../lab/room/room-on-screen.ts'
+import { watchDatasets } from '../lab/run/data-sets.ts'
 import { keepRunOnScreen } from '../lab/run/run-on-screen.ts'
 import { SimulatedRun } from '../lab/run/simulated-run.ts'
-import { watchInterrupted } from '../lab/runs/interrupted.ts'
-import { keepRuns } from '../lab/runs/keep-runs.ts'
-import { keepAddress, typedBefore, writeSecret } from '../lab/session/address.ts'
-import { watchDatasets } from '../lab/session/data-sets.ts'
-import { narrate } from '../lab/session/narrator.ts'
-import { keepTitle } from '../lab/session/page-title.ts'
-import { PageWorker } from '../lab/session/page-worker.ts'
-import { loadSettings } from '../lab/session/settings.ts'
 import { addToLog, useLab } from '../lab/store.ts'
+import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
 import { keepClassLesson } from '../lessons/follow-class.ts'
 import { keepSharedRows } from '../lessons/hand-in/share-rows.ts'
 import { keepTeaching, takeShared } from '../own-data/teach/teaching.ts'
 import { keepTextSamples } from '../own-data/write/text-samples.ts'
+import { keepAddress, typedBefore, writeSecret } from './address.ts'
 import { greet } from './first-visit.ts'
+import { narrate } from './narrator.ts'
+import { keepTitle } from './page-title.ts'
 import { keepScreenOn } from './screen-lock.ts'
+import { loadSettings } from './settings.ts'
 
 export interface Session {
   actions: Actions
@@ -154,7 +154,7 @@ function takeEvent(event: WorkerEvent, tab: Tab): void {
 /** Returns null in browsers without shared workers, and where site data is blocked, because none can start there. */
 function openSwitchboard(): MessagePort | null {
   if (typeof SharedWorker !== 'function' || !keepsData()) return null
-  return new SharedWorker(new URL('../lab/worker/switchboard.ts', import.meta.url), { type: 'module' }).port
+  return new SharedWorker(new URL('../lab/threads/switchboard.ts', import.meta.url), { type: 'module' }).port
 }
 
 /** Tells the room when this page is hidden and when it closes. */

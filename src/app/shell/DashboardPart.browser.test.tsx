@@ -1,11 +1,11 @@
 import { createRoot } from 'react-dom/client'
 import { expect, it, vi } from 'vitest'
 import { stepEvent } from '../../cluster/events.fixture.ts'
-import { openReplay } from '../lab/runs/replay.ts'
+import { openReplay } from '../lab/past-runs/replay.ts'
 import { useLab } from '../lab/store.ts'
 import { storeOf } from '../record/metrics/store.fixture.ts'
-import { finishedRun } from '../record/runs/finished-run.fixture.ts'
-import { keptRunOf } from '../record/runs/kept-run.ts'
+import { finishedRun } from '../record/past-runs/finished-run.fixture.ts'
+import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import { DashboardPart } from './DashboardPart.tsx'
 
 /** A part that cannot draw a run without workers. */

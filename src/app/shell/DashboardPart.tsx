@@ -1,8 +1,8 @@
 import type { ReactNode } from 'react'
 import { useShallow } from 'zustand/react/shallow'
 import { Part, type WayOn } from '../base/widgets/Part.tsx'
-import { leaveReplay } from '../lab/runs/replay.ts'
-import { pastRunTexts } from '../lab/runs/texts.ts'
+import { leaveReplay } from '../lab/past-runs/replay.ts'
+import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { useLab } from '../lab/store.ts'
 
 interface Props {

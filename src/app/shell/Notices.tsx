@@ -4,9 +4,9 @@ import { Button, Notification, Progress } from '@mantine/core'
 import { useEffect } from 'react'
 import { isActive, type LogEntry } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { pastRunTexts } from '../lab/runs/texts.ts'
+import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { useLab } from '../lab/store.ts'
-import { useOpening } from '../record/runs/opening.ts'
+import { useOpening } from '../record/past-runs/opening.ts'
 
 const SHOWN_MS = 12_000
 /** People need longer to decide what to do, or to notice that something they wanted is gone. */

@@ -1,4 +1,4 @@
-import { spectralGapName } from '../../record/charts/texts.ts'
+import { chartTexts, spectralGapName } from '../../record/charts/texts.ts'
 import { emptyText } from './LiveChart.tsx'
 import './numbers.css'
 import { Fragment } from 'react'
@@ -10,11 +10,10 @@ import { atStep } from '../../base/texts/index.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics } from '../../lab/metrics/use-live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { chartTexts } from '../../record/charts/texts.ts'
 import { isAgreement, latestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { figuresOf, resultText } from '../../record/runs/kept-run.ts'
-import { reportTexts } from '../../record/runs/report/texts.ts'
+import { figuresOf, resultText } from '../../record/past-runs/kept-run.ts'
+import { reportTexts } from '../../record/past-runs/report/texts.ts'
 
 /** The latest figures of the run. */
 export function Numbers() {

@@ -8,8 +8,8 @@ import { setDraft } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
 import { accuracy, testBits } from '../../record/charts/accuracy.ts'
 import { storeOf } from '../../record/metrics/store.fixture.ts'
-import { withChosen } from '../../record/runs/earlier-runs.ts'
-import { finishedRun } from '../../record/runs/finished-run.fixture.ts'
+import { withChosen } from '../../record/past-runs/earlier-runs.ts'
+import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { Charts } from './Charts.tsx'
 
 const firstTitle = () => document.querySelector('.chart-grid h2')?.textContent

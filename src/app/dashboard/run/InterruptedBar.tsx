@@ -3,8 +3,8 @@ import { useLayoutEffect, useRef } from 'react'
 import { isActive } from '../../base/state.ts'
 import { atStep } from '../../base/texts/index.ts'
 import { useActions } from '../../lab/actions.ts'
-import { discardInterrupted, type InterruptedRun, useInterrupted } from '../../lab/runs/interrupted.ts'
-import { pastRunTexts } from '../../lab/runs/texts.ts'
+import { discardInterrupted, type InterruptedRun, useInterrupted } from '../../lab/past-runs/interrupted.ts'
+import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 
 /** Offers to continue a run that ended with its page. The element is always there, because screen readers only announce what changes inside it. */

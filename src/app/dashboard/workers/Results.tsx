@@ -15,8 +15,8 @@ import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
 import { evaluatedSteps } from '../../record/metrics/latest.ts'
 import type { EvaluationColumn, MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { useSheetForm } from '../past-runs/SheetForms.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
-import { useSheetForm } from '../runs/SheetForms.tsx'
 import { workerTexts } from './texts.ts'
 
 const { results: words } = workerTexts

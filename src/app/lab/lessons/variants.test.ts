@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { CONFIG_VERSION, parseRunConfig, type RunConfigInput } from '../../../engine/index.ts'
-import { finishedRun } from '../../record/runs/finished-run.fixture.ts'
+import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { parseLesson } from './schema.ts'
 import { progressAt } from './variants.ts'
 

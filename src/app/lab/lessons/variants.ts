@@ -1,6 +1,6 @@
 import type { RunConfig } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import type { KeptRun } from '../../record/runs/kept-run.ts'
+import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 import { checkRun } from '../run/check-run.ts'
 import { draftsAt, type LessonPlace, stepAt } from './place.ts'
 

@@ -1,5 +1,5 @@
 import type { Tab } from '../../../cluster/index.ts'
-import { atMostEvery } from '../session/at-most-every.ts'
+import { atMostEvery } from '../../base/at-most-every.ts'
 import { addToLog, useLab } from '../store.ts'
 import { keepEqual, linkView, roomView } from './room-view.ts'
 

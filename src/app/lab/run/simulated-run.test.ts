@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { finishedEvent } from '../../../cluster/events.fixture.ts'
 import type { RunState, WorkerCommand } from '../../../cluster/index.ts'
 import { type BackendChoice, parseRunConfig } from '../../../engine/index.ts'
-import type { RunNews } from '../session/page-worker.ts'
+import type { RunNews } from '../threads/page-worker.ts'
 import { SimulatedRun, type SimulatingPage } from './simulated-run.ts'
 
 const config = parseRunConfig({ workers: 3, steps: 12 })

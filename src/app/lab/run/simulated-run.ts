@@ -5,10 +5,10 @@ import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { simulatedWorkers } from '../../record/cluster-view.ts'
 import { dealtImages } from '../own-data/own-images.ts'
-import { forgetStored, type InterruptedRun } from '../runs/interrupted.ts'
-import { pastRunTexts } from '../runs/texts.ts'
-import type { PageWorker, RunNews } from '../session/page-worker.ts'
+import { forgetStored, type InterruptedRun } from '../past-runs/interrupted.ts'
+import { pastRunTexts } from '../past-runs/texts.ts'
 import { addToLog } from '../store.ts'
+import type { PageWorker, RunNews } from '../threads/page-worker.ts'
 
 export interface SimulatingPage {
   worker: Pick<PageWorker, 'post' | 'follow' | 'leave'>

@@ -1,7 +1,7 @@
 import './hand-in.css'
 import type { LessonPlace } from '../../lab/lessons/place.ts'
 import { isAssignment } from '../../lab/lessons/schema.ts'
-import { pastRunTexts } from '../../lab/runs/texts.ts'
+import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { CheckCard } from './CheckCard.tsx'
 import { openCheck, useHandedIn } from './handed-in.ts'

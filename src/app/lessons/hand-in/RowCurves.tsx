@@ -1,4 +1,4 @@
-import '../../dashboard/runs/figure.css'
+import '../../dashboard/past-runs/figure.css'
 import { useState } from 'react'
 import { countedByAll, drawFigure, figureOf, figureWidths, MOST_LINES, svgOf } from '../../../export/index.ts'
 import { axisNames } from '../../base/texts/index.ts'

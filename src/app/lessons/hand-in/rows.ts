@@ -3,8 +3,8 @@ import { fieldLabel } from '../../base/texts/index.ts'
 import type { Lesson } from '../../lab/lessons/schema.ts'
 import { runsAt, type Variant } from '../../lab/lessons/variants.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
-import type { ArchivedRun } from '../../record/runs/archive.ts'
-import { type ComparedField, differingFields } from '../../record/runs/difference.ts'
+import type { ArchivedRun } from '../../record/past-runs/archive.ts'
+import { type ComparedField, differingFields } from '../../record/past-runs/difference.ts'
 import { handInTexts } from './texts.ts'
 
 /** A row of an assignment's table: one of the runs that its lesson compares. */

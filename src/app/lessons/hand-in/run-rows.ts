@@ -3,7 +3,7 @@ import { isActive, type ShownRoom, type ShownRun } from '../../base/state.ts'
 import type { LabActions } from '../../lab/actions.ts'
 import type { Lesson } from '../../lab/lessons/schema.ts'
 import { chooseTrial } from '../../lab/lessons/visit.ts'
-import { keptRuns, useKeptRuns } from '../../lab/runs/kept-runs.ts'
+import { keptRuns, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { useLab } from '../../lab/store.ts'
 import { type Row, rowsOf, runOf } from './rows.ts'
 

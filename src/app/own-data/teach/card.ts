@@ -1,9 +1,9 @@
 import type { ImageShape, TrainedModel } from '../../../engine/index.ts'
+import { download } from '../../base/download.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { bitmapUrl } from '../../dashboard/shards/bitmap.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import type { LabState } from '../../lab/store.ts'
-import { download } from '../../record/runs/export.ts'
 
 const { card: words } = teachTexts
 

@@ -2,7 +2,7 @@ import { FEWEST_PICTURES, type RunConfig, type RunConfigInput } from '../../../e
 import { friendsIn, type Person } from '../../lab/own-data/friends.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import type { LabState } from '../../lab/store.ts'
-import type { PictureWork } from '../../lab/worker/jobs.ts'
+import type { PictureWork } from '../../lab/threads/jobs.ts'
 
 /** Fewest pictures of a class from which a model learns it well. */
 const ENOUGH = 10

@@ -9,7 +9,7 @@ import { leaveFront, showScreen } from '../../lab/page-actions.ts'
 import { ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
 import type { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { addToLog, type LabState, useLab } from '../../lab/store.ts'
-import { inThread } from '../../lab/worker/job-thread.ts'
+import { inThread } from '../../lab/threads/job-thread.ts'
 import { type KeptModels, packModels, unpackModels, useTaught } from './taught-models.ts'
 import { teachingWork } from './teaching-run.ts'
 

@@ -4,7 +4,7 @@ import { isActive } from '../../base/state.ts'
 import { writingTexts } from '../../lab/own-data/write-texts.ts'
 import { addText, ownUnlessMean, type ShownModels, useInsight } from '../../lab/predictions/insight-store.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
-import { write } from '../../lab/worker/job-thread.ts'
+import { write } from '../../lab/threads/job-thread.ts'
 
 /**
  * All samples begin like this, so that they can be compared. In runs with a secret, the models may give it away. People's own texts are about anything,

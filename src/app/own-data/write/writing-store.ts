@@ -3,7 +3,7 @@ import { isTextModel, LabError, messageOf, type TrainedModel, USUAL_TEMPERATURE 
 import { MOST_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
 import { addToLog } from '../../lab/store.ts'
-import { write } from '../../lab/worker/job-thread.ts'
+import { write } from '../../lab/threads/job-thread.ts'
 
 /** What people have typed and a model has continued. It stays while they look at other views. */
 interface Writing {

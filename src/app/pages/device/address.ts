@@ -1,5 +1,5 @@
 import { type ModelName, type NumberRange, readAllowed, shown } from '../../../engine/index.ts'
-import type { MeasureRequest } from '../../lab/worker/jobs.ts'
+import type { MeasureRequest } from '../../lab/threads/jobs.ts'
 
 const usual: MeasureRequest = { models: ['cnn', 'resnet20-gn', 'vit'], batch: 32, seconds: 3 }
 const limits: Record<'batch' | 'seconds', NumberRange> = { batch: { integer: true, min: 1, max: 1_024 }, seconds: { above: 0, max: 600 } }

@@ -1,7 +1,7 @@
 import '../../../base/styles/styles.css'
 import './line-chart.css'
 import { expect, it } from 'vitest'
-import { runLooks } from '../../runs/looks.ts'
+import { runLooks } from '../../past-runs/looks.ts'
 import { mean, workerLines } from '../lines.ts'
 import { rawKey } from '../rows.ts'
 import { type ChartPicture, drawnFile } from './chart-file.tsx'

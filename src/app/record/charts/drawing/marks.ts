@@ -1,4 +1,4 @@
-import { type RunLook, runLooks } from '../../runs/looks.ts'
+import { type RunLook, runLooks } from '../../past-runs/looks.ts'
 import type { ChartLine } from './props.ts'
 
 /** Number of marks along a worker's line. They make lines distinguishable without color. */

@@ -1,6 +1,6 @@
 import type { StepOrRound } from '../../../../engine/index.ts'
-import type { CurvePoint } from '../../runs/earlier-runs.ts'
-import type { RunLook } from '../../runs/looks.ts'
+import type { CurvePoint } from '../../past-runs/earlier-runs.ts'
+import type { RunLook } from '../../past-runs/looks.ts'
 import type { ChartRow } from '../rows.ts'
 
 /** The line of a worker, or one over all workers. */

@@ -1,0 +1,42 @@
+import type { ShownRun } from '../../base/state.ts'
+import { chartTexts } from '../../record/charts/texts.ts'
+import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import type { ArchivedRun } from '../../record/past-runs/archive.ts'
+import { withChosen, withPrevious } from '../../record/past-runs/earlier-runs.ts'
+import { runTitle } from '../../record/past-runs/kept-run.ts'
+import { changeWithUndo } from '../page-actions.ts'
+import { addToLog, useLab } from '../store.ts'
+import { metricsOf } from './kept-runs.ts'
+import { pastRunTexts } from './texts.ts'
+
+/** Adds the lines of a stored run to the charts, or removes them. Rejects with a message for the user. */
+export async function toggleComparison(run: ArchivedRun): Promise<void> {
+  const isCompared = useLab.getState().earlier.some(({ id }) => id === run.id)
+  if (isCompared) return endComparison(run.id)
+  const metrics = await metricsOf(run)
+  if (metrics.evaluationCount === 0) addToLog('warning', pastRunTexts.keptRuns.notEvaluated(run.name))
+  else useLab.setState(({ earlier }) => ({ earlier: withChosen(earlier, run, metrics) }))
+}
+
+/** Removes the lines of a run from the charts. */
+export function endComparison(id: string): void {
+  useLab.setState(({ earlier }) => ({ earlier: earlier.filter((other) => other.id !== id) }))
+}
+
+/** Removes the lines of all earlier runs from the charts. Can be undone. */
+export const endComparisons = (): void => changeWithUndo(useLab, { earlier: [] }, chartTexts.runs.cleared)
+
+/**
+ * Keeps the lines of the run on screen when the next one replaces it. If another run has to give way, or there is no room for this one, that is
+ * logged.
+ */
+export function compareWithNext(run: Pick<ShownRun, 'id' | 'config'>, metrics: MetricsStore): void {
+  const { earlier, beforeLesson } = useLab.getState()
+  if (run.id === beforeLesson) return
+  const now = withPrevious(earlier, run, metrics)
+  useLab.setState({ earlier: now })
+  const left = earlier.find((other) => !now.includes(other))
+  if (left) addToLog('info', chartTexts.runs.madeRoom(left.look.letter, runTitle(left.config)))
+  else if (now === earlier && metrics.evaluationCount > 0 && now.every(({ id }) => id !== run.id))
+    addToLog('warning', chartTexts.runs.noRoom(runTitle(run.config)))
+}

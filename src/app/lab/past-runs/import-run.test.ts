@@ -1,0 +1,52 @@
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { metricLines } from '../../../cluster/index.ts'
+import { storeOf } from '../../record/metrics/store.fixture.ts'
+import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
+import { headerOf, keptRunOf } from '../../record/past-runs/kept-run.ts'
+import { useOpening } from '../../record/past-runs/opening.ts'
+import { useLab } from '../store.ts'
+import { importRun } from './import-run.ts'
+import { useKeptRuns } from './kept-runs.ts'
+
+beforeEach(() => useLab.setState(useLab.getInitialState()))
+// Other files of tests look at the same log.
+afterEach(() => useLab.setState(useLab.getInitialState(), true))
+
+const steps = Array.from({ length: 2_000 }, (_, i) => stepEvent(0, i + 1))
+const events = [...steps, finishedEvent(0, 2_000)]
+
+/** A recorded run of one worker, as a file. */
+function recording(id: string, broken = ''): File {
+  const run = keptRunOf(finishedRun(id), storeOf(events), { tabs: [] }, 0)
+  return new File([metricLines(headerOf(run), events), broken], `${id}.jsonl`)
+}
+const onScreen = () => useLab.getState().run?.id
+const kept = () => useKeptRuns.getState().runs?.map(({ id }) => id) ?? []
+
+it('shows a recording and keeps its run', async () => {
+  const opening = importRun(recording('one'))
+  expect(useOpening.getState().opening).toMatchObject({ name: 'one.jsonl', percent: 0 })
+  await opening
+  expect(useOpening.getState().opening).toBeNull()
+  expect(onScreen()).toBe('one')
+  expect(kept()).toContain('one')
+})
+
+it('leaves everything as it was when that is canceled, when another file is opened instead, or when the file is broken', async () => {
+  const canceled = importRun(recording('canceled'))
+  useOpening.getState().opening?.cancel()
+  await canceled
+  const overtaken = importRun(recording('overtaken'))
+  const broken = importRun(recording('broken', '{"type":"step"}\n'))
+  await Promise.all([overtaken, broken])
+  expect(onScreen()).toBeUndefined()
+  expect(kept()).not.toEqual(expect.arrayContaining([expect.stringMatching(/canceled|overtaken|broken/)]))
+  expect(useLab.getState().notice?.text).toMatch(/^broken\.jsonl: line 2003: rank: got nothing; /)
+  expect(useLab.getState().log.filter(({ level }) => level === 'error')).toHaveLength(1)
+})
+
+it('says of another kind of file what to choose instead', async () => {
+  await importRun(new File([new Uint8Array([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a])], 'rock1.png'))
+  expect(useLab.getState().notice?.text).toBe('rock1.png is not a recorded run. Choose a metrics.jsonl file.')
+})

@@ -1,0 +1,133 @@
+import { create } from 'zustand'
+import { answered } from '../../base/database.ts'
+import { runsUnderWay } from '../../base/locks.ts'
+import { storageProblem } from '../../base/storage-problem.ts'
+import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import {
+  type ArchivedRun,
+  beyondLimits,
+  memoryArchive,
+  openArchive,
+  orInMemory,
+  type RunArchive,
+  type RunFiles,
+} from '../../record/past-runs/archive.ts'
+import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-run.ts'
+import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
+import type { Watch } from '../../record/past-runs/opening.ts'
+import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
+import { addToLog } from '../store.ts'
+import { takeLeftRun } from './left-run.ts'
+import { pastRunTexts } from './texts.ts'
+
+interface KeptRuns {
+  /** newest first; null until they have been read */
+  runs: readonly ArchivedRun[] | null
+  /** why the browser stores no runs; null if it does */
+  refusal: string | null
+  /** the run that was deleted last, which can be restored */
+  deleted: { run: ArchivedRun; files: RunFiles } | null
+}
+
+/** The list of stored runs, as the page shows it. */
+export const useKeptRuns = create<KeptRuns>()(() => ({ runs: null, refusal: null, deleted: null }))
+
+let opened: Promise<RunArchive> | null = null
+
+/** The archive of this browser, or one in memory if the browser refuses to store anything. */
+function archive(): Promise<RunArchive> {
+  opened ??= openArchive().then(
+    async (archive) => {
+      await takeLeftRun(archive).catch(() => {})
+      return orInMemory(archive, tellNotKept)
+    },
+    (error: unknown) => {
+      void storageProblem(error).then((refusal) => useKeptRuns.setState({ refusal }))
+      return memoryArchive()
+    },
+  )
+  return opened
+}
+
+/** Runs that could not be stored. A run under way is stored again and again, but its user needs to hear of this only once. */
+const refused = new Set<string>()
+
+async function tellNotKept({ id, name, packedBytes }: KeptRun & { packedBytes?: number }, error: unknown): Promise<void> {
+  if (refused.has(id)) return
+  refused.add(id)
+  addToLog('warning', pastRunTexts.keptRuns.notKept(name, await storageProblem(error, packedBytes)))
+}
+
+/** Reads the list again, because other tabs of this browser add to it as well. */
+export async function listRuns(): Promise<void> {
+  const { list } = await archive()
+  // Simulated runs are stored while they train, but until they end, they have no place in this list.
+  const isUnderWay = await runsUnderWay()
+  useKeptRuns.setState({ runs: (await list()).filter(({ id }) => !isUnderWay(id)) })
+}
+
+/** All stored runs, newest first. If the browser does not answer in time, those that are known. */
+export async function keptRuns(): Promise<readonly ArchivedRun[]> {
+  await answered(listRuns()).catch(() => {})
+  return useKeptRuns.getState().runs ?? []
+}
+
+/**
+ * Stores a run, or updates it with metrics that arrived later. A name that the user has given it stays. Runs beyond the archive's limits are deleted,
+ * which is logged.
+ */
+export async function keepRun(run: KeptRun, metrics: MetricsStore, insight: RecordedInsight | null): Promise<void> {
+  try {
+    const file = await packMetrics(headerOf(run), metrics)
+    const { list, put, remove } = await archive()
+    const before = (await list()).find(({ id }) => id === run.id)
+    await put(updatedRun(run, before), { metrics: file, insight })
+    const dropped = beyondLimits(await list())
+    for (const { id } of dropped) await remove(id)
+    if (dropped.length > 0) addToLog('warning', pastRunTexts.keptRuns.dropped(dropped.map(({ name }) => name)))
+  } catch (error) {
+    void tellNotKept(run, error)
+  }
+  await listRuns()
+}
+
+/** The metrics of a stored run, and the predictions that its page showed. Rejects with a message for the user. */
+export async function recordingOf(run: ArchivedRun, watch?: Watch): Promise<{ metrics: MetricsStore; insight: RecordedInsight | null }> {
+  const { metrics, insight } = await filesOf(run)
+  return { metrics: (await readMetrics(new Blob([metrics]), watch)).metrics, insight }
+}
+
+/** The predictions that the page of a stored run showed. Rejects with a message for the user. */
+export const insightOf = async (run: ArchivedRun): Promise<RecordedInsight | null> => (await filesOf(run)).insight
+
+async function filesOf({ id, name }: ArchivedRun): Promise<RunFiles> {
+  const files = await (await archive()).files(id)
+  if (!files) throw new Error(pastRunTexts.keptRuns.gone(name))
+  return files
+}
+
+/** The metrics of a stored run. Rejects with a message for the user. */
+export const metricsOf = async (run: ArchivedRun): Promise<MetricsStore> => (await recordingOf(run)).metrics
+
+export async function renameRun(id: string, name: string): Promise<void> {
+  await (await archive()).rename(id, name)
+  await listRuns()
+}
+
+/** Deletes a run. It can be restored until the next one is deleted. */
+export async function deleteRun(run: ArchivedRun): Promise<void> {
+  const { files, remove } = await archive()
+  const kept = await files(run.id)
+  await remove(run.id)
+  useKeptRuns.setState({ deleted: kept ? { run, files: kept } : null })
+  await listRuns()
+}
+
+/** Restores the run that was deleted last. */
+export async function undoDelete(): Promise<void> {
+  const { deleted } = useKeptRuns.getState()
+  if (!deleted) return
+  await (await archive()).put(deleted.run, deleted.files)
+  useKeptRuns.setState({ deleted: null })
+  await listRuns()
+}

@@ -1,0 +1,37 @@
+import { gzipSync, strFromU8, strToU8 } from 'fflate'
+import { metricLines } from '../../../cluster/index.ts'
+import { storedConfig } from '../../../engine/index.ts'
+import { browserStorage } from '../../base/storage.ts'
+import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { type RunArchive, readRun } from '../../record/past-runs/archive.ts'
+import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-run.ts'
+
+/*
+ * On a busy machine, a run that has ended takes a while to reach the archive. A page that closes meanwhile leaves it to the next one, in `localStorage`:
+ * IndexedDB often drops what a closing page has just written.
+ */
+
+const LEFT_KEY = 'tabswarm-left-run'
+/** More would not fit. */
+const MOST_EVENTS = 50_000
+
+/** Leaves a run that has ended to the next page, without its last predictions. */
+export function leaveRun(run: KeptRun, metrics: MetricsStore): void {
+  if (metrics.eventCount > MOST_EVENTS) return
+  const file = gzipSync(strToU8(metricLines(headerOf(run), metrics.events())), { level: 1 })
+  browserStorage.setItem(LEFT_KEY, JSON.stringify({ run: { ...run, config: storedConfig(run.config) }, file: strFromU8(file, true) }))
+}
+
+/** Puts the run that the last page has left into the archive, unless it got there after all. */
+export async function takeLeftRun({ list, put }: RunArchive): Promise<void> {
+  const left = browserStorage.getItem(LEFT_KEY)
+  if (left === null) return
+  const { run, file } = JSON.parse(left)
+  const [readable] = readRun(run)
+  // A newer release has left it, and can read it.
+  if (!readable) return
+  const before = (await list()).find(({ id }) => id === readable.id)
+  if (!before || before.endedAtMs < readable.endedAtMs)
+    await put(updatedRun(readable, before), { metrics: new Uint8Array(strToU8(file, true)), insight: null })
+  browserStorage.removeItem(LEFT_KEY)
+}

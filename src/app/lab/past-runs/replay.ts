@@ -1,0 +1,85 @@
+import { isActive } from '../../base/state.ts'
+import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { type KeptRun, replayedRun } from '../../record/past-runs/kept-run.ts'
+import { Recording, ReplayCursor } from '../../record/past-runs/recording.ts'
+import { type Speed, speeds } from '../../record/past-runs/replay-state.ts'
+import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
+import { type LabState, useLab } from '../store.ts'
+import { pastRunTexts } from './texts.ts'
+
+/**
+ * Shows a recording at its end, as the finished run looked.
+ * @param greeting what visitors see first: the example, or a run of theirs. Nobody has asked for it.
+ * @throws Error during a run
+ */
+export function openReplay(kept: KeptRun, metrics: MetricsStore, insight: RecordedInsight | null, greeting?: 'example' | 'own run'): void {
+  const { run, metrics: shown, replay, metricsVersion, screen } = useLab.getState()
+  if (isActive(run)) throw new Error(pastRunTexts.replay.busy)
+  const cursor = new ReplayCursor(new Recording(metrics))
+  useLab.setState({
+    screen: screen === 'front' ? 'dashboard' : screen,
+    run: replayedRun(kept),
+    metrics: cursor.metrics,
+    metricsVersion: metricsVersion + 1,
+    view: 'charts',
+    replay: {
+      kept,
+      cursor,
+      example: greeting === 'example',
+      unasked: greeting !== undefined,
+      insight,
+      seconds: cursor.recording.duration,
+      speed: replay?.speed ?? 1,
+      playing: false,
+      before: replay?.before ?? { run, metrics: shown },
+    },
+  })
+}
+
+/** Playing a recording should not take longer than this, if the highest speed allows it. */
+const PLAYED_WITHIN_SECONDS = 30
+
+/**
+ * Opens a recording and plays it from its beginning. For people who want less motion, it stands still at its end instead. @throws Error during a run
+ */
+export function watchReplay(...recording: Parameters<typeof openReplay>): void {
+  openReplay(...recording)
+  if (globalThis.matchMedia?.('(prefers-reduced-motion: reduce)').matches) return
+  const duration = useLab.getState().replay?.cursor.recording.duration ?? 0
+  setReplaySpeed(speeds.find((speed) => duration / speed <= PLAYED_WITHIN_SECONDS) ?? speeds[speeds.length - 1])
+  playReplay(true)
+}
+
+/** Closes the recording, and restores what was on screen before. */
+export function leaveReplay(): void {
+  useLab.setState(({ replay, metricsVersion }) => (replay ? { ...replay.before, replay: null, metricsVersion: metricsVersion + 1 } : {}))
+}
+
+/** All metrics of the run on screen, whichever moment of a recording is shown. */
+export const wholeMetrics = ({ replay, metrics }: Pick<LabState, 'replay' | 'metrics'>): MetricsStore =>
+  replay ? replay.cursor.recording.whole : metrics
+
+/** Moves to a time in the recording. Playback stops at its end. */
+export function seekReplay(seconds: number): void {
+  useLab.setState(({ replay, metricsVersion }) => {
+    if (!replay) return {}
+    const { cursor } = replay
+    const { duration } = cursor.recording
+    const place = Math.min(duration, Math.max(0, seconds))
+    cursor.seek(place)
+    const playing = replay.playing && place < duration
+    return { metrics: cursor.metrics, metricsVersion: metricsVersion + 1, replay: { ...replay, seconds: place, playing } }
+  })
+}
+
+/** Plays or pauses the recording. At its end, playing starts from the beginning. */
+export function playReplay(playing: boolean): void {
+  const { replay } = useLab.getState()
+  if (!replay) return
+  if (playing && replay.seconds >= replay.cursor.recording.duration) seekReplay(0)
+  useLab.setState(({ replay }) => ({ replay: replay && { ...replay, playing } }))
+}
+
+export function setReplaySpeed(speed: Speed): void {
+  useLab.setState(({ replay }) => ({ replay: replay && { ...replay, speed } }))
+}

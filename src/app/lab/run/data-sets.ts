@@ -1,0 +1,118 @@
+import { proxy } from 'comlink'
+import {
+  datasetFormats,
+  idxFileName,
+  idxFormatOfFile,
+  isFormatName,
+  listOpfsDatasets,
+  messageOf,
+  missingIdxFiles,
+  type OpfsProgress,
+} from '../../../engine/index.ts'
+import type { DatasetStatus } from '../../../form/index.ts'
+import { followDatasets } from '../../base/datasets.ts'
+import { addToLog, useLab } from '../store.ts'
+import { inThread } from '../threads/job-thread.ts'
+import { runTexts } from './texts.ts'
+
+/** Data sets in this browser's own storage. They can be used even if the server lacks them. */
+const own = new Map<string, DatasetStatus>()
+let fromServer: Record<string, DatasetStatus> = {}
+
+/** Keeps the state of data sets in the store up to date, both the server's and this browser's. Returns a function that stops it. */
+export function watchDatasets(base: URL): () => void {
+  listOpfsDatasets().then((names) => {
+    for (const name of names)
+      setOwn(name, {
+        title: isFormatName(name) ? datasetFormats[name].title : name,
+        state: 'ready',
+        fraction: 1,
+        message: 'prepared in this browser',
+      })
+  })
+  return followDatasets(base, (statuses) => {
+    for (const [name, status] of Object.entries(statuses)) {
+      if (status.state === 'ready' && fromServer[name]?.state === 'preparing') addToLog('info', `${status.title} is ready.`)
+      if (status.state === 'unavailable' && fromServer[name]?.state === 'preparing')
+        addToLog('warning', `${status.title}: ${status.message}`)
+    }
+    fromServer = statuses
+    show()
+  })
+}
+
+/** IDX files that wait until all four of their data set are there. */
+const waiting = new Map<string, File[]>()
+/** The last notice that asked for the others. */
+let request = ''
+
+/**
+ * Prepares official files in this browser, with their progress on screen: an archive, or the four IDX files of a data set, which may come one after
+ * the other, or together with those of others. Rejects with a message for the user.
+ */
+export async function prepareFiles(files: readonly File[]): Promise<void> {
+  const bySet = new Map<string, File[]>()
+  for (const file of files) {
+    const set = idxFormatOfFile(file.name)?.name
+    if (set) bySet.set(set, [...(bySet.get(set) ?? []), file])
+  }
+  if (bySet.size === 0) return prepare(files.slice(0, 1))
+  useLab.setState(({ notice }) => ({ notice: notice?.text === request ? null : notice }))
+  const failures: unknown[] = []
+  for (const [set, own] of bySet) await prepareIdxFiles(set, own).catch((error) => failures.push(error))
+  if (failures.length > 0) throw failures[0]
+}
+
+/** Prepares a data set as soon as all its files are there. */
+async function prepareIdxFiles(set: string, files: readonly File[]): Promise<void> {
+  // A file that comes again replaces the earlier one, because that may have been refused.
+  const names = files.map(({ name }) => idxFileName(name))
+  const all = [...(waiting.get(set) ?? []).filter(({ name }) => !names.includes(idxFileName(name))), ...files]
+  waiting.set(set, all)
+  const missing = missingIdxFiles(all)
+  if (missing.length > 0) {
+    request = runTexts.stillMissing(missing)
+    return addToLog('warning', request)
+  }
+  await prepare(all)
+  waiting.delete(set)
+}
+
+async function prepare(files: readonly File[]): Promise<void> {
+  let known: OpfsProgress['format'] | null = null
+  const chosen = String(useLab.getState().draft.dataset)
+  const show = ({ format, stage, fraction }: OpfsProgress) => {
+    known = format
+    setOwn(format.name, { title: format.title, state: 'preparing', fraction, message: stages[stage] })
+  }
+  // A page that the browser keeps for going back would keep the half-written data set from later pages.
+  const left = new AbortController()
+  window.addEventListener('pagehide', () => left.abort(), { once: true })
+  try {
+    const manifest = await inThread((jobs) => jobs.prepareDataset(files, chosen, proxy(show)), left.signal)
+    setOwn(manifest.name, { title: manifest.title, state: 'ready', fraction: 1, message: 'prepared in this browser' })
+    addToLog('info', `${manifest.title} is ready in this browser; other tabs of this browser have it too.`)
+    // Only EMNIST comes in a ZIP file.
+    if (/\.zip$/i.test(files[0].name) && manifest.name !== chosen) addToLog('info', runTexts.moreInArchive)
+  } catch (error) {
+    const message = messageOf(error)
+    // TypeScript does not see that the callback assigns it.
+    const format = known as OpfsProgress['format'] | null
+    if (format) setOwn(format.name, { title: format.title, state: 'unavailable', fraction: 0, message })
+    addToLog('error', message)
+    throw error
+  }
+}
+
+const stages = { check: 'checking the files', unpack: 'unpacking', convert: 'converting', store: 'storing' }
+
+function setOwn(name: string, status: DatasetStatus): void {
+  own.set(name, status)
+  show()
+}
+
+function show(): void {
+  const shown = { ...fromServer }
+  for (const [name, status] of own) if (shown[name]?.state !== 'ready') shown[name] = status
+  useLab.setState({ datasets: shown })
+}

@@ -1,0 +1,56 @@
+import { expect, it } from 'vitest'
+import { finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { leaveRun, takeLeftRun } from '../../lab/past-runs/left-run.ts'
+import { storeOf } from '../metrics/store.fixture.ts'
+import { beyondLimits, memoryArchive, orInMemory } from './archive.ts'
+import { archivedRun } from './finished-run.fixture.ts'
+import { readMetrics } from './metrics-file.ts'
+
+it('has room for the newest runs: so many, and so many bytes, and for the newest whatever its size', () => {
+  const runs = ['e', 'd', 'c', 'b', 'a'].map((id, i) => archivedRun(id, 5 - i))
+  const dropped = (limits: { runs: number; bytes: number }) => beyondLimits(runs, limits).map(({ id }) => id)
+  expect(dropped({ runs: 5, bytes: 50 })).toEqual([])
+  expect(dropped({ runs: 3, bytes: 50 })).toEqual(['b', 'a'])
+  expect(dropped({ runs: 5, bytes: 45 })).toEqual(['a'])
+  expect(dropped({ runs: 5, bytes: 5 })).toEqual(['d', 'c', 'b', 'a'])
+})
+
+it('keeps, lists newest first, renames and removes, where the browser refuses too', async () => {
+  const archive = memoryArchive()
+  const files = { metrics: new Uint8Array(1), insight: null }
+  await archive.put(archivedRun('old', 1), files)
+  await archive.put(archivedRun('new', 2), files)
+  await archive.rename('old', 'my run')
+  expect((await archive.list()).map(({ name }) => name)).toEqual(['new', 'my run'])
+  expect(await archive.files('old')).toEqual(files)
+  await archive.remove('old')
+  expect(await archive.files('old')).toBeUndefined()
+  expect((await archive.list()).map(({ id }) => id)).toEqual(['new'])
+})
+
+it('keeps a run in memory where the database has no room for it', async () => {
+  const files = { metrics: new Uint8Array(1), insight: null }
+  const refused: string[] = []
+  const full = { ...memoryArchive(), put: () => Promise.reject(new DOMException('', 'QuotaExceededError')) }
+  const archive = orInMemory(full, ({ id }) => refused.push(id))
+  await archive.put(archivedRun('a', 1), files)
+  expect(refused).toEqual(['a'])
+  expect((await archive.list()).map(({ id }) => id)).toEqual(['a'])
+  expect(await archive.files('a')).toEqual(files)
+  await archive.remove('a')
+  expect(await archive.list()).toEqual([])
+})
+
+it('gets the end of a run from a page that closed before it was stored, once', async () => {
+  const archive = memoryArchive()
+  await archive.put({ ...archivedRun('a', 1), end: 'stopped', name: 'my run' }, { metrics: new Uint8Array(1), insight: null })
+  const metrics = storeOf([stepEvent(0, 160), finishedEvent(0, 160)])
+  leaveRun(archivedRun('a', 2), metrics)
+  await takeLeftRun(archive)
+  expect(await archive.list()).toMatchObject([{ id: 'a', end: 'finished', name: 'my run', endedAtMs: 2 }])
+  const { metrics: file } = (await archive.files('a')) ?? {}
+  expect((await readMetrics(new Blob(file ? [file] : []))).metrics.events()).toEqual(metrics.events())
+  await archive.remove('a')
+  await takeLeftRun(archive)
+  expect(await archive.list()).toEqual([])
+})
