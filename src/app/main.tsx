@@ -5,8 +5,8 @@ import { createRoot } from 'react-dom/client'
 import { pageTexts } from './base/texts/page.ts'
 import { Failed, Part } from './base/widgets/Part.tsx'
 import { automationOf } from './session/automation.ts'
+import { tellStrayErrors } from './session/narrator.ts'
 import { startSession } from './session/session.ts'
-import { tellStrayErrors } from './session/stray-errors.ts'
 import { App } from './shell/App.tsx'
 
 const element = document.getElementById('app')

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { type ImagesChoice, imagesOf, isOwnData } from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../form/index.ts'
 
 const POLL_MS = 1_000
@@ -48,4 +49,11 @@ async function fetchJson(url: URL, signal: AbortSignal): Promise<unknown> {
   } catch {
     return null
   }
+}
+
+/** Names of the first `count` classes of a run, by label. */
+export function classNamesOf(config: ImagesChoice, count: number): string[] {
+  const { classNames: names } = imagesOf(config)
+  if (isOwnData(config.dataset)) return names
+  return Array.from({ length: count }, (_, label) => names[label]?.replaceAll('_', ' ') ?? `class ${label}`)
 }

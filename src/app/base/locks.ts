@@ -33,7 +33,7 @@ const lockOf = (run: string) => `tabswarm-run ${run}`
 /** Takes a simulated run for this tab, as `takeLock` does. */
 export const takeRun = (run: string): Promise<(() => void) | null> => takeLock(lockOf(run))
 
-/** Does no tab of this browser train this run? */
+/** Whether no tab of this browser trains this run. */
 export async function isIdle(run: string): Promise<boolean> {
   const release = await takeLock(lockOf(run), 'shared')
   release?.()

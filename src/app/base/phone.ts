@@ -4,7 +4,7 @@ import type { ShownRoom, ShownRun } from './state.ts'
 /** Phones and tablets: devices for fingers, which turn their screen off and then stop their pages. Some of them claim that they can hover. */
 export const isPhone = (): boolean => globalThis.matchMedia?.('(pointer: coarse)').matches ?? false
 
-/** Does this tab train in the run on screen? In a room, it may also only watch. */
+/** Whether this tab trains in the run on screen. In a room, it may also only watch. */
 export function trainsHere({ run, room }: { run: ShownRun | null; room: ShownRoom }): boolean {
   if (run?.phase !== 'preparing' && run?.phase !== 'running') return false
   const self = room.tabs.find((tab) => tab.self)

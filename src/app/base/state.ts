@@ -101,10 +101,10 @@ export interface Notice extends LogEntry {
   way?: { label: string; go(): void }
 }
 
-/** Is there a run that has not ended? */
+/** Whether there is a run that has not ended. */
 export const isActive = (run: ShownRun | null): run is ShownRun =>
   run !== null && (run.phase === 'preparing' || run.phase === 'running' || run.phase === 'paused')
 
-/** Is this tab in a room that another one has locked? Then only the other one can change what all tabs see and train. */
+/** Whether this tab is in a room that another one has locked. Then only the other one can change what all tabs see and train. */
 export const isSteered = ({ locked, tabs }: Pick<ShownRoom, 'locked' | 'tabs'>): boolean =>
   locked && tabs.some(({ self, host }) => self && !host)

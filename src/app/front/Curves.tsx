@@ -1,5 +1,5 @@
 import { formatPercent } from '../base/format.ts'
-import { linePath } from '../record/charts/drawing/line-path.ts'
+import { linePath } from '../record/charts/drawing/frame.ts'
 import type { Moment, Race } from './race.ts'
 import { front as words } from './texts.ts'
 

@@ -9,13 +9,11 @@ import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
 import { useLab } from '../lab/store.ts'
 import { ClassDoor } from '../lessons/class/ClassDoor.tsx'
 import { Curves } from './Curves.tsx'
-import { type Asked, askedPictures, useDealt } from './dealt.ts'
-import { useLiveRace } from './live-race.ts'
+import { type Asked, askedPictures, useDealt, voiceOf } from './dealt.ts'
+import { useLiveRace, useRecording } from './live-race.ts'
 import { ALPHAS, positionOf, raceConfig } from './race.ts'
-import { useRecording } from './recording.ts'
 import { Swarm } from './Swarm.tsx'
 import { front as words } from './texts.ts'
-import { voiceOf } from './voice.ts'
 
 const { steps } = raceConfig(1, true)
 

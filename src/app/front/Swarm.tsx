@@ -1,8 +1,7 @@
 import { everyLink } from '../../engine/index.ts'
 import { workerColor } from '../base/theme.ts'
-import { classNames, type Dealt } from './dealt.ts'
+import { classNames, type Dealt, type Voice } from './dealt.ts'
 import { front as words } from './texts.ts'
-import type { Voice } from './voice.ts'
 
 const [WIDTH, HEIGHT] = [620, 400]
 /** radius of a worker, and the size of each of its four pictures */

@@ -1,10 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
 import { chooseBackend, openBackend, partitionOf, shapes10 } from '../../engine/index.ts'
-import { askedPictures, shownOf } from './dealt.ts'
+import { askedPictures, shownOf, voiceOf } from './dealt.ts'
 import { ALPHAS, type Moment, type Race, raceConfig } from './race.ts'
 import recorded from './recorded-races.json'
-import { voiceOf } from './voice.ts'
 
 const races: readonly ({ alpha: number } & Race)[] = recorded
 const labels = Array.from({ length: 12 }, (_, i) => ({ url: '', label: i % 10 }))

@@ -1,15 +1,15 @@
 import { useEffect, useMemo, useState } from 'react'
 import { isActive } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
-import { useLiveMetrics } from '../lab/metrics/use-live-metrics.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
+import { useLiveMetrics } from '../lab/run/live-metrics.ts'
 import { SimulatedRun } from '../lab/run/simulated-run.ts'
 import { useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { RecordedInsight } from '../record/predictions/recorded-insight.ts'
 import { ALPHAS, type Moment, positionOf, type Race, raceConfig } from './race.ts'
-import { recordedRace } from './recording.ts'
+import recorded from './recorded-races.json'
 
 export interface LiveRace {
   /** null before Start, and once the slider has dealt other pictures */
@@ -93,4 +93,32 @@ export function momentsOf(metrics: MetricsStore, insight?: RecordedInsight): Mom
       ...(said && { takes: tables.map((_, worker) => said.get(worker)?.own.strip.classes.join('') ?? '') }),
     }
   })
+}
+
+/** The whole recording takes less than five seconds, after which nothing moves by itself. */
+const MOMENT_MS = 280
+
+const races: readonly ({ alpha: number } & Race)[] = recorded
+
+export const recordedRace = (alpha: number): Race => races.find((race) => race.alpha === alpha) ?? races[0]
+
+const still = window.matchMedia('(prefers-reduced-motion: reduce)')
+
+/** Plays the recorded race with this α from its beginning. Whoever wants no motion sees its end. */
+export function useRecording(alpha: number): { race: Race; whole: readonly Moment[]; isPlaying: boolean } {
+  const whole = recordedRace(alpha)
+  const length = whole.together.length
+  const [shown, setShown] = useState({ alpha, count: still.matches ? length : 1 })
+  const count = shown.alpha === alpha ? shown.count : 1
+  useEffect(() => {
+    if (count >= length || still.matches) return
+    const timer = setTimeout(() => setShown({ alpha, count: count + 1 }), MOMENT_MS)
+    return () => clearTimeout(timer)
+  }, [alpha, count, length])
+  const seen = still.matches ? length : count
+  return {
+    race: { alone: whole.alone.slice(0, seen), together: whole.together.slice(0, seen) },
+    whole: whole.together,
+    isPlaying: seen < length,
+  }
 }

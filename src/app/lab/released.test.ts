@@ -9,7 +9,7 @@ import { importedRun, replayedRun } from '../record/past-runs/kept-run.ts'
 import { readMetrics } from '../record/past-runs/metrics-file.ts'
 import { decodeLesson } from './lessons/code.ts'
 import { draftsAt } from './lessons/place.ts'
-import { readRunFile } from './past-runs/saved-run-file.ts'
+import { readRunFile } from './past-runs/run-files.ts'
 import { parseUrl } from './url-state.ts'
 
 /** Reads a file that a release has stored, from src/released. */

@@ -7,7 +7,7 @@ import type { XAxis } from '../record/charts/rows.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
-import type { Replay } from '../record/past-runs/replay-state.ts'
+import type { Replay } from '../record/past-runs/recording.ts'
 import type { LessonPlace } from './lessons/place.ts'
 
 /** What fills the page: the first screen, the dashboard, or “Teach it together”. */

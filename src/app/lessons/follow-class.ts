@@ -1,6 +1,6 @@
 import type { ShownLesson } from '../../cluster/index.ts'
 import { messageOf } from '../../engine/index.ts'
-import { isForAll, placeOf, shownLessonOf } from '../lab/lessons/class-lesson.ts'
+import { isForAll, placeOf, shownLessonOf } from '../lab/lessons/place.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { chooseTrial, chosenTrial, enterStep, leaveLesson } from '../lab/lessons/visit.ts'
 import { setSimulated, showScreen } from '../lab/page-actions.ts'

@@ -7,7 +7,7 @@ import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront } from '../lab/page-actions.ts'
 import { addToLog } from '../lab/store.ts'
 
-/** Is this the kind of file in which the composer saves lessons? */
+/** Whether this is the kind of file in which the composer saves lessons. */
 export const isLessonFile = ({ name }: Pick<File, 'name'>): boolean => /\.json$/i.test(name)
 
 /** Saves a lesson as a file that people can send, edit and open again. */

@@ -86,7 +86,7 @@ export function plannedExchange(draft: Draft): RunConfig {
   return checkDraft(exchange).config ?? checkDraft({ ...exchange, workers: '1' }).config ?? parseRunConfig({})
 }
 
-/** Would a run with this configuration have other workers or other links than the run on screen? */
+/** Whether a run with this configuration would have other workers or other links than the run on screen. */
 export function isNextRunDifferent(room: ShownRoom, run: ShownRun | null, next: RunConfig, planned: number | null = null): boolean {
   const active: boolean = isActive(run)
   if (!run || active || run.phase === 'replay') return false
@@ -152,7 +152,7 @@ function neighborsOf(rank: number, graph: ExchangeGraph, workers: Participant[],
   return workers.filter((worker) => worker.rank !== null && others.includes(worker.rank))
 }
 
-/** Does the run on screen learn from text, or if it is over, will the next one? */
+/** Whether the run on screen learns from text, or if it is over, the next one will. */
 export function showsText({ run, draft }: { run: ShownRun | null; draft: Draft }): boolean {
   if (run && isText(run.config.dataset)) return true
   return run?.phase !== 'replay' && !isActive(run) && isText(draft.dataset)

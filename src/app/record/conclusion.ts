@@ -11,7 +11,7 @@ import {
   type RunConfig,
   stepsPerRound,
 } from '../../engine/index.ts'
-import { classNamesOf } from '../base/class-names.ts'
+import { classNamesOf } from '../base/datasets.ts'
 import { formatBits, formatBytes, formatCount, formatNumber } from '../base/format.ts'
 import { atStep, inPassages, stepsText } from '../base/texts/index.ts'
 import { fewNames } from './cluster-view.ts'
@@ -71,7 +71,7 @@ const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages
 const chanceOf = (accuracy: number, config: RunConfig, other = config) =>
   2 * Math.sqrt(accuracy * (1 - accuracy) * (1 / testedImages(config) + 1 / testedImages(other)))
 
-/** Do the workers train one model together, which their averaged model stands for? */
+/** Whether the workers train one model together, which their averaged model stands for. */
 const haveCommonModel = (config: RunConfig) =>
   hasClients(config) || (config.workers > 1 && partnersOf(config) !== 'nobody' && config.attack === 'none')
 
@@ -95,7 +95,7 @@ function result({ config, metrics }: EndedRun, { accuracy: { mean, worst, averag
 /** Below this many points, a difference between two single runs may be due to chance, however many images they are tested on. */
 const FEW_POINTS = 10
 
-/** Did the same workers train from the beginning to the end? One that leaves takes its pictures with it, and one that comes later adds some. */
+/** Whether the same workers trained from the beginning to the end. One that leaves takes its pictures with it, and one that comes later adds some. */
 const wasSteady = ({ workers }: RunConfig, places: readonly WorkerOfRun[]) => places.length <= workers && places.every(({ lost }) => !lost)
 
 /** The runs that can be compared with this one. There are none for people's own pictures and texts, which may change between runs. */

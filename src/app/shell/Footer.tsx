@@ -1,7 +1,7 @@
+import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
 import { useActions } from '../lab/actions.ts'
 import { showComposer } from '../lab/page-actions.ts'
 import './footer.css'
-import { Button, Drawer, Group, Menu } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { DownloadIcon, EyeIcon, Share2Icon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
@@ -12,9 +12,9 @@ import { isActive, type ShownRun } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { type Exportable, ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
 import { lessonTexts } from '../lab/lessons/texts.ts'
-import { savePage, useTrained } from '../lab/model-page.ts'
 import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
+import { savePage, useTrained } from '../lab/predictions/insight-store.ts'
 import { sentence } from '../lab/sentence.ts'
 import { useLab } from '../lab/store.ts'
 import { chartTexts } from '../record/charts/texts.ts'
@@ -47,9 +47,9 @@ function Sentence() {
   const topic = useLab((state) => `${state.run?.id} ${sentence({ ...state, metrics: noMetrics })}`)
   const text = useSteady(now, topic)
   return (
-    <p className="sentence" role="status">
+    <Box component="p" flex={1} miw={0} role="status">
       {text}
-    </p>
+    </Box>
   )
 }
 

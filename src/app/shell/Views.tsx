@@ -1,6 +1,6 @@
 import { useActions } from '../lab/actions.ts'
 import { showView } from '../lab/page-actions.ts'
-import { importRun } from '../lab/past-runs/import-run.ts'
+import { importRun } from '../lab/past-runs/run-files.ts'
 import { openFiles } from './open-files.ts'
 import './views.css'
 import { Tabs } from '@mantine/core'

@@ -1,7 +1,6 @@
 import { takeTextFiles } from '../dashboard/shards/OwnTextsCard.tsx'
 import type { LabActions } from '../lab/actions.ts'
-import { importRun, isMetricsFile } from '../lab/past-runs/import-run.ts'
-import { isSavedRun } from '../lab/past-runs/saved-run-file.ts'
+import { importRun, isMetricsFile, isSavedRun } from '../lab/past-runs/run-files.ts'
 import { useLab } from '../lab/store.ts'
 import { checkFiles, isHandIn, useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { isLessonFile, openLessonFile } from '../lessons/lesson-file.ts'

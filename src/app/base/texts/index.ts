@@ -1,3 +1,2 @@
-export { fieldLabel, fieldUnit, optionLabel, shortLabel } from './labels.ts'
+export { atStep, axisNames, fieldLabel, fieldUnit, inPassages, optionLabel, shortLabel, stepsText } from './labels.ts'
 export { pageTexts } from './page.ts'
-export { atStep, axisNames, inPassages, stepsText } from './phrases.ts'

@@ -8,12 +8,12 @@ import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
 import type { DrawnFile } from '../../record/charts/drawing/chart-file.tsx'
-import { loadDrawing } from '../../record/charts/drawing/load.ts'
+import { loadDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
 import { chartsFor } from '../../record/charts/index.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { namedRuns } from '../../record/past-runs/earlier-runs.ts'
 import { headerOf, type KeptRun, methodOf } from '../../record/past-runs/kept-run.ts'
-import { namedRuns } from '../../record/past-runs/named-runs.ts'
-import { picturesOf } from '../../record/past-runs/report/pictures.ts'
+import { chartPicturesOf } from '../../record/past-runs/report/pictures.ts'
 import { reportHtml } from '../../record/past-runs/report/report.ts'
 import { reportTexts } from '../../record/past-runs/report/texts.ts'
 import { SheetForms, saveSheet } from './SheetForms.tsx'
@@ -165,7 +165,7 @@ async function drawn(exported: Exportable, title: string | null): Promise<DrawnF
 /** The charts with the axis and the smoothing of the screen. Lines of other runs are included only if the run itself is on screen. */
 function picturesAsShown({ run, metrics }: Exportable) {
   const { xAxis: axis, smoothing, earlier, run: onScreen } = useLab.getState()
-  return picturesOf(run, metrics, {
+  return chartPicturesOf(run, metrics, {
     axis,
     smoothing,
     earlier: onScreen?.id === run.id ? namedRuns(earlier, run, isText(run.config.dataset)) : [],

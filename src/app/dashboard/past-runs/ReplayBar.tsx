@@ -11,7 +11,7 @@ import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { leaveReplay, playReplay, seekReplay, setReplaySpeed } from '../../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { type Replay, type Speed, speeds } from '../../record/past-runs/replay-state.ts'
+import { type Replay, type Speed, speeds } from '../../record/past-runs/recording.ts'
 
 /** Time between two updates of a playing recording. */
 const TICK_MS = 100

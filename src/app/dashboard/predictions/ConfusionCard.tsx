@@ -1,12 +1,12 @@
+import { Box } from '@mantine/core'
 import { type PointerEvent, useMemo, useState } from 'react'
 import type { JointPredictions } from '../../../engine/index.ts'
 import { formatCount, formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { chartTexts } from '../../record/charts/texts.ts'
-import { Confusion, type ConfusionCell, shareOf } from '../../record/predictions/confusion.ts'
+import { Confusion, type ConfusionCell, type MatrixProps, movedCell, shareOf } from '../../record/predictions/confusion.ts'
 import { ConfusionTable } from './ConfusionTable.tsx'
-import { type MatrixProps, movedCell } from './moved-cell.ts'
 import { predictionTexts as words } from './texts.ts'
 
 /** With more classes than this, cells are too small for numbers. */
@@ -50,9 +50,9 @@ export function ConfusionCard({ predictions, classes, name, alone }: Props) {
       <div className="confusion">
         <div>
           <Matrix confusion={confusion} classes={classes} cell={cell} onCell={({ actual, predicted }) => setAt([actual, predicted])} />
-          <p className="readout" aria-live="polite">
+          <Box component="p" className="dim small" mih="2.8em" mt={4} aria-live="polite">
             {cell ? `${describe(cell)}: ${formatPercent(shareOf(cell))}` : words.cellHint}
-          </p>
+          </Box>
         </div>
         <div>
           <h3>{words.mistakes}</h3>

@@ -1,8 +1,7 @@
 import '../../base/widgets/heat-table.css'
 import { useRef } from 'react'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
-import { type ConfusionCell, shareOf } from '../../record/predictions/confusion.ts'
-import { type MatrixProps, movedCell } from './moved-cell.ts'
+import { type ConfusionCell, type MatrixProps, movedCell, shareOf } from '../../record/predictions/confusion.ts'
 import { predictionTexts as words } from './texts.ts'
 
 /** A confusion matrix with a number in each cell. Cells are darker the larger their share of the row is. Arrow keys move from cell to cell. */

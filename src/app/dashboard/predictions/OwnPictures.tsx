@@ -4,7 +4,7 @@ import { formatCount } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
 import { Picture } from '../../base/widgets/Picture.tsx'
-import { picturesOf } from '../../lab/predictions/pictures-of.ts'
+import { picturesOf } from '../../lab/predictions/insight-store.ts'
 import { predictionTexts as words } from './texts.ts'
 
 interface Props {

@@ -5,7 +5,7 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
 import { Marker } from '../../base/widgets/Marker.tsx'
 import { Picture } from '../../base/widgets/Picture.tsx'
-import { picturesOf } from '../../lab/predictions/pictures-of.ts'
+import { picturesOf } from '../../lab/predictions/insight-store.ts'
 import { predictionTexts as words } from './texts.ts'
 
 interface Props {

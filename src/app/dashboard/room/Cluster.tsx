@@ -9,10 +9,10 @@ import { isOnGpu } from '../../../engine/index.ts'
 import { findingOf } from '../../base/reach.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { useLiveMetrics } from '../../lab/metrics/use-live-metrics.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { simulatedWorkers } from '../../lab/run/check-run.ts'
+import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { type Participant, participants, waitingFor } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -20,7 +20,7 @@ import { AddWorker } from './AddWorker.tsx'
 import { BackendLine } from './BackendLine.tsx'
 import { LockButton } from './LockButton.tsx'
 import { reachTexts } from './reach-words.ts'
-import { MemberRow } from './TabRow.tsx'
+import { TabRow } from './TabRow.tsx'
 import { WhyButton } from './WhyButton.tsx'
 
 /** With more simulated workers than this, the rest is folded away, because they are all alike. */
@@ -60,7 +60,7 @@ export function Cluster() {
       {run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />}
       <Stack component="ul" gap={8} mt={8}>
         {shown.map((participant) => (
-          <MemberRow
+          <TabRow
             key={participant.id}
             participant={participant}
             run={run}

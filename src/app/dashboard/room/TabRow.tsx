@@ -12,10 +12,10 @@ import { webGpuAdvice } from '../../base/webgpu-advice.ts'
 import { typedKey } from '../../base/widgets/typed-key.ts'
 import { useActions } from '../../lab/actions.ts'
 import { classTexts } from '../../lab/class/texts.ts'
-import { useRateText } from '../../lab/metrics/use-rate-text.ts'
 import { showWhy } from '../../lab/page-actions.ts'
 import { invitationTo } from '../../lab/room/invitation.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
+import { useRateText } from '../../lab/run/live-metrics.ts'
 import { statusOf } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
 import type { Participant } from '../../record/cluster-view.ts'
@@ -32,7 +32,7 @@ interface RowProps {
 }
 
 /** A worker or a tab, with its rank, name, backend, speed, and what it is doing. */
-export function MemberRow({ participant, run, metrics, waiting }: RowProps) {
+export function TabRow({ participant, run, metrics, waiting }: RowProps) {
   const { rank, name, tab, lost, simulated } = participant
   const rateText = useRateText()
   const worker = rank === null || !run ? undefined : metrics.workers.get(rank)

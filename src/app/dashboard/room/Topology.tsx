@@ -1,3 +1,4 @@
+import { Box } from '@mantine/core'
 import { spectralGapName } from '../../record/charts/texts.ts'
 import './topology.css'
 import { useEffect, useMemo, useRef, useState } from 'react'
@@ -10,9 +11,9 @@ import { optionLabel } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { useLiveMetrics } from '../../lab/metrics/use-live-metrics.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { simulatedWorkers } from '../../lab/run/check-run.ts'
+import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import {
   type ExchangeGraph,
@@ -93,9 +94,9 @@ export function Topology() {
           ))}
         </svg>
       )}
-      <p className="topology-caption" aria-live="off">
+      <Box component="p" className="dim small" mih="2.8em" ta="center" aria-live="off">
         {problem ?? shown?.text ?? waySentence(shownRun, ownLinks, metrics) ?? hint(graph, workers, different, present)}
-      </p>
+      </Box>
       <LinkTable />
     </Card>
   )

@@ -5,7 +5,7 @@ import { isActive, isSteered } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useActions } from '../../lab/actions.ts'
-import { followsLesson } from '../../lab/lessons/class-lesson.ts'
+import { followsLesson } from '../../lab/lessons/place.ts'
 import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
 import { useLab } from '../../lab/store.ts'
 
@@ -88,7 +88,7 @@ function useSteadyFocus(active: boolean) {
   return { toolbar, startButton, pauseButton }
 }
 
-/** Is this tab waiting for a pause that it has asked for? A refusal appears as a notice, and then the user can ask again. */
+/** Whether this tab is waiting for a pause that it has asked for. A refusal appears as a notice, and then the user can ask again. */
 function usePausing(): [boolean, () => void] {
   const phase = useLab((state) => state.run?.phase)
   const notice = useLab((state) => state.notice)

@@ -1,6 +1,14 @@
+import {
+  Box,
+  type ComboboxItem,
+  type ComboboxParsedItemGroup,
+  type OptionsFilter,
+  type SelectProps,
+  Switch,
+  TextInput,
+} from '@mantine/core'
 import { setField } from '../../lab/page-actions.ts'
 import './algorithm-select.css'
-import { type ComboboxItem, type ComboboxParsedItemGroup, type OptionsFilter, type SelectProps, Switch, TextInput } from '@mantine/core'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
 import { countedIn, describeRange, isText } from '../../../engine/index.ts'
@@ -89,16 +97,22 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             inputMode={field.kind !== 'number' ? 'text' : field.integer ? 'numeric' : 'decimal'}
             autoComplete="off"
             value={String(value)}
-            rightSection={unit && <span className="field-unit">{unit}</span>}
+            rightSection={
+              unit && (
+                <Box component="span" className="dim small" pr={10}>
+                  {unit}
+                </Box>
+              )
+            }
             rightSectionWidth={unit ? 56 : undefined}
             rightSectionPointerEvents="none"
             error={error}
             onChange={(event) => setField(path, event.currentTarget.value)}
           />
           {note && (
-            <p className="field-note" role="status">
+            <Box component="p" fz="xs" mt={4} c="var(--warn)" role="status">
               {note}
-            </p>
+            </Box>
           )}
         </div>
       )

@@ -1,7 +1,7 @@
 import { useState } from 'react'
 import { hasClients } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import { followsLesson } from '../../lab/lessons/class-lesson.ts'
+import { followsLesson } from '../../lab/lessons/place.ts'
 import { shownControls } from '../../lab/lessons/visit.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { simulatedWorkers } from '../../lab/run/check-run.ts'

@@ -138,7 +138,7 @@ export type LessonStep = Lesson['steps'][number]
 
 export const questionsOf = ({ steps }: Pick<Lesson, 'steps'>): string[] => steps.flatMap(({ questions }) => questions)
 
-/** Does the lesson have something to hand in? */
+/** Whether the lesson has something to hand in. */
 export const isAssignment = (lesson: Pick<Lesson, 'steps'>): boolean => lesson.steps.some(({ questions }) => questions.length > 0)
 
 /** Most issues in one error, because nobody reads more. */

@@ -1,7 +1,6 @@
 import { checkRun } from '../run/check-run.ts'
 import { type LabState, useLab } from '../store.ts'
-import { isForAll } from './class-lesson.ts'
-import { draftsAt, type LessonPlace, stepAt } from './place.ts'
+import { draftsAt, isForAll, type LessonPlace, stepAt } from './place.ts'
 import type { ControlName, Lesson } from './schema.ts'
 
 /**
@@ -13,7 +12,7 @@ export function openLesson(lesson: Lesson, code: string | null = null): void {
   enterStep({ lesson, step: 0, code })
 }
 
-/** Do the lesson's runs use simulated workers in this tab? A lesson that the whole room sees uses the room's tabs instead. */
+/** Whether the lesson's runs use simulated workers in this tab. A lesson that the whole room sees uses the room's tabs instead. */
 export const isSimulated = (place: LessonPlace) => place.lesson.simulated && !isForAll(place, useLab.getState().room)
 
 /** Applies the step's settings, axis and view. Does not stop a run. */

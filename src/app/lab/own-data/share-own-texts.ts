@@ -61,7 +61,7 @@ export function takeWriter({ weights }: TrainedModel): void {
   if (run) takeInsight(run.id, { type: 'models', rank: 0, step: run.config.steps, own: weights, averaged: weights })
 }
 
-/** Does this tab's form ask for people's own texts? */
+/** Whether this tab's form asks for people's own texts. */
 const collects = ({ draft }: LabState) => draft.dataset === ownTextSettings.dataset
 
 /** Does what the other tabs in the room call for. */
@@ -77,7 +77,7 @@ function follow(state: LabState, before: ShownRoom | null): void {
 const collectorIn = ({ tabs }: ShownRoom, locked: boolean) =>
   tabs.find(({ self, host, passages }) => !self && passages !== null && (host || !locked))
 
-/** Would nothing be lost from the screen if this tab collected texts now? Settings are not, because that can be undone. A teacher takes everybody along anyway. */
+/** Whether nothing would be lost from the screen if this tab collected texts now. Settings are not, because that can be undone. A teacher takes everybody along anyway. */
 const isFree = ({ room, run, replay, lesson, composing, screen }: LabState) =>
   isSteered(room) || (!isActive(run) && (!replay || replay.example) && !lesson && !composing && screen !== 'teach')
 

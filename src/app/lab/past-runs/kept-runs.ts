@@ -1,7 +1,7 @@
 import { create } from 'zustand'
 import { answered } from '../../base/database.ts'
 import { runsUnderWay } from '../../base/locks.ts'
-import { storageProblem } from '../../base/storage-problem.ts'
+import { storageProblem } from '../../base/storage.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import {
   type ArchivedRun,

@@ -1,7 +1,12 @@
 import { create } from 'zustand'
-import type { Insight, LearningClients } from '../../../engine/index.ts'
+import { trainedIn, writePage } from '../../../cluster/index.ts'
+import { type Insight, type LearningClients, messageOf, type TrainedModel } from '../../../engine/index.ts'
+import { download, fileNameOf } from '../../base/download.ts'
+import type { ShownRun } from '../../base/state.ts'
+import { runTitle } from '../../record/past-runs/kept-run.ts'
 import { noInsight, type RecordedInsight, type TextSample, withInsight, withText } from '../../record/predictions/recorded-insight.ts'
-import { useLab } from '../store.ts'
+import { teachTexts } from '../own-data/teach-texts.ts'
+import { addToLog, useLab } from '../store.ts'
 
 /** What this tab's training worker has shown of its last run: its own worker's insight, or that of all workers that it simulates. */
 interface InsightState {
@@ -46,4 +51,34 @@ export const ownUnlessMean = ({ own, averaged }: ShownModels): Float32Array | nu
 export function insightOf(run: string): RecordedInsight | null {
   const shown = useInsight.getState()
   return shown.run === run && shown.insight.pictures.size > 0 ? shown.insight : null
+}
+
+interface OnePicture {
+  key: string
+  bytes: Uint8Array
+  label: number
+}
+
+/** Splits images and labels into single pictures. The key is the picture's position. */
+export function picturesOf({ images, labels }: { images: Uint8Array; labels: Uint8Array }): OnePicture[] {
+  const size = images.length / labels.length
+  return Array.from(labels, (label, i) => ({ key: `picture ${i}`, bytes: images.subarray(i * size, (i + 1) * size), label }))
+}
+
+/** Returns everyone's model of a run's last evaluation, and a name for its files. Null if this page does not have it. */
+export function useTrained(run: ShownRun | null): { trained: TrainedModel; name: string } | null {
+  // All workers have the same mean.
+  const model = useInsight((shown) => (run && shown.run === run.id ? shown.models.values().next().value : undefined))
+  return run && model ? { trained: trainedIn(run.config, model.averaged), name: fileNameOf(runTitle(run.config), Date.now()) } : null
+}
+
+/** Saves a page that uses a model offline. The log says why if that is not possible. */
+export async function savePage(name: string, trained: TrainedModel): Promise<void> {
+  try {
+    const answer = await fetch(new URL('classifier.html', document.baseURI))
+    if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
+    download(`${name}.html`, new Blob([writePage(await answer.text(), trained)]))
+  } catch (error) {
+    addToLog('error', teachTexts.noPage(messageOf(error)))
+  }
 }

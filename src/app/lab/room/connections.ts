@@ -3,7 +3,6 @@ import type { OwnAddresses } from '../../base/reach.ts'
 import type { PeerView } from '../../base/state.ts'
 import { useLab } from '../store.ts'
 import { invitationTo } from './invitation.ts'
-import { isLocalNetworkDenied } from './local-network.ts'
 import { keepEqual } from './room-view.ts'
 
 const MEASURE_EVERY_MS = 1_000
@@ -95,4 +94,25 @@ async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<OwnAddresse
     connection.close()
   }
   return addresses
+}
+
+/**
+ * Names of Chrome's permission for pages from the internet to use servers in the local network or on the same computer. Chrome 142 had one for both;
+ * newer versions have one for each. Since Chrome 147 it also applies to the signalling server.
+ */
+const NAMES = ['local-network-access', 'local-network', 'loopback-network']
+
+/** Whether the user, or an administrator, has denied this page that permission. Other browsers know none of its names. */
+export async function isLocalNetworkDenied(permissions: Pick<Permissions, 'query'> | undefined): Promise<boolean> {
+  if (!permissions) return false
+  const states = await Promise.all(
+    NAMES.map(async (name) => {
+      try {
+        return (await permissions.query({ name: name as PermissionName })).state
+      } catch {
+        return null
+      }
+    }),
+  )
+  return states.includes('denied')
 }

@@ -5,7 +5,7 @@ import { keepEqual, linkView, roomView } from './room-view.ts'
 
 const SHOW_EVERY_MS = 50
 
-/** Does this browser have WebRTC? */
+/** Whether this browser has WebRTC. */
 export const canReachOthers = typeof RTCPeerConnection === 'function'
 
 /** Keeps the state of the room in the store up to date. */

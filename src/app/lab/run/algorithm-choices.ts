@@ -21,7 +21,7 @@ const choices = new Map<string, Choice>(algorithms.map((algorithm) => [algorithm
 
 export const goodForOf = (id: string): string => choices.get(id)?.goodFor ?? ''
 
-/** Does each word of the search occur in what is known about the algorithm: its names, its paper, its group or what it is good for? */
+/** Whether each word of the search occurs in what is known about the algorithm: its names, its paper, its group or what it is good for. */
 export function isFound(id: string, group: string, search: string): boolean {
   const { title = '', goodFor = '', source = '' } = choices.get(id) ?? {}
   const known = [id, title, goodFor, source, group].join(' ').toLowerCase()

@@ -3,7 +3,6 @@ import { isText, type MetricEvent, type RefusedEvent, type RunConfig } from '../
 import { draftOf } from '../../../form/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { drawNext } from '../metrics/use-live-metrics.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { takeInsight } from '../predictions/insight-store.ts'
@@ -11,6 +10,7 @@ import { keepEqual } from '../room/room-view.ts'
 import { swarmTexts } from '../room/texts.ts'
 import { addToLog, useLab } from '../store.ts'
 import { checkRun } from './check-run.ts'
+import { drawNext } from './live-metrics.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
 /**

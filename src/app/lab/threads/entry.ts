@@ -3,9 +3,8 @@ import { chooseBackend } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { browserName } from './browser-name.ts'
 import { browserShelf } from './browser-shelf.ts'
-import { fairShare, takeCores } from './cores.ts'
+import { fairShare, takeCores, threadsIn } from './cores.ts'
 import { openRunShelf } from './run-shelf.ts'
-import { threadsIn } from './start-thread.ts'
 
 const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.postMessage(event, { transfer }), {
   name: browserName(navigator.userAgent),

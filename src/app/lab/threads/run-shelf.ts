@@ -1,7 +1,7 @@
 import { type DBSchema, openDB } from 'idb'
 import type { RunShelf } from '../../../cluster/index.ts'
 import { answered, completed, reopened } from '../../base/database.ts'
-import { storageProblem } from '../../base/storage-problem.ts'
+import { storageProblem } from '../../base/storage.ts'
 
 /** A stored file: the state of a simulated run after a step. */
 export interface StoredFile {

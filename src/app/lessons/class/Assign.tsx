@@ -8,7 +8,7 @@ import { useActions } from '../../lab/actions.ts'
 import { classTexts } from '../../lab/class/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
-import { assignmentOf, moved, takingPart } from './assigning.ts'
+import { assignmentOf, moved, takingPart } from './tiles.ts'
 
 /** Lets the host arrange the ranks of the next run. */
 export function Assign() {

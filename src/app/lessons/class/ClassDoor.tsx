@@ -42,7 +42,7 @@ function CodeField() {
     <form onSubmit={(event) => void join(event)}>
       <Group align="end" gap="xs">
         <TextInput
-          className="class-code-field"
+          flex={1}
           label={words.codeField}
           autoComplete="off"
           autoCapitalize="none"

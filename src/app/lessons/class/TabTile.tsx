@@ -5,15 +5,14 @@ import { atStep, inPassages } from '../../base/texts/index.ts'
 import { workerColor } from '../../base/theme.ts'
 import { TabLines, Tags } from '../../dashboard/room/TabLines.tsx'
 import { classTexts } from '../../lab/class/texts.ts'
-import { useRateText } from '../../lab/metrics/use-rate-text.ts'
 import { writingTexts } from '../../lab/own-data/write-texts.ts'
+import { useRateText } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { linePath } from '../../record/charts/drawing/line-path.ts'
+import { linePath } from '../../record/charts/drawing/frame.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { WorkerMetrics } from '../../record/metrics/metrics-store.ts'
-import { lossCurve } from './loss-curve.ts'
 import { TileMenu, type TileOrder } from './TileMenu.tsx'
-import { type ClassTile, mostOf } from './tiles.ts'
+import { type ClassTile, lossCurve, mostOf } from './tiles.ts'
 
 interface Props {
   tile: ClassTile

@@ -4,9 +4,7 @@ import { parseRunConfig } from '../../../engine/index.ts'
 import { memberOf, roomWith, runWith, without } from '../../base/state.fixture.ts'
 import type { ShownRun, ShownTab } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { assignmentOf, moved, takingPart } from './assigning.ts'
-import { lossCurve } from './loss-curve.ts'
-import { deviceOf, mostOf, tilesOf } from './tiles.ts'
+import { assignmentOf, deviceOf, lossCurve, mostOf, moved, takingPart, tilesOf } from './tiles.ts'
 
 const backend = { name: 'simd' as const, reason: 'test', adapter: null, hardware: false, selfTest: null }
 const member = (id: string, place: number, changes: Partial<ShownTab> = {}) => memberOf(id, place, { backend, ...changes })

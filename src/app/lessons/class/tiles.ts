@@ -1,5 +1,6 @@
+import type { Assignment } from '../../../cluster/index.ts'
 import { type BackendChoice, bitsPerCharacter, imagesPerStep, isOnGpu, isText } from '../../../engine/index.ts'
-import { isActive, type ShownRoom, type ShownRun } from '../../base/state.ts'
+import { isActive, type ShownRoom, type ShownRun, type ShownTab } from '../../base/state.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { classTexts } from '../../lab/class/texts.ts'
 import { type Status, statusOf } from '../../lab/status.ts'
@@ -108,4 +109,48 @@ export function mostOf(shard: number[], classNames: string[], count: number): st
     .slice(0, count)
     .map(({ pictures, name }) => `${name} (${pictures})`)
     .join(', ')
+}
+
+type TabPlace = Pick<ShownTab, 'id' | 'place' | 'sitsOut'>
+
+/** The host's current assignment, read from the places of the tabs. */
+export function assignmentOf(members: readonly TabPlace[]): Assignment {
+  const inOrder = [...members].sort((a, b) => a.place - b.place)
+  return { order: inOrder.map(({ id }) => id), sitOut: inOrder.filter(({ sitsOut }) => sitsOut).map(({ id }) => id) }
+}
+
+/** Swaps a tab with the one before it (-1) or after it (+1). Nothing changes beyond either end. */
+export function moved(assignment: Assignment, id: string, by: -1 | 1): Assignment {
+  const order = [...assignment.order]
+  const from = order.indexOf(id)
+  const to = from + by
+  if (from < 0 || to < 0 || to >= order.length) return assignment
+  ;[order[from], order[to]] = [order[to], order[from]]
+  return { ...assignment, order }
+}
+
+export function takingPart(assignment: Assignment, id: string, takesPart: boolean): Assignment {
+  const others = assignment.sitOut.filter((other) => other !== id)
+  return { ...assignment, sitOut: takesPart ? others : [...others, id] }
+}
+
+const POINTS = 32
+
+/** A worker's loss over its steps so far, as at most 32 means over equal numbers of steps. Values that are not finite are left out. */
+export function lossCurve({ steps }: Pick<WorkerMetrics, 'steps'>): number[] {
+  const points = Math.min(POINTS, steps.length)
+  const curve: number[] = []
+  for (let point = 0; point < points; point++) {
+    let sum = 0
+    let count = 0
+    const end = Math.floor(((point + 1) * steps.length) / points)
+    for (let row = Math.floor((point * steps.length) / points); row < end; row++) {
+      const loss = steps.at(row, 'loss')
+      if (!Number.isFinite(loss)) continue
+      sum += loss
+      count++
+    }
+    if (count > 0) curve.push(sum / count)
+  }
+  return curve
 }

@@ -1,4 +1,4 @@
-import { classNamesOf } from '../../base/class-names.ts'
+import { classNamesOf } from '../../base/datasets.ts'
 import { formatCount } from '../../base/format.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'

@@ -34,7 +34,7 @@ const nothing: Omit<OpenedFiles, 'asked'> = { handsIn: false, checking: false, f
 /** What a teacher has opened to check. It leaves with the page, because it belongs to the students. */
 export const useHandedIn = create<OpenedFiles>()(() => ({ ...nothing, asked: 0 }))
 
-/** Is this the kind of file that students hand in? */
+/** Whether this is the kind of file that students hand in. */
 export const isHandIn = ({ name }: Pick<File, 'name'>): boolean => /\.html?$/i.test(name)
 
 export function openCheck(): void {

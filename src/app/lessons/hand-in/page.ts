@@ -1,6 +1,6 @@
 import { drawFigure, escapeText, type FigureAxisName, figureOf, figureWidths, MOST_LINES, svgOf } from '../../../export/index.ts'
 import { commandOf, repetitionOf } from '../../../form/index.ts'
-import { classNamesOf } from '../../base/class-names.ts'
+import { classNamesOf } from '../../base/datasets.ts'
 import { formatBytes, formatCount, formatDuration } from '../../base/format.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { questionsOf } from '../../lab/lessons/schema.ts'

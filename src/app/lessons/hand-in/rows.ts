@@ -56,7 +56,7 @@ export const sentIn = (rows: readonly Pick<Row, 'config'>[]): string =>
 
 const differentIn = ({ values }: ComparedField) => new Set(values.filter((value) => value !== null)).size
 
-/** Has the run diverged? With the same settings, it always will, so that is its result. Browsers keep only the reason of a failure, which says so. */
+/** Whether the run has diverged. With the same settings, it always will, so that is its result. Browsers keep only the reason of a failure, which says so. */
 export const hasDiverged = ({ end, message }: Pick<ArchivedRun, 'end' | 'message'>): boolean =>
   end === 'failed' && message.includes(DIVERGED)
 

@@ -1,7 +1,7 @@
 import { MOST_RECORDING_BYTES, RecordingCourier, type Tab } from '../../../cluster/index.ts'
 import { isActive } from '../../base/state.ts'
 import type { LabActions } from '../../lab/actions.ts'
-import { placeOf } from '../../lab/lessons/class-lesson.ts'
+import { placeOf } from '../../lab/lessons/place.ts'
 import { openLesson } from '../../lab/lessons/visit.ts'
 import { leaveFront } from '../../lab/page-actions.ts'
 import { keepRun, keptRuns } from '../../lab/past-runs/kept-runs.ts'

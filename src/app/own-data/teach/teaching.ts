@@ -132,7 +132,7 @@ function bringBackModels(kept: KeptModels): void {
   }
 }
 
-/** Would nothing be lost from the screen if “Teach it together” opened now? A teacher takes everybody along anyway. */
+/** Whether nothing would be lost from the screen if “Teach it together” opened now. A teacher takes everybody along anyway. */
 const isFree = ({ room, run, replay, lesson, composing }: LabState) =>
   isSteered(room) || (!isActive(run) && (!replay || replay.example) && !lesson && !composing)
 
@@ -149,7 +149,7 @@ export function takeShared(together: TrainedModel): void {
   useTaught.setState({ models: { together, own: null, alone: null } })
 }
 
-/** Did this run train a model on this tab's pictures? */
+/** Whether this run has trained a model on this tab's pictures. */
 function hasTaught({ config, workers, simulation }: ShownRun): boolean {
   const { room } = useLab.getState()
   const isHere = simulation ? friendsIn(room).length > 0 : workers.some(({ id }) => room.tabs.some((tab) => tab.self && tab.id === id))

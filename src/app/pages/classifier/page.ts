@@ -3,8 +3,7 @@ import { isTextModel } from '../../../engine/models/index.ts'
 import { continueText, USUAL_TEMPERATURE } from '../../../engine/trained/index.ts'
 import { inWords, MOST_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
-import { find } from './find.ts'
-import { classifyPictures } from './pictures.ts'
+import { classifyPictures, find } from './pictures.ts'
 
 /*
  * The page that people take along: classifier.html is built as one file, and a model is written into it (cluster/model-files/page.ts). It is opened

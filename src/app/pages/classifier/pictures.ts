@@ -1,6 +1,8 @@
 import { classify, type TrainedModel } from '../../../engine/trained/index.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
-import { find } from './find.ts'
+
+/** Returns an element of classifier.html, which has everything that the page's scripts look for. */
+export const find = <E extends HTMLElement>(selector: string): E => document.querySelector(selector) as E
 
 /** Time between two classifications of the camera's picture. */
 const LOOK_EVERY_MS = 150

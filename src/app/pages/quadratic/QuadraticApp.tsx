@@ -1,5 +1,5 @@
+import { Box, Stack } from '@mantine/core'
 import './quadratic.css'
-import { Stack } from '@mantine/core'
 import { memo, useEffect, useMemo, useState } from 'react'
 import {
   checkExperiment,
@@ -24,8 +24,7 @@ import type { ChartRow } from '../../record/charts/rows.ts'
 import { parseAddress, writeAddress } from './address.ts'
 import { PlaneCard } from './PlaneCard.tsx'
 import { Settings } from './Settings.tsx'
-import { figureRows, sentence } from './sentence.ts'
-import { texts } from './texts.ts'
+import { figureRows, sentence, texts } from './texts.ts'
 import { type ShownCurve, useCurves } from './use-curves.ts'
 
 /** The page of the GMC paper's quadratic: controls, paths in the plane, distances and figures. The page's address contains its state. */
@@ -45,9 +44,9 @@ export function QuadraticApp() {
       </div>
       <Stack className="quadratic-results" gap={12}>
         <div className="card words">
-          <p className="found" role="status">
+          <Box component="p" mih="1.4em" fz={15} fw={600} role="status">
             {shown.length === 0 || busy ? texts.computing : sentence(shown)}
-          </p>
+          </Box>
           <p>{texts.seen}</p>
           <p className="dim">{texts.chosen}</p>
         </div>
@@ -89,7 +88,7 @@ interface Props {
 
 const ofK = ({ shown, k }: Props) => shown.filter(({ curve }) => curve.k === null || curve.k === k)
 
-/** Are the curves with this chart's k the same? Others do not require a new drawing. */
+/** Whether the curves with this chart's k are the same. Others do not require a new drawing. */
 function isSame(a: Props, b: Props): boolean {
   const [before, after] = [ofK(a), ofK(b)]
   return a.k === b.k && before.length === after.length && before.every((shown, i) => shown === after[i])

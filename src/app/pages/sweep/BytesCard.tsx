@@ -5,7 +5,7 @@ import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Marks } from '../../base/widgets/Marker.tsx'
 import { Axes, lineArea } from '../../record/charts/drawing/Axes.tsx'
-import { linePath } from '../../record/charts/drawing/line-path.ts'
+import { linePath } from '../../record/charts/drawing/frame.ts'
 import type { SweepCurve } from './curves.ts'
 import { texts } from './texts.ts'
 

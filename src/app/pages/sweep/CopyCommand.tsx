@@ -1,10 +1,12 @@
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { CheckIcon, TerminalIcon } from 'lucide-react'
+import { useEffect, useState } from 'react'
+import { settingsIn } from '../../../cluster/index.ts'
 import type { Method } from '../../../export/index.ts'
 import { commandOf, repetitionOf } from '../../../form/index.ts'
+import { SETTINGS_FILE } from '../../../p2p/index.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import { texts } from './texts.ts'
-import { useLabCommand } from './use-lab-command.ts'
 
 /** A button that copies the command with which `lab simulate` repeats the first run of a row. */
 export function CopyCommand({ method: { name, config } }: { method: Method }) {
@@ -34,4 +36,20 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
       )}
     </CopyButton>
   )
+}
+
+let asked: Promise<string | undefined> | undefined
+
+/** The command that starts the lab that serves this page, as it says in its settings; undefined for a checkout. */
+export function useLabCommand(): string | undefined {
+  const [command, setCommand] = useState<string>()
+  useEffect(() => {
+    asked ??= fetch(SETTINGS_FILE)
+      .then(settingsIn)
+      .then(({ settings }) => settings.command)
+      // Without a server, the page belongs to a checkout.
+      .catch(() => undefined)
+    void asked.then(setCommand)
+  }, [])
+  return command
 }

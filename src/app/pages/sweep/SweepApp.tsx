@@ -11,11 +11,10 @@ import { Part } from '../../base/widgets/Part.tsx'
 import { Page } from '../../base/widgets/page.tsx'
 import { FigureButton } from '../../dashboard/past-runs/FigureButton.tsx'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
-import { chartOf, curvesOf } from './curves.ts'
+import { useLabCommand } from './CopyCommand.tsx'
+import { chartOf, curvesOf, sorted } from './curves.ts'
 import { columnsOf, SweepTable } from './SweepTable.tsx'
-import { sorted } from './sorting.ts'
 import { texts } from './texts.ts'
-import { useLabCommand } from './use-lab-command.ts'
 import { useSweepFile } from './use-sweep-file.ts'
 
 const BytesCard = lazy(() => import('./BytesCard.tsx'))

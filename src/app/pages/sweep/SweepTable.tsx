@@ -3,8 +3,7 @@ import { formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Marker } from '../../base/widgets/Marker.tsx'
 import { CopyCommand } from './CopyCommand.tsx'
-import type { SweepCurve, SweepRow } from './curves.ts'
-import type { SortValue } from './sorting.ts'
+import type { SortValue, SweepCurve, SweepRow } from './curves.ts'
 import { texts } from './texts.ts'
 
 interface Column {

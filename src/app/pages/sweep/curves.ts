@@ -31,3 +31,15 @@ export function chartOf(curves: SweepCurve[]): { rows: ChartRow[]; lines: ChartL
     .map(({ rank, method }) => ({ key: String(rank), name: method.name, rank, color: workerColor(rank), width: 1.75, ofSeeds: true }))
   return { rows: [...rows.values()].sort((a, b) => a.x - b.x), lines }
 }
+
+export type SortValue = string | number | boolean | null | undefined
+
+/** Sorts numbers by size and everything else by name. Items without a value come last in both directions. */
+export function sorted<T>(items: readonly T[], sortBy: (item: T) => SortValue, descending: boolean): T[] {
+  return items.toSorted((one, other) => {
+    const [a, b] = [sortBy(one) ?? null, sortBy(other) ?? null]
+    if (a === null || b === null) return Number(a === null) - Number(b === null)
+    const order = typeof a === 'number' && typeof b === 'number' ? a - b : String(a).localeCompare(String(b), 'en', { numeric: true })
+    return descending ? -order : order
+  })
+}

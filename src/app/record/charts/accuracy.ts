@@ -1,7 +1,6 @@
 import { bitsPerCharacter } from '../../../engine/index.ts'
 import { formatBits, formatPlace } from '../../base/format.ts'
-import type { Chart } from './chart.ts'
-import { overall } from './lines.ts'
+import { type Chart, overall } from './chart.ts'
 import { resultRows } from './rows.ts'
 import { chartTexts } from './texts.ts'
 

@@ -1,8 +1,7 @@
 import { bitsPerCharacter, noiseOf } from '../../../engine/index.ts'
 import { formatBits, formatNumber, formatPlace } from '../../base/format.ts'
-import type { Chart } from './chart.ts'
+import { type Chart, mean } from './chart.ts'
 import type { ChartLine } from './drawing/props.ts'
-import { mean } from './lines.ts'
 import { stepRows } from './rows.ts'
 import { chartTexts } from './texts.ts'
 

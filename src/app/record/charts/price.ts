@@ -1,6 +1,5 @@
 import { accuracy, testBits } from './accuracy.ts'
-import type { Chart } from './chart.ts'
-import { overall } from './lines.ts'
+import { type Chart, overall } from './chart.ts'
 
 /** What accuracy costs: a chart of test results over the megabytes that were sent for them. */
 const priceOf = (results: Chart, texts: Pick<Chart, 'name' | 'title' | 'help'>): Chart => ({

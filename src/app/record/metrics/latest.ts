@@ -14,7 +14,7 @@ export function latestResult(metrics: MetricsStore): RunResult | null {
 /** Exact averaging leaves differences of about 1e-6 in single precision. Training never makes differences this small. */
 const ROUNDING = 1e-5
 
-/** Are models with this consensus distance equal except for rounding? */
+/** Whether models with this consensus distance are equal except for rounding. */
 export const isAgreement = (consensusDistance: number) => consensusDistance < ROUNDING
 
 /** The steps after which any of these workers was evaluated, ascending. @param most only the last ones */

@@ -279,7 +279,7 @@ export class MetricsStore {
     if (++this.heldSteps > MOST_STEPS) this.thin()
   }
 
-  /** Does thinning leave this step? The answer is the same for all workers, because their mean would jump otherwise. */
+  /** Whether thinning leaves this step. The answer is the same for all workers, because their mean would jump otherwise. */
   private isLeft(step: number): boolean {
     return step >= this.wholeFrom || step % this.stride === 0
   }

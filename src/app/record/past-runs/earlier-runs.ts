@@ -8,9 +8,9 @@ import { type XAxis, xAxes } from '../charts/rows.ts'
 import { chartTexts } from '../charts/texts.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../metrics/smoothing.ts'
-import { namesAmong } from './difference.ts'
-import { averagedCurveOf, figuresOf, type RunFigures } from './kept-run.ts'
-import { freeLook, type RunLook, runLooks } from './looks.ts'
+import { differenceText, namesAmong } from './difference.ts'
+import { averagedCurveOf, figuresOf, type RunFigures, runTitle } from './kept-run.ts'
+import { byLetter, freeLook, type RunLook, runLooks } from './looks.ts'
 
 /** A point of the line that stands for a whole run in a chart, for every axis and smoothing. */
 interface KeptPoint {
@@ -117,3 +117,21 @@ export function comparedMethods(runs: readonly EarlierRun[]): Method[] {
     return { name, config: own[0].config, runs: own }
   })
 }
+
+/** A compared run with the name that the charts show. */
+export interface NamedRun extends Omit<EarlierRun, 'config' | 'figures' | 'chosen'> {
+  name: string
+}
+
+/**
+ * The compared runs by letter, without the run on screen. Each is named by its difference from that run, or by its own settings if there is none.
+ * Charts of text and of images have different units, so only runs of one kind are shown at a time.
+ */
+export const namedRuns = (earlier: readonly EarlierRun[], run: Pick<ShownRun, 'id' | 'config'> | null, hasText: boolean): NamedRun[] =>
+  earlier
+    .filter(({ id, config }) => id !== run?.id && isText(config.dataset) === hasText)
+    .sort(byLetter)
+    .map(({ config, figures: _, chosen: __, ...other }) => ({
+      ...other,
+      name: run ? differenceText(config, run.config) : runTitle(config),
+    }))

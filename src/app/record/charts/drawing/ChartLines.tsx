@@ -1,7 +1,6 @@
 import { Marks } from '../../../base/widgets/Marker.tsx'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
-import type { ChartFrame, ChartPoint } from './frame.ts'
-import { linePath } from './line-path.ts'
+import { type ChartFrame, type ChartPoint, linePath } from './frame.ts'
 import { BAND_OPACITY, isLettered, isMarked, LETTER_PX, MARK_SCALE, RAW_OPACITY, rawLinesOf } from './marks.ts'
 import type { ChartLine, EarlierLine } from './props.ts'
 

@@ -1,5 +1,5 @@
-import { expect, it } from 'vitest'
-import { frameOf } from './frame.ts'
+import { expect, it, test } from 'vitest'
+import { frameOf, linePath } from './frame.ts'
 
 const line = { key: 'distance', name: 'distance', rank: null, color: '', width: 1 }
 const rowsOf = (values: number[]) => values.map((distance, i) => ({ x: i + 1, step: i + 1, distance }))
@@ -22,4 +22,19 @@ it('has no place for a missing value', () => {
   const { point } = frameOf({ rows: rowsOf([1, 2]), lines: [line], earlier: [] }, { width: 100, height: 70 })
   expect(point(1, undefined)).toBeNull()
   expect(point(1, Number.NaN)).toBeNull()
+})
+
+test('a line is one way from point to point', () => {
+  expect(
+    linePath([
+      [0, 1],
+      [2.004, 3.006],
+      [4, 5],
+    ]),
+  ).toBe('M0 1L2 3.01L4 5')
+})
+
+test('a gap is not drawn over', () => {
+  expect(linePath([null, [0, 1], [2, 3], null, null, [4, 5], [6, 7]])).toBe('M0 1L2 3M4 5L6 7')
+  expect(linePath([null])).toBe('')
 })

@@ -1,4 +1,5 @@
 import { type AxisTicks, niceTicks, placeOn } from '../../../../export/index.ts'
+import { roundPixels } from '../../../base/format.ts'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
 
@@ -78,4 +79,15 @@ function extent(rows: ChartRow[], lines: FrameOf['lines'], earlier: readonly Ear
       take(raw)
     }
   return { min, max, hasZero }
+}
+
+/** SVG path data of a line over points in pixels; null is a gap. */
+export function linePath(points: readonly (readonly [x: number, y: number] | null)[]): string {
+  let data = ''
+  let command = 'M'
+  for (const point of points) {
+    if (point) data += `${command}${roundPixels(point[0])} ${roundPixels(point[1])}`
+    command = point ? 'L' : 'M'
+  }
+  return data
 }

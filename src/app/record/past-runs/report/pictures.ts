@@ -1,14 +1,12 @@
 import { countedIn, hasClients, isText } from '../../../../engine/index.ts'
-import { drawnAs } from '../../charts/chart.ts'
+import { drawnAs, workerLines } from '../../charts/chart.ts'
 import type { ChartPicture } from '../../charts/drawing/chart-file.tsx'
 import { chartsFor } from '../../charts/index.ts'
-import { workerLines } from '../../charts/lines.ts'
 import type { XAxis } from '../../charts/rows.ts'
 import type { MetricsStore } from '../../metrics/metrics-store.ts'
 import type { Smoothing } from '../../metrics/smoothing.ts'
-import { curveOf } from '../earlier-runs.ts'
+import { curveOf, type NamedRun } from '../earlier-runs.ts'
 import type { KeptRun } from '../kept-run.ts'
-import type { NamedRun } from '../named-runs.ts'
 
 interface Shown {
   axis: XAxis
@@ -18,7 +16,7 @@ interface Shown {
 }
 
 /** The charts of a run, drawn as on the screen. Empty charts are left out. */
-export function picturesOf({ seats, config }: KeptRun, metrics: MetricsStore, { earlier, ...chosen }: Shown): ChartPicture[] {
+export function chartPicturesOf({ seats, config }: KeptRun, metrics: MetricsStore, { earlier, ...chosen }: Shown): ChartPicture[] {
   const workers = workerLines(seats.map(({ name }) => name))
   const pictures = chartsFor(isText(config.dataset), hasClients(config)).map((chart): ChartPicture => {
     const { axis, smoothing, unit, xUnit } = drawnAs(chart, chosen, countedIn(config))

@@ -6,7 +6,7 @@ import { escapeText } from '../../../../export/index.ts'
 import { chartsFor } from '../../charts/index.ts'
 import { storeOf } from '../../metrics/store.fixture.ts'
 import { headerOf, type KeptRun, keptRunOf } from '../kept-run.ts'
-import { picturesOf } from './pictures.ts'
+import { chartPicturesOf } from './pictures.ts'
 import { reportHtml } from './report.ts'
 
 const EVIL = `</script><img src=x onerror="alert('1')"> & co`
@@ -38,7 +38,7 @@ const run: KeptRun = {
   ),
   name: EVIL,
 }
-const pictures = picturesOf(run, metrics, { axis: 'steps', smoothing: 'strong', earlier: [] })
+const pictures = chartPicturesOf(run, metrics, { axis: 'steps', smoothing: 'strong', earlier: [] })
 const html = reportHtml(
   run,
   metrics,

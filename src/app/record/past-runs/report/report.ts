@@ -1,7 +1,7 @@
 import { metricLines, spectralGapOf, summarize } from '../../../../cluster/index.ts'
 import { hasClients, hiddenByNoise, isChanging, isText, partnersOf, payloadKinds, type RunConfig } from '../../../../engine/index.ts'
 import { escapeText } from '../../../../export/index.ts'
-import { classNamesOf } from '../../../base/class-names.ts'
+import { classNamesOf } from '../../../base/datasets.ts'
 import { fileNameOf } from '../../../base/download.ts'
 import { formatBytes, formatCount, formatDuration, formatNumber, formatPercent } from '../../../base/format.ts'
 import { atStep, inPassages } from '../../../base/texts/index.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isLocalNetworkDenied } from './local-network.ts'
+import { isLocalNetworkDenied } from './connections.ts'
 
 /** Imitates a browser's permissions. Browsers reject names that they do not know. */
 const browser = (known: Record<string, PermissionState>) => ({

@@ -6,8 +6,8 @@ import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { headerOf, keptRunOf } from '../../record/past-runs/kept-run.ts'
 import { useOpening } from '../../record/past-runs/opening.ts'
 import { useLab } from '../store.ts'
-import { importRun } from './import-run.ts'
 import { useKeptRuns } from './kept-runs.ts'
+import { importRun } from './run-files.ts'
 
 beforeEach(() => useLab.setState(useLab.getInitialState()))
 // Other files of tests look at the same log.

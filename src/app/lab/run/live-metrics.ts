@@ -1,5 +1,7 @@
 import { useEffect, useState } from 'react'
 import { flushSync } from 'react-dom'
+import { buildModel, hasClients, imagesOf, isText } from '../../../engine/index.ts'
+import { formatRate } from '../../base/format.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
 
@@ -86,3 +88,35 @@ function takeSnapshot(revisionOf: (metrics: MetricsStore) => number): Snapshot {
 }
 
 const keepEqual = (before: Snapshot, now: Snapshot) => (before.metrics === now.metrics && before.revision === now.revision ? before : now)
+
+/**
+ * Returns a function that says how fast the run on screen trains. For text, it counts characters, because an image of such a run is a stretch that
+ * the model sees at once.
+ */
+export function useRateText(): (imagesPerSecond: number) => string {
+  const config = useLab(({ run }) => run?.config)
+  if (!config || !isText(config.dataset)) return formatRate
+  const { imageShape, classNames } = imagesOf(config)
+  const { positions } = buildModel(config.model, { imageShape, classes: classNames.length })
+  return (imagesPerSecond) => formatRate(imagesPerSecond * positions, 'tokens')
+}
+
+/** A run counts as silent after this time and this many steps without any metric. */
+const STALE_MS = 6_000
+const STALE_STEPS = 4
+
+/** Whole seconds without a metric during a running run; null while metrics arrive as expected. */
+export function useStaleSeconds(): number | null {
+  return useLab(({ run, metrics, nowMs, lastNewsMs }) => {
+    if (run?.phase !== 'running' || lastNewsMs === 0) return null
+    // Nobody knows yet how long a round of its clients takes.
+    if (hasClients(run.config) && metrics.isEmpty) return null
+    const silentMs = nowMs - lastNewsMs
+    return silentMs > STALE_MS + STALE_STEPS * stepMs(metrics) ? Math.floor(silentMs / 1_000) : null
+  })
+}
+
+/** Milliseconds that the slowest worker needed for its last step. */
+function stepMs(metrics: MetricsStore): number {
+  return Math.max(0, ...metrics.ranked().map(({ steps }) => (steps.length > 0 ? steps.last('computeMs') + steps.last('exchangeMs') : 0)))
+}

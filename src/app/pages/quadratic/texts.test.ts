@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { parseExperiment, type QuadraticMethodId } from '../../../cluster/quadratic/index.ts'
-import { sentence } from './sentence.ts'
+import { sentence } from './texts.ts'
 import type { ShownCurve } from './use-curves.ts'
 
 const experiment = parseExperiment({ steps: '10' })

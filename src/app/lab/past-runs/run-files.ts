@@ -1,0 +1,82 @@
+import {
+  NotMetricsError,
+  readSavedRun,
+  type SavedRun,
+  SavedRunError,
+  type SimulatedWorkerState,
+  writeSavedRun,
+} from '../../../cluster/index.ts'
+import { countedIn, messageOf } from '../../../engine/index.ts'
+import { download, fileNameOf } from '../../base/download.ts'
+import { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { headerOf, importedRun, keptRunOf, runTitle } from '../../record/past-runs/kept-run.ts'
+import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
+import { showOpening } from '../../record/past-runs/opening.ts'
+import { addToLog, useLab } from '../store.ts'
+import { insightOf, keepRun, listRuns, useKeptRuns } from './kept-runs.ts'
+import { watchReplay } from './replay.ts'
+import { pastRunTexts } from './texts.ts'
+
+export const isSavedRun = ({ name }: File) => /\.npz$/i.test(name)
+
+/** Downloads the run on screen, with its workers, settings and metrics, as a file from which it can continue. */
+export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void> {
+  const { run, metrics, room } = useLab.getState()
+  if (!run) return
+  const packed = await packMetrics(headerOf(keptRunOf(run, metrics, room, Date.now())), metrics)
+  const { id, config, simulation } = run
+  const pieces = await writeSavedRun({
+    run: id,
+    simulated: simulation !== null,
+    config,
+    workers,
+    events: [...metrics.notes, ...metrics.lastEvents()],
+    metrics: packed,
+  })
+  download(`${fileNameOf(runTitle(config), Date.now())} ${countedIn(config)} ${metrics.maxStep}.npz`, new Blob(pieces))
+}
+
+/**
+ * Reads such a file, or the one that the command line saves in a run's folder, which contains only its latest metrics. Rejects with a message for the
+ * user.
+ */
+export async function readRunFile(file: File): Promise<{ saved: SavedRun; metrics: MetricsStore }> {
+  try {
+    const saved = await readSavedRun(file)
+    if (typeof saved.metrics !== 'number') return { saved, metrics: (await readMetrics(new Blob([saved.metrics]))).metrics }
+    const metrics = new MetricsStore()
+    for (const event of saved.events) metrics.add(event)
+    return { saved, metrics }
+  } catch (error) {
+    throw error instanceof SavedRunError ? new SavedRunError(`${file.name} ${error.message}`) : error
+  }
+}
+
+export const isMetricsFile = ({ name }: File) => /\.jsonl(\.gz)?$/i.test(name)
+
+/** Stores the run of a metrics file, unless it is stored already, and shows it as a recording. Errors are logged for the user. */
+export async function importRun(file: File): Promise<void> {
+  try {
+    const read = await showOpening(file.name, (watch) => readMetrics(file, watch))
+    if (!read) return
+    const { header, metrics, cutOff } = read
+    await listRuns()
+    const known = useKeptRuns.getState().runs?.find(({ id }) => id === header.run)
+    const run = known ?? importedRun(header, metrics, file.lastModified)
+    // Metrics files have no predictions, but a run that is stored already may have some.
+    const insight = known ? await insightOf(known) : null
+    if (cutOff) addToLog('warning', pastRunTexts.keptRuns.cutOff(file.name))
+    // Packing a long run takes seconds, so the recording opens before that is done.
+    const keeping = known ? null : keepRun(run, metrics, null)
+    try {
+      watchReplay(run, metrics, insight)
+    } finally {
+      await keeping
+      addToLog('info', pastRunTexts.keptRuns.imported(run.name))
+    }
+  } catch (error) {
+    const { notImported, notMetrics } = pastRunTexts.keptRuns
+    if (error instanceof NotMetricsError) addToLog('error', notMetrics(file.name))
+    else addToLog('error', notImported(file.name, messageOf(error)))
+  }
+}
