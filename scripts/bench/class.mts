@@ -11,7 +11,7 @@ import type { Browser, Page } from 'playwright'
 import { ensureDataset } from '../../src/cli/datasets/index.ts'
 import type { LabAutomation } from '../../src/cluster/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
-import { openLab, readFlags } from './built-lab.mts'
+import { openLab, readFlags } from '../harness.mts'
 import type { ClassPart, PartState } from './class-member.mts'
 
 /** `browser-tabs`: how many are real ones; `processes`: of Node, for all others; `idle`: seconds for which the idle room is measured; `profile`: a folder */

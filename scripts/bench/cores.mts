@@ -2,7 +2,7 @@
 // trains alone:
 //   npx tsx scripts/bench/cores.mts [--workers 8] [--model cnn] [--batch-size 16] [--steps 250] [--turns 3]
 import type { LabAutomation } from '../../src/cluster/index.ts'
-import { openLab, readFlags } from './built-lab.mts'
+import { openLab, readFlags } from '../harness.mts'
 
 const [flags] = readFlags({ workers: 8, model: 'cnn', 'batch-size': 16, steps: 250, turns: 3 })
 const config = {

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib'
 import type { CDPSession, Page } from 'playwright'
 import { type LabAutomation, metricHeader, metricLines } from '../../src/cluster/index.ts'
 import { type MetricEvent, nextEvaluation, parseRunConfig } from '../../src/engine/index.ts'
-import { openLab, readFlags } from './built-lab.mts'
+import { openLab, readFlags } from '../harness.mts'
 
 const [{ workers, steps, seconds, smoothing }] = readFlags({ workers: 32, steps: 10_000, seconds: 15, smoothing: 'off' })
 

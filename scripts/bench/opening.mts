@@ -7,7 +7,7 @@ import type { Browser, BrowserContext } from 'playwright'
 import { median } from '../../src/cli/bench/statistics.ts'
 import { launchChromium } from '../../src/cli/chromium.ts'
 import { startServer } from '../../src/cli/server/index.ts'
-import { machine, readFlags } from './built-lab.mts'
+import { machine, readFlags } from '../harness.mts'
 
 /** `path`: what to open, such as `/?lesson=...`; `profile`: a file for a profile of the page's main thread, for the browser's developer tools */
 const [flags] = readFlags({ times: 7, path: '/', profile: '' })

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { readFlags } from '../harness.mts'
 import { runScript, SetupError } from '../setup.mjs'
 import { closeNetwork, missingFor, run } from '../test/two-networks.mts'
-import { readFlags } from './built-lab.mts'
 
 const LAB = fileURLToPath(new URL('../lab.mjs', import.meta.url))
 const LIMIT_MS = 180_000

@@ -3,7 +3,7 @@
 import type { Page } from 'playwright'
 import type { LabAutomation } from '../../src/cluster/index.ts'
 import type { RunConfigInput, StepEvent } from '../../src/engine/index.ts'
-import { openLab, readFlags } from './built-lab.mts'
+import { openLab, readFlags } from '../harness.mts'
 
 const [{ tabs, model, steps, turns }] = readFlags({ tabs: 4, model: 'cnn', steps: 40, turns: 3 })
 if (!(tabs >= 3)) throw new Error(`--tabs: got ${tabs}; a ring needs at least 3`)

@@ -8,7 +8,7 @@ import type { Page } from 'playwright'
 import { allLessons } from '../../src/app/lab/lessons/library/index.ts'
 import { sweepUnderWay } from '../../src/app/pages/sweep/sweep.fixture.ts'
 import type { LabAutomation } from '../../src/cluster/index.ts'
-import { openLab } from '../bench/built-lab.mts'
+import { openLab } from '../harness.mts'
 
 const sizes = [
   { width: 1440, height: 900 },

@@ -1,9 +1,9 @@
 // What the benchmarks in a browser share: their flags, the built lab, and what else the machine had to do.
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
-import { launchChromium } from '../../src/cli/chromium.ts'
-import { startServer } from '../../src/cli/server/index.ts'
-import { setUp } from '../setup.mjs'
+import { launchChromium } from '../src/cli/chromium.ts'
+import { startServer } from '../src/cli/server/index.ts'
+import { setUp } from './setup.mjs'
 
 type Flags<Defaults> = { [Name in keyof Defaults]: Defaults[Name] extends number ? number : string }
 
