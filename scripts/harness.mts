@@ -1,34 +1,57 @@
-// What the benchmarks in a browser share: their flags, the built lab, and what else the machine had to do.
+// What scripts that measure or try the lab share: flags, the served lab, workers without a browser, waiting, processor time and tables.
+
+import { writeFile } from 'node:fs/promises'
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
+import type { Browser, Page } from 'playwright'
 import { launchChromium } from '../src/cli/chromium.ts'
 import { startServer } from '../src/cli/server/index.ts'
+import type { HeadlessWorker } from '../src/cli/worker/headless-worker.ts'
+import { readInvitation } from '../src/cli/worker/invitation.ts'
+import { sleep, sum } from '../src/engine/index.ts'
 import { setUp } from './setup.mjs'
 
-type Flags<Defaults> = { [Name in keyof Defaults]: Defaults[Name] extends number ? number : string }
+/** Nothing that a script waits for takes longer. */
+const LIMIT_MINUTES = 15
 
-/**
- * Reads the flags of a benchmark from the command line. Those whose default is a number are numbers: `--steps 40`.
- * @returns the flags, and everything else that was given
- */
-export function readFlags<Defaults extends Record<string, string | number>>(defaults: Defaults): [Flags<Defaults>, string[]] {
-  const options = Object.entries(defaults).map(([name, value]) => [name, { type: 'string', default: String(value) }] as const)
-  const { values, positionals } = parseArgs({ allowPositionals: true, options: Object.fromEntries(options) })
-  const flags = Object.entries(values).map(([name, text]) => {
-    if (typeof defaults[name] === 'string') return [name, text]
-    if (Number.isNaN(Number(text))) throw new Error(`--${name}: got ${JSON.stringify(text)}; allowed: numbers`)
-    return [name, Number(text)]
-  })
-  return [Object.fromEntries(flags), positionals]
+type Flag = string | number | boolean | string[] | undefined
+type Flags<Defaults> = {
+  [Name in keyof Defaults]: Defaults[Name] extends boolean
+    ? boolean
+    : Defaults[Name] extends undefined
+      ? string | undefined
+      : Defaults[Name]
 }
 
 /**
- * Builds and serves the lab, and starts headless Chromium.
- * @returns also `close`, and `end`, which ends the process too: the signalling server has timers that would keep it running
+ * Reads flags from the command line. A flag's default says what it takes: a number, a text, nothing (false), or a text each time it is given (a list).
+ * @returns the flags, and everything else that was given
+ */
+export function readFlags<Defaults extends Record<string, Flag>>(defaults: Defaults): [Flags<Defaults>, string[]] {
+  const options = Object.entries(defaults).map(
+    ([name, value]) => [name, { type: value === false ? 'boolean' : 'string', multiple: Array.isArray(value) }] as const,
+  )
+  const { values, positionals } = parseArgs({ allowPositionals: true, options: Object.fromEntries(options) })
+  const given = Object.entries(values).map(([name, text]) => {
+    if (typeof defaults[name] !== 'number') return [name, text]
+    if (Number.isNaN(Number(text))) throw new Error(`--${name}: got ${JSON.stringify(text)}; allowed: numbers`)
+    return [name, Number(text)]
+  })
+  return [{ ...defaults, ...Object.fromEntries(given) }, positionals]
+}
+
+/** Builds and serves the lab, and makes sure that there is a Chromium. End with `process.exit`: the signalling server's timers never stop. */
+export async function serveLab() {
+  await setUp({ chromium: true, build: true, stream: process.stderr })
+  return startServer()
+}
+
+/**
+ * Serves the lab, and starts headless Chromium.
+ * @returns also `close`, and `end`, which says how busy the machine was and ends the process too
  */
 export async function openLab() {
-  await setUp({ chromium: true, build: true, stream: process.stderr })
-  const server = await startServer()
+  const server = await serveLab()
   const browser = await launchChromium()
   const close = async () => {
     await browser.close()
@@ -45,3 +68,56 @@ export async function openLab() {
 /** @param version that of Chromium */
 export const machine = (version: string) =>
   `load ${loadavg()[0].toFixed(1)} on ${cpus().length} cores (${cpus()[0].model}), Chromium ${version}`
+
+/** Lets workers without a browser join a room, in the same way as `lab worker`. They compute on the processor, on so many cores together. */
+export async function joinRoom(link: string, count: number, cores: number): Promise<HeadlessWorker[]> {
+  // Loaded here, because it brings WebRTC as a native library, which most scripts do not need.
+  const { startWorkers } = await import('../src/cli/worker/start-workers.ts')
+  const invitation = await readInvitation(link, console.error, AbortSignal.timeout(LIMIT_MINUTES * 60_000))
+  const onBroken = (error: Error) => {
+    throw error
+  }
+  return startWorkers({ invitation, count, nameOf: () => '', cores, backend: 'simd', onBroken })
+}
+
+/** How many tabs such a worker has links to, including itself. */
+export const linksOf = ({ tab }: HeadlessWorker): number => tab.room.getState().tabs.filter(({ link }) => link === 'open').length
+
+/** Asks again and again until something is reached. @throws Error if that takes too long */
+export async function until(reached: () => boolean | Promise<boolean>, everyMs = 200): Promise<void> {
+  const deadlineMs = performance.now() + LIMIT_MINUTES * 60_000
+  while (!(await reached())) {
+    if (performance.now() > deadlineMs) throw new Error(`not reached within ${LIMIT_MINUTES} minutes`)
+    await sleep(everyMs)
+  }
+}
+
+/** Processor time that this process has used. It depends less on other load on the machine than the clock does. */
+export function ownSeconds(): number {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1e6
+}
+
+/** The same for all processes of a browser. */
+export async function browserSeconds(browser: Browser): Promise<number> {
+  const session = await browser.newBrowserCDPSession()
+  const { processInfo } = await session.send('SystemInfo.getProcessInfo')
+  await session.detach()
+  return sum(processInfo.map(({ cpuTime }) => cpuTime))
+}
+
+/** Starts a profile of a page's main thread, for the browser's developer tools. Resolves with a function that ends it and writes the file. */
+export async function beginProfile(page: Page, file: string): Promise<() => Promise<void>> {
+  const session = await page.context().newCDPSession(page)
+  await session.send('Profiler.enable')
+  await session.send('Profiler.start')
+  return async () => writeFile(file, JSON.stringify((await session.send('Profiler.stop')).profile))
+}
+
+/** Prints the head of a table in Markdown. Returns a function that prints a row, so that long measurements show each as soon as it is known. */
+export function beginTable(...header: string[]): (...cells: (string | number)[]) => void {
+  const print = (...cells: (string | number)[]) => console.log(`| ${cells.join(' | ')} |`)
+  print(...header)
+  print(...header.map((_, column) => (column === 0 ? '---' : '--:')))
+  return print
+}

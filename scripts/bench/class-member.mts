@@ -1,7 +1,6 @@
 // Runs workers without a browser, in the same way as `lab worker`. class.mts starts this program, and asks it for measurements.
 import { RTCDataChannel } from 'node-datachannel/polyfill'
-import { readInvitation } from '../../src/cli/worker/invitation.ts'
-import { startWorkers } from '../../src/cli/worker/start-workers.ts'
+import { joinRoom, linksOf, ownSeconds } from '../harness.mts'
 
 /** The argument with which this process is started. */
 export interface ClassPart {
@@ -28,20 +27,11 @@ RTCDataChannel.prototype.send = function (data: ArrayBuffer) {
   send.call(this, data)
 }
 
-const onBroken = (error: Error) => {
-  throw error
-}
-const invitation = await readInvitation(link, console.error, new AbortController().signal)
-const workers = startWorkers({ invitation, count, nameOf: () => '', cores: 1, backend: 'simd', onBroken })
+const workers = await joinRoom(link, count, 1)
 for (const { tab } of workers) tab.room.onOffense((sentence) => console.error(sentence))
 
 process.on('message', () => {
-  const { user, system } = process.cpuUsage()
-  const state: PartState = {
-    members: workers.map(({ tab }) => tab.room.getState().tabs.filter(({ link }) => link === 'open').length),
-    ...sent,
-    cpuMs: (user + system) / 1_000,
-  }
+  const state: PartState = { members: workers.map(linksOf), ...sent, cpuMs: 1_000 * ownSeconds() }
   process.send?.(state)
 })
 process.on('disconnect', () => process.exit())

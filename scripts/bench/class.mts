@@ -1,17 +1,17 @@
 // Measures a class of many tabs in one room, while they join, wait and train:
 //   npx tsx scripts/bench/class.mts [--browser-tabs 1] [--processes 2] [--steps 20] [--idle 20] [--profile FOLDER] [TABS ...]
 // The first tabs, including the host, are real ones in Chromium. The others run the same code in Node, over real data channels.
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFile } from 'node:fs/promises'
 import { cpus } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Browser, Page } from 'playwright'
+import { DASHBOARD, hide, linkedTabs, stateOf } from '../../src/cli/chromium.ts'
 import { ensureDataset } from '../../src/cli/datasets/index.ts'
-import type { LabAutomation } from '../../src/cluster/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
-import { openLab, readFlags } from '../harness.mts'
+import { beginProfile, beginTable, browserSeconds, openLab, readFlags, until } from '../harness.mts'
 import type { ClassPart, PartState } from './class-member.mts'
 
 /** `browser-tabs`: how many are real ones; `processes`: of Node, for all others; `idle`: seconds for which the idle room is measured; `profile`: a folder */
@@ -32,13 +32,10 @@ const config = {
 
 /** Pause between the arrival of the last tab and the measurement of the idle room. */
 const CALM_MS = 5_000
-const POLL_MS = 200
-const LIMIT_MS = 15 * 60_000
 /** Interval of the timer that measures how long the host's page does not react. */
 const TIMER_MS = 20
 
 interface Watched {
-  lab?: LabAutomation
   sent: { messages: number; bytes: number }
   /** the longest time for which a timer had to wait */
   silentMs: number
@@ -53,23 +50,11 @@ interface TraceEvent {
 }
 
 if (flags.dataset !== 'shapes10') await ensureDataset(flags.dataset)
-const columns = [
-  'all in',
-  'kB',
-  'messages',
-  'idle: CPU',
-  'messages',
-  'ready',
-  'a step',
-  'its CPU',
-  'kB',
-  'messages',
-  'lost',
-  'host silent',
-  'longest task',
-]
-console.log(`tabs | ${columns.join(' | ')}`)
-for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40]) console.log(`${size} | ${(await train(size)).join(' | ')}`)
+const joining = ['all in', 'kB', 'messages']
+const idling = ['idle: CPU', 'messages']
+const training = ['ready', 'a step', 'its CPU', 'kB', 'messages', 'lost', 'host silent', 'longest task']
+const printRow = beginTable('tabs', ...joining, ...idling, ...training)
+for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40]) printRow(size, ...(await train(size)))
 process.exit()
 
 async function train(size: number): Promise<string[]> {
@@ -79,10 +64,10 @@ async function train(size: number): Promise<string[]> {
     const link = `${server.url}#room=class&secret=bench`
     const pages: Page[] = []
     const open = async () => {
-      const page = await browser.newPage({ viewport: { width: 1440, height: 900 } })
+      const page = await browser.newPage({ viewport: DASHBOARD })
       await page.addInitScript(watch, TIMER_MS)
       // Only the host's dashboard is drawn.
-      if (pages.length > 0) await page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
+      if (pages.length > 0) await hide(page)
       await page.goto(link)
       pages.push(page)
     }
@@ -114,10 +99,10 @@ async function train(size: number): Promise<string[]> {
     await host.evaluate((config) => {
       const page = globalThis as unknown as Watched
       page.silentMs = 0
-      return page.lab?.start(config)
+      return window.lab.start(config)
     }, config)
     await browser.startTracing(host, { categories: ['toplevel'] })
-    const endProfile = flags.profile ? await profile(host, flags.profile, size) : null
+    const endProfile = flags.profile ? await beginProfile(host, path.join(flags.profile, `host-of-${size}.cpuprofile`)) : null
     const askedMs = performance.now()
     await until(async () => (await stateOf(host))?.run?.phase !== 'preparing')
     const runningMs = performance.now()
@@ -128,7 +113,7 @@ async function train(size: number): Promise<string[]> {
     const end = await now()
     await endProfile?.()
     const longestMs = longestTaskMs(await browser.stopTracing())
-    const events = await host.evaluate(() => (globalThis as unknown as Watched).lab?.metrics() ?? [])
+    const events = await host.evaluate(() => window.lab.metrics())
     const finished = events.filter(({ type }) => type === 'finished').length
     const silentMs = await host.evaluate(() => (globalThis as unknown as Watched).silentMs)
     const each = (value: number, digits = 0) => (value / size).toFixed(digits)
@@ -180,31 +165,12 @@ function longestTaskMs(trace: Buffer): number {
   return traceEvents.reduce((longest, event) => (pages.has(threadOf(event)) ? Math.max(longest, (event.tdur ?? 0) / 1_000) : longest), 0)
 }
 
-/** Starts a profile of the page's main thread. Resolves with a function that ends it and writes the file. */
-async function profile(page: Page, folder: string, size: number): Promise<() => Promise<void>> {
-  const session = await page.context().newCDPSession(page)
-  await session.send('Profiler.enable')
-  await session.send('Profiler.start')
-  return async () => {
-    const { profile } = await session.send('Profiler.stop')
-    await writeFile(path.join(folder, `host-of-${size}.cpuprofile`), JSON.stringify(profile))
-  }
-}
-
-function stateOf(page: Page) {
-  return page.evaluate(() => (globalThis as unknown as Watched).lab?.state())
-}
-
 /** Everything that the tabs have sent and computed so far. */
 async function measure(browser: Browser, pages: Page[], parts: ChildProcess[]): Promise<PartState> {
-  const session = await browser.newBrowserCDPSession()
-  const { processInfo } = await session.send('SystemInfo.getProcessInfo')
-  await session.detach()
+  const browserMs = 1_000 * (await browserSeconds(browser))
   const ofPages = pages.map(async (page): Promise<PartState> => {
     const { sent } = await page.evaluate(() => ({ sent: (globalThis as unknown as Watched).sent }))
-    const state = await stateOf(page)
-    const members = state?.room.phase === 'open' ? state.room.members.filter(({ link }) => link === 'open').length : 0
-    return { members: [members], ...sent, cpuMs: 0 }
+    return { members: [linkedTabs(await stateOf(page))], ...sent, cpuMs: 0 }
   })
   const ofParts = parts.map(async (part): Promise<PartState> => {
     part.send('how are you?')
@@ -216,14 +182,6 @@ async function measure(browser: Browser, pages: Page[], parts: ChildProcess[]): 
     members: states.flatMap(({ members }) => members),
     messages: sum(({ messages }) => messages),
     bytes: sum(({ bytes }) => bytes),
-    cpuMs: sum(({ cpuMs }) => cpuMs) + processInfo.reduce((total, { cpuTime }) => total + cpuTime * 1_000, 0),
-  }
-}
-
-async function until(reached: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + LIMIT_MS
-  while (!(await reached())) {
-    if (performance.now() > deadlineMs) throw new Error(`not reached within ${LIMIT_MS / 60_000} minutes`)
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+    cpuMs: sum(({ cpuMs }) => cpuMs) + browserMs,
   }
 }

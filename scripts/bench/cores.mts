@@ -1,7 +1,7 @@
 // Measures how much faster "Simulated here" is on all cores than on one, in turns in the same Chromium. With --workers 1, it measures a tab that
 // trains alone:
 //   npx tsx scripts/bench/cores.mts [--workers 8] [--model cnn] [--batch-size 16] [--steps 250] [--turns 3]
-import type { LabAutomation } from '../../src/cluster/index.ts'
+import type { RunConfigInput } from '../../src/engine/index.ts'
 import { openLab, readFlags } from '../harness.mts'
 
 const [flags] = readFlags({ workers: 8, model: 'cnn', 'batch-size': 16, steps: 250, turns: 3 })
@@ -40,8 +40,8 @@ await end()
  */
 function train(): Promise<number> {
   return page.evaluate(async (config) => {
-    const { lab } = globalThis as unknown as { lab: LabAutomation }
-    await lab.start(config as Parameters<LabAutomation['start']>[0], { simulated: config.workers > 1 })
+    const { lab } = window
+    await lab.start(config as RunConfigInput, { simulated: config.workers > 1 })
     const reached: { step: number; ms: number }[] = []
     for (const share of [0.25, 0.8]) {
       while ((lab.state().run?.step ?? 0) < share * config.steps) await new Promise((resolve) => setTimeout(resolve, 1_000))

@@ -3,9 +3,11 @@
 // [--smoothing off|moderate|strong]
 // It replays the last fifth of an artificial run of that size in the built lab, and prints measurements of each view. Then it trains as many
 // simulated workers in the page, and measures their charts.
+
 import { gzipSync } from 'node:zlib'
 import type { CDPSession, Page } from 'playwright'
-import { type LabAutomation, metricHeader, metricLines } from '../../src/cluster/index.ts'
+import { DASHBOARD } from '../../src/cli/chromium.ts'
+import { metricHeader, metricLines } from '../../src/cluster/index.ts'
 import { type MetricEvent, nextEvaluation, parseRunConfig } from '../../src/engine/index.ts'
 import { openLab, readFlags } from '../harness.mts'
 
@@ -18,7 +20,7 @@ const MODEL_BYTES = 266_920
 const WARM_UP_MS = 2_000
 
 const { server, browser, end } = await openLab()
-const page = await browser.newPage({ baseURL: server.url, viewport: { width: 1440, height: 900 }, reducedMotion: 'reduce' })
+const page = await browser.newPage({ baseURL: server.url, viewport: DASHBOARD, reducedMotion: 'reduce' })
 const session = await page.context().newCDPSession(page)
 await page.addInitScript(() => {
   const watched = globalThis as unknown as Watched
@@ -46,8 +48,8 @@ await page.getByRole('button', { name: 'Play' }).click()
 for (const view of ['Charts', 'Predictions', 'Workers', 'Class', 'Runs', 'Method']) {
   await page.getByRole('tab', { name: view, exact: true }).click()
   await page.waitForTimeout(WARM_UP_MS)
-  const figures = await measured(page, () => page.waitForTimeout(seconds * 1_000))
-  print(view, { ...figures, memoryMB: await memory(session) })
+  const numbers = await measured(page, () => page.waitForTimeout(seconds * 1_000))
+  print(view, { ...numbers, memoryMB: await memory(session) })
 }
 await startTraining(page)
 await page.waitForTimeout(WARM_UP_MS)
@@ -58,8 +60,8 @@ interface Watched {
   longTasks: number[]
 }
 
-function print(name: string, figures: Record<string, number>): void {
-  const shown = Object.entries(figures).map(([key, value]) => `${key} ${value.toFixed(1)}`)
+function print(name: string, numbers: Record<string, number>): void {
+  const shown = Object.entries(numbers).map(([key, value]) => `${key} ${value.toFixed(1)}`)
   console.log(`${name}: ${shown.join(', ')}`)
 }
 
@@ -107,7 +109,7 @@ async function startTraining(page: Page): Promise<void> {
   })
   await page.goto(`/?${query}&backend=simd&trainImages=${workers * 10}&testImages=10`)
   await page.getByRole('button', { name: 'Start', exact: true }).click()
-  await page.waitForFunction(() => (globalThis as unknown as { lab?: LabAutomation }).lab?.state().run?.phase === 'running')
+  await page.waitForFunction(() => window.lab?.state().run?.phase === 'running')
 }
 
 /** Megabytes that the page uses after a garbage collection, for JavaScript, typed arrays and the document. Its threads are not included. */

@@ -2,16 +2,17 @@
  * Compares the memory of simulations with what `lab simulate` says before they begin, and writes docs/results/memory.csv. Linux only, several
  * minutes: npx tsx scripts/bench/memory.mts
  */
+
 import { spawn } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { labScript } from '../../src/cli/paths.ts'
 import { csvOf } from '../../src/export/index.ts'
 
 const file = fileURLToPath(new URL('../../docs/results/memory.csv', import.meta.url))
-const lab = fileURLToPath(new URL('../lab.mjs', import.meta.url))
 const COMMON = '--threads 2 --steps 2 --local-steps 1 --test-images 10 --batch-size 8 --evaluate-every 0'
 const RUNS = [
   '--workers 2',
@@ -31,7 +32,7 @@ const RUNS = [
 /** Runs a simulation. Returns what it said that it needs, and the largest memory that the whole process had, in GB. */
 async function measure(flags: string): Promise<[string, string]> {
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-memory-'))
-  const child = spawn(process.execPath, [lab, 'simulate', '--out', out, ...`${COMMON} ${flags}`.split(' ')], {
+  const child = spawn(process.execPath, [labScript, 'simulate', '--out', out, ...`${COMMON} ${flags}`.split(' ')], {
     stdio: ['ignore', 'ignore', 'pipe'],
   })
   let told = ''

@@ -1,13 +1,9 @@
-// Measures what it costs to open the built dashboard: npx tsx scripts/bench/opening.mts [--times 7] [--path /] [--profile opening.cpuprofile]
-// Each time, a browser without anything cached opens the page, and then opens it again in a second tab. The table has the medians.
-import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { pipeline } from 'node:stream'
 import type { Browser, BrowserContext } from 'playwright'
-import { median } from '../../src/cli/bench/statistics.ts'
-import { launchChromium } from '../../src/cli/chromium.ts'
-import { startServer } from '../../src/cli/server/index.ts'
-import { machine, readFlags } from '../harness.mts'
+import { DASHBOARD, launchChromium } from '../../src/cli/chromium.ts'
+import { medianOf } from '../../src/engine/index.ts'
+import { beginProfile, machine, readFlags, serveLab } from '../harness.mts'
 
 /** `path`: what to open, such as `/?lesson=...`; `profile`: a file for a profile of the page's main thread, for the browser's developer tools */
 const [flags] = readFlags({ times: 7, path: '/', profile: '' })
@@ -22,7 +18,7 @@ interface Opening {
   'until Start, ms': number
 }
 
-const server = await startServer()
+const server = await serveLab()
 const wire = await countingWire(server.port)
 try {
   const first: Opening[] = []
@@ -32,7 +28,7 @@ try {
     // Chromium keeps compiled scripts in memory for all of its windows, so each time needs a browser of its own.
     const browser: Browser = await launchChromium()
     version = browser.version()
-    const context = await browser.newContext({ viewport: { width: 1440, height: 900 } })
+    const context = await browser.newContext({ viewport: DASHBOARD })
     first.push(await open(context, time === 0 ? flags.profile : undefined))
     second.push(await open(context))
     await browser.close()
@@ -42,7 +38,6 @@ try {
 } finally {
   await server.close()
 }
-// The signalling server has timers that would keep the process running.
 process.exit()
 
 async function open(context: BrowserContext, profile?: string): Promise<Opening> {
@@ -50,10 +45,7 @@ async function open(context: BrowserContext, profile?: string): Promise<Opening>
   const session = await context.newCDPSession(page)
   // Counts time in which the thread really ran, so that other programs disturb the measurement less.
   await session.send('Performance.enable', { timeDomain: 'threadTicks' })
-  if (profile) {
-    await session.send('Profiler.enable')
-    await session.send('Profiler.start')
-  }
+  const endProfile = profile ? await beginProfile(page, profile) : null
   const metrics = async () => {
     const { metrics } = await session.send('Performance.getMetrics')
     return (name: string) => 1_000 * (metrics.find((metric) => metric.name === name)?.value ?? 0)
@@ -69,7 +61,7 @@ async function open(context: BrowserContext, profile?: string): Promise<Opening>
     now = await metrics()
     if (now('TaskDuration') - before('TaskDuration') < QUIET_MS / 10) break
   }
-  if (profile) await writeFile(profile, JSON.stringify((await session.send('Profiler.stop')).profile))
+  await endProfile?.()
   return {
     'sent, kB': (wire.sentBytes - sentBefore) / 1_000,
     'scripts, ms': now('ScriptDuration'),
@@ -96,5 +88,7 @@ async function countingWire(port: number) {
 
 function medians(openings: Opening[]): Opening {
   const names = Object.keys(openings[0]) as (keyof Opening)[]
-  return Object.fromEntries(names.map((name) => [name, Math.round(median(openings.map((opening) => opening[name])))])) as unknown as Opening
+  return Object.fromEntries(
+    names.map((name) => [name, Math.round(medianOf(openings.map((opening) => opening[name])))]),
+  ) as unknown as Opening
 }

@@ -3,16 +3,17 @@
 // First all tabs join at once, then a tenth of them leaves at once, and then the host vanishes without saying goodbye.
 import { Room } from '../../src/p2p/room/room.ts'
 import { FakeNetwork, type FakePage } from '../../src/p2p/room/signalling.fixture.ts'
+import { beginTable, ownSeconds, readFlags, until } from '../harness.mts'
 
-const sizes = process.argv.slice(2).map(Number)
+const [, sizes] = readFlags({})
 const kilobytes = () => {
   global.gc?.()
   return process.memoryUsage().heapUsed / 2 ** 10
 }
 
 console.log('Seconds until all agree, seconds of computing, messages a tab:')
-console.log('| tabs | all in | a tenth gone | host gone | KB a tab |')
-for (const size of sizes.length > 0 ? sizes : [4, 8, 16, 40, 200, 1_000]) {
+const printRow = beginTable('tabs', 'all in', 'a tenth gone', 'host gone', 'KB a tab')
+for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40, 200, 1_000]) {
   const emptyKB = kilobytes()
   const network = new FakeNetwork()
   let tabs: { room: Room; page: FakePage; tick: NodeJS.Timeout }[] = []
@@ -25,12 +26,11 @@ for (const size of sizes.length > 0 ? sizes : [4, 8, 16, 40, 200, 1_000]) {
   }
   const measure = async (act: () => void): Promise<string> => {
     const sent = network.messagesSent
-    const cpu = process.cpuUsage()
+    const cpu = ownSeconds()
     const start = performance.now()
     act()
-    while (!agreed()) await new Promise((resolve) => setTimeout(resolve, 50))
-    const { user, system } = process.cpuUsage(cpu)
-    const times = [(performance.now() - start) / 1e3, (user + system) / 1e6].map((seconds) => seconds.toFixed(1))
+    await until(agreed, 50)
+    const times = [(performance.now() - start) / 1e3, ownSeconds() - cpu].map((seconds) => seconds.toFixed(1))
     return [...times, ((network.messagesSent - sent) / tabs.length).toFixed(0)].join(', ')
   }
 
@@ -56,7 +56,7 @@ for (const size of sizes.length > 0 ? sizes : [4, 8, 16, 40, 200, 1_000]) {
     clearInterval(host?.tick)
     host?.page.vanish()
   })
-  console.log(`| ${size} | ${joined} | ${left} | ${hostLost} | ${usedKB.toFixed(0)} |`)
+  printRow(size, joined, left, hostLost, usedKB.toFixed(0))
   for (const { room, tick } of tabs) {
     clearInterval(tick)
     room.leave()

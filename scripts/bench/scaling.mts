@@ -5,13 +5,9 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism, cpus } from 'node:os'
 import path from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { parseArgs } from 'node:util'
-import { median } from '../../src/cli/bench/statistics.ts'
+import { ensureDataset } from '../../src/cli/datasets/index.ts'
 import { startServer } from '../../src/cli/server/index.ts'
-import { readInvitation } from '../../src/cli/worker/invitation.ts'
-import { startWorkers } from '../../src/cli/worker/start-workers.ts'
 import { simulate } from '../../src/cluster/index.ts'
 import {
   buildModel,
@@ -19,6 +15,7 @@ import {
   graphOf,
   type Message,
   type ModelName,
+  medianOf,
   modelNames,
   openBackend,
   parseRunConfig,
@@ -27,12 +24,13 @@ import {
 import { addMessage } from '../../src/p2p/exchange/combine.ts'
 import { roundCost } from '../../src/p2p/memory/round-cost.ts'
 import { decodeFrame, encodeFrame, type RoundFrame } from '../../src/p2p/wire/frame.ts'
+import { joinRoom, linksOf, ownSeconds, readFlags, until } from '../harness.mts'
 import { COSTS_FILE, type MachineTimes, type PeersMeasured, scalingTexts, withSection } from './scaling-page.mts'
 
 const BATCH = 32
 const TRIES = 5
 const PEERS_MODEL = 'cnn-tiny'
-const LIMIT_MS = 10 * 60_000
+const POLL_MS = 50
 const HELP = `npm run scaling -- [flags]: writes the section "Scaling" of a page, and ${COSTS_FILE} beside it
   --model <name>         whose parameters are sent: ${modelNames.join(', ')} (default cnn)
   --compute-ms <number>  what a gradient takes, of ${BATCH} images (default: measured here)
@@ -41,20 +39,18 @@ const HELP = `npm run scaling -- [flags]: writes the section "Scaling" of a page
   --steps <number>       rounds that they train (default 30)
   --out <file>           the page (default docs/benchmarks.md)`
 
-const { values: flags } = parseArgs({
-  options: {
-    model: { type: 'string', default: 'cnn' },
-    'compute-ms': { type: 'string' },
-    'coding-ms': { type: 'string' },
-    peers: { type: 'string', default: '40' },
-    steps: { type: 'string', default: '30' },
-    out: { type: 'string', default: fileURLToPath(new URL('../../docs/benchmarks.md', import.meta.url)) },
-    help: { type: 'boolean', default: false },
-  },
+const [flags, others] = readFlags({
+  model: 'cnn',
+  'compute-ms': undefined,
+  'coding-ms': undefined,
+  peers: '40',
+  steps: '30',
+  out: fileURLToPath(new URL('../../docs/benchmarks.md', import.meta.url)),
+  help: false,
 })
-if (flags.help) {
+if (flags.help || others.length > 0) {
   process.stdout.write(`${HELP}\n`)
-  process.exit()
+  process.exit(flags.help ? 0 : 1)
 }
 if (!modelNames.includes(flags.model as ModelName)) refuse('model', modelNames.join(', '))
 const model = flags.model as ModelName
@@ -103,19 +99,17 @@ async function timesOf(name: ModelName, computeMs?: string, codingMs?: string): 
 async function gradientSeconds(name: ModelName): Promise<number> {
   process.stderr.write(`measuring ${name}\n`)
   const backend = await openBackend(await chooseBackend('simd'))
-  const openDataset = () => Promise.reject(new Error('Shapes-10 is built in'))
   const secondsOf = async (steps: number) => {
     const config = parseRunConfig({ model: name, workers: 1, steps, batchSize: BATCH, trainImages: 320, testImages: 10, evaluateEvery: 0 })
-    const before = process.cpuUsage()
-    await simulate({ run: 'scaling', config, backend, openDataset })
-    const { user, system } = process.cpuUsage(before)
-    return (user + system) / 1e6
+    const before = ownSeconds()
+    await simulate({ run: 'scaling', config, backend, openDataset: ensureDataset })
+    return ownSeconds() - before
   }
   const [few, many] = [10, 60]
   const tries: number[] = []
   // One more try than needed, because the first is slower, until the code is compiled.
   for (let i = 0; i <= TRIES; i++) tries.push(((await secondsOf(many)) - (await secondsOf(few))) / (many - few))
-  return median(tries)
+  return medianOf(tries)
 }
 
 function codingSecondsPerByte(name: ModelName): MachineTimes['codingSecondsPerByte'] {
@@ -156,14 +150,8 @@ async function trainPeers({ computingSeconds, codingSecondsPerByte: { made, read
 
   process.stderr.write(`training ${peers} real peers\n`)
   const server = await startServer()
-  const tell = (sentence: string) => void process.stderr.write(`${sentence}\n`)
-  const invitation = await readInvitation(`${server.url}#room=scaling&secret=scaling`, tell, AbortSignal.timeout(LIMIT_MS))
-  const onBroken = (error: Error) => {
-    throw error
-  }
-  const workers = startWorkers({ invitation, count: peers, nameOf: () => '', cores, backend: 'simd', onBroken })
-  const linked = ({ tab }: (typeof workers)[number]) => tab.room.getState().tabs.filter(({ link }) => link === 'open').length
-  await until(() => workers.every((worker) => linked(worker) === peers))
+  const workers = await joinRoom(`${server.url}#room=scaling&secret=scaling`, peers, cores)
+  await until(() => workers.every((worker) => linksOf(worker) === peers))
   await workers[0].tab.coordinator.start({
     model: PEERS_MODEL,
     algorithm: { id: 'd-psgd' },
@@ -178,13 +166,12 @@ async function trainPeers({ computingSeconds, codingSecondsPerByte: { made, read
   })
   /** The average step of all workers, because some of them report later than others. */
   const now = () => {
-    const { user, system } = process.cpuUsage()
     const round = workers.reduce((sum, { progress }) => sum + progress.step, 0) / peers
-    return { round, seconds: performance.now() / 1_000, processorSeconds: (user + system) / 1e6 }
+    return { round, seconds: performance.now() / 1_000, processorSeconds: ownSeconds() }
   }
-  await until(() => now().round >= steps / 5)
+  await until(() => now().round >= steps / 5, POLL_MS)
   const from = now()
-  await until(() => now().round >= 0.9 * steps)
+  await until(() => now().round >= 0.9 * steps, POLL_MS)
   const to = now()
   return {
     peers,
@@ -194,13 +181,5 @@ async function trainPeers({ computingSeconds, codingSecondsPerByte: { made, read
     seconds: (to.seconds - from.seconds) / (to.round - from.round),
     predictedProcessorSeconds: (predicted.seconds[0] * peers) / share,
     processorSeconds: (to.processorSeconds - from.processorSeconds) / (to.round - from.round),
-  }
-}
-
-async function until(reached: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + LIMIT_MS
-  while (!reached()) {
-    if (performance.now() > deadlineMs) throw new Error(`the peers did not get there within ${LIMIT_MS / 60_000} minutes`)
-    await pause(50)
   }
 }

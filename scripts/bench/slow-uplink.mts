@@ -1,15 +1,16 @@
 // Trains a class of workers without a browser, all of whose packets share one slow link. Linux, as root:
 //   npx tsx scripts/bench/slow-uplink.mts [--workers 30] [--mbit 20] [--delay-ms 60] [--steps 16]
+
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { readFlags } from '../harness.mts'
-import { runScript, SetupError } from '../setup.mjs'
-import { closeNetwork, missingFor, run } from '../test/two-networks.mts'
+import { labScript } from '../../src/cli/paths.ts'
+import { beginTable, readFlags } from '../harness.mts'
+import { runScript } from '../setup.mjs'
+import { checkNeeds, closeNetwork, run } from '../test/two-networks.mts'
 
-const LAB = fileURLToPath(new URL('../lab.mjs', import.meta.url))
+const COMMON = '--model cnn --batch-size 4 --train-images 600 --test-images 60 --evaluate-every 0'
 const LIMIT_MS = 180_000
 /** What a class may choose, each with its flags. */
 const choices = {
@@ -20,8 +21,7 @@ const choices = {
 
 const [flags] = readFlags({ workers: 30, mbit: 20, 'delay-ms': 60, steps: 16 })
 await runScript(async () => {
-  const missing = missingFor('ip', 'tc')
-  if (missing.length > 0) throw new SetupError(`This needs:\n${missing.map((line) => `  - ${line}`).join('\n')}`)
+  checkNeeds('ip', 'tc')
 
   const network = `tabswarm-class-${process.pid}`
   const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-class-'))
@@ -45,34 +45,22 @@ await runScript(async () => {
     delay = 'no delay, which this kernel cannot add (sch_netem)'
     shape('tbf', 'rate', `${flags.mbit}mbit`, 'burst', '64kb', 'latency', '400ms')
   }
-  console.log(
-    `${flags.workers} workers behind ${flags.mbit} Mbit/s, ${delay}:\n\n| ${flags.steps} steps | seconds | sent to train | to evaluate |\n| --- | --: | --: | --: |`,
-  )
+  console.log(`${flags.workers} workers behind ${flags.mbit} Mbit/s, ${delay}:\n`)
+  const printRow = beginTable(`${flags.steps} steps`, 'seconds', 'sent to train', 'to evaluate')
+  const lab = [process.execPath, labScript, 'run', '--headless-workers', '--json', '--out', folder]
+  const asked = `--workers ${flags.workers} --steps ${flags.steps} ${COMMON}`.split(' ')
   for (const [name, choice] of Object.entries(choices)) {
-    const asked = [
-      '--workers',
-      `${flags.workers}`,
-      '--steps',
-      `${flags.steps}`,
-      '--model',
-      'cnn',
-      '--batch-size',
-      '4',
-      '--train-images',
-      '600',
-    ]
-    const lab = [process.execPath, LAB, 'run', '--headless-workers', '--json', '--out', folder, '--evaluate-every', '0']
-    const { status, stdout, stderr } = spawnSync('ip', ['netns', 'exec', network, ...lab, '--test-images', '60', ...asked, ...choice], {
+    const { status, stdout, stderr } = spawnSync('ip', ['netns', 'exec', network, ...lab, ...asked, ...choice], {
       encoding: 'utf8',
       timeout: LIMIT_MS,
     })
     if (status !== 0) {
-      console.log(`| ${name} | over ${LIMIT_MS / 1_000} | | |`)
+      printRow(name, `over ${LIMIT_MS / 1_000}`, '', '')
       console.error(stderr.slice(-500))
       continue
     }
     const { wallSeconds, sentBytes } = JSON.parse(stdout.trim().split('\n').at(-1) ?? '')
     const [payload, control] = [sentBytes.payload, sentBytes.control].map((bytes) => `${(bytes / 1e6).toFixed(1)} MB`)
-    console.log(`| ${name} | ${wallSeconds.toFixed(0)} | ${payload} | ${control} |`)
+    printRow(name, wallSeconds.toFixed(0), payload, control)
   }
 })

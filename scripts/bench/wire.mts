@@ -1,9 +1,10 @@
 // Measures a step of gossip over WebRTC and over direct links. For comparison, plain data channels carry the same bytes between the same tabs:
 //   npx tsx scripts/bench/wire.mts [--tabs 4] [--model cnn] [--steps 40] [--turns 3]
+
 import type { Page } from 'playwright'
-import type { LabAutomation } from '../../src/cluster/index.ts'
+import { DASHBOARD, hide, linkedTabs, stateOf } from '../../src/cli/chromium.ts'
 import type { RunConfigInput, StepEvent } from '../../src/engine/index.ts'
-import { openLab, readFlags } from '../harness.mts'
+import { browserSeconds, openLab, readFlags, until } from '../harness.mts'
 
 const [{ tabs, model, steps, turns }] = readFlags({ tabs: 4, model: 'cnn', steps: 40, turns: 3 })
 if (!(tabs >= 3)) throw new Error(`--tabs: got ${tabs}; a ring needs at least 3`)
@@ -18,18 +19,15 @@ const config = {
 } as RunConfigInput
 
 const { server, browser, end } = await openLab()
-const context = await browser.newContext({ viewport: { width: 1440, height: 900 } })
+const context = await browser.newContext({ viewport: DASHBOARD })
 const pages: Page[] = []
 while (pages.length < tabs) {
   const page = await context.newPage()
   // Only the first tab is drawn, because people look at one tab at a time.
-  if (pages.length > 0) await page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
+  if (pages.length > 0) await hide(page)
   await page.goto(server.url)
   pages.push(page)
-  await page.waitForFunction((count) => {
-    const { lab } = globalThis as unknown as { lab?: LabAutomation }
-    return lab?.state().room.members.filter(({ link }) => link === 'open').length === count
-  }, pages.length)
+  await until(async () => linkedTabs(await stateOf(page)) === pages.length)
 }
 
 interface Cost {
@@ -38,7 +36,6 @@ interface Cost {
   /** processor time of all the browser's processes per round or step, which depends less on other load on the machine */
   processorMs: number
 }
-const system = await browser.newBrowserCDPSession()
 const costs: Record<'bare' | 'webrtc' | 'direct', Cost[]> = { bare: [], webrtc: [], direct: [] }
 // The first run shows how many bytes a step sends.
 const { bytes } = await train('direct')
@@ -50,30 +47,25 @@ for (let turn = 0; turn < turns; turn++) {
 console.log(`${tabs} tabs in a ring, each sends ${bytes} bytes to two others; milliseconds of a round`)
 for (const [links, all] of Object.entries(costs)) {
   const parts = (['exchangeMs', 'processorMs'] as const).map((part) => {
-    const figures = all.map((cost) => cost[part])
-    const least = Math.min(...figures)
+    const times = all.map((cost) => cost[part])
+    const least = Math.min(...times)
     const ratio = least / Math.min(...costs.bare.map((cost) => cost[part]))
-    return `${part} ${figures.map((ms) => ms.toFixed(0)).join(', ')}: least ${least.toFixed(1)}, ${ratio.toFixed(2)} of bare`
+    return `${part} ${times.map((ms) => ms.toFixed(0)).join(', ')}: least ${least.toFixed(1)}, ${ratio.toFixed(2)} of bare`
   })
   console.log(`${links}: ${parts.join('; ')}`)
 }
 await end()
 
 async function costOf(exchange: () => Promise<number>): Promise<Cost> {
-  const before = await processorSeconds()
+  const before = await browserSeconds(browser)
   const exchangeMs = await exchange()
-  return { exchangeMs, processorMs: (1_000 * ((await processorSeconds()) - before)) / steps }
-}
-
-async function processorSeconds(): Promise<number> {
-  const { processInfo } = await system.send('SystemInfo.getProcessInfo')
-  return processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0)
+  return { exchangeMs, processorMs: (1_000 * ((await browserSeconds(browser)) - before)) / steps }
 }
 
 async function train(links: 'webrtc' | 'direct'): Promise<{ exchangeMs: number; bytes: number }> {
   const { all, payload } = await pages[0].evaluate(
     async (config) => {
-      const { lab } = globalThis as unknown as { lab: LabAutomation }
+      const { lab } = window
       const before = lab.state().run?.id
       await lab.start(config)
       while (lab.state().run?.id === before || lab.state().run?.phase !== 'finished') {

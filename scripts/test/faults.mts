@@ -1,25 +1,18 @@
 // Does to real tabs in a run what happens to them in a classroom, and tells whether the run lives on:
 //   npm run faults -- [--tries 20] [--limit 120] [--links direct] [FAULT ...]
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import { type Fault, faults, Swarm } from '../../e2e/faults.ts'
 import type { Tab } from '../../e2e/lab-fixture.ts'
 import { launchChromium } from '../../src/cli/chromium.ts'
-import { parseRunConfig } from '../../src/engine/index.ts'
+import { medianOf, parseRunConfig } from '../../src/engine/index.ts'
+import { beginTable, readFlags } from '../harness.mts'
 import { setUp } from '../setup.mjs'
 import { missingFor } from './two-networks.mts'
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    tries: { type: 'string', default: '20' },
-    /** seconds to recover in */
-    limit: { type: 'string', default: '120' },
-    links: { type: 'string', default: 'webrtc' },
-  },
-})
-const { links } = parseRunConfig({ links: values.links })
-const [tries, limitMs] = [Number(values.tries), Number(values.limit) * 1_000]
+/** `limit`: seconds to recover in */
+const [flags, positionals] = readFlags({ tries: 20, limit: 120, links: 'webrtc' })
+const { links } = parseRunConfig({ links: flags.links })
+const [tries, limitMs] = [flags.tries, flags.limit * 1_000]
 const asked = faults.filter(({ name }) => positionals.length === 0 || positionals.some((part) => name.includes(part)))
 if (asked.length === 0)
   throw new Error(`expected parts of these: ${faults.map(({ name }) => name).join(', ')}; got ${positionals.join(' ')}`)
@@ -31,17 +24,18 @@ for (const { name } of asked)
 await setUp({ chromium: true, build: true, stream: process.stderr })
 /** After a longer recovery, the logs of all tabs say what took so long. */
 const SLOW_SECONDS = 15
-const rows: string[] = []
+const rows: (string | number)[][] = []
 let survivedAll = true
 for (const fault of chosen) {
   const outcomes: (number | null)[] = []
   while (outcomes.length < tries) await suffer(fault, outcomes)
   const seconds = outcomes.filter((outcome) => outcome !== null).sort((a, b) => a - b)
   survivedAll &&= seconds.length === tries
-  const [median, longest] = [seconds[seconds.length >> 1], seconds.at(-1)].map((value) => value?.toFixed(1) ?? '')
-  rows.push(`| ${[fault.name, tries, seconds.length, median, longest].join(' | ')} |`)
+  const [median, longest] = [medianOf(seconds), seconds.at(-1)].map((value) => value?.toFixed(1) ?? '')
+  rows.push([fault.name, tries, seconds.length, median, longest])
 }
-console.log(['| fault | tries | survived | seconds to recover, median | longest |', '| --- | --: | --: | --: | --: |', ...rows].join('\n'))
+const printRow = beginTable('fault', 'tries', 'survived', 'seconds to recover, median', 'longest')
+for (const row of rows) printRow(...row)
 process.exit(survivedAll ? 0 : 1)
 
 /** One run after the other, in the same tabs, until a try fails or all are done. Adds the seconds that each took; null: it did not survive. */

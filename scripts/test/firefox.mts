@@ -4,19 +4,18 @@ import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
 import { expect, quickRun, Tab } from '../../e2e/lab-fixture.ts'
 import { launchChromium } from '../../src/cli/chromium.ts'
-import { startServer } from '../../src/cli/server/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
-import { runScript, setUp } from '../setup.mjs'
+import { serveLab } from '../harness.mts'
+import { runScript } from '../setup.mjs'
 import { launchFirefox } from './launch-firefox.mts'
 
 const config: RunConfigInput = { ...quickRun, workers: 2, backend: 'simd' }
 const times = Number(process.argv[2] ?? 1)
 
 await runScript(async () => {
-  await setUp({ chromium: true, build: true })
+  const server = await serveLab()
   const out = path.join(root, 'test-results/firefox')
   const { parametersSha256: expected } = await simulate(config, '--algorithm d-sum --local-steps 1', out)
-  const server = await startServer()
   const address = `${server.url}?simulated=false#room=both`
   for (let time = 1; time <= times; time++) {
     const firefox = await launchFirefox()

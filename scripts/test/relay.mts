@@ -19,7 +19,7 @@ const pictures = path.join(root, 'test-results/relay')
 const config: RunConfigInput = { ...quickRun, workers: 2, backend: 'simd' }
 
 await runScript(async () => {
-  checkNeeds()
+  checkNeeds('ip', 'nft', 'turnserver')
   const { chromium: executable } = await setUp({ chromium: true, build: true })
   const { sides, between, blockUdp } = openTwoNetworks(String(executable))
   const { parametersSha256: expected } = await simulate(config, '--algorithm d-sum --local-steps 1', pictures)

@@ -21,9 +21,9 @@ export function missingFor(...programs: (keyof typeof packages)[]): string[] {
 }
 
 /** @throws SetupError naming all that is missing */
-export function checkNeeds(): void {
-  const missing = missingFor('ip', 'nft', 'turnserver')
-  if (missing.length > 0) throw new SetupError(`This test needs:\n${missing.map((line) => `  - ${line}`).join('\n')}`)
+export function checkNeeds(...programs: (keyof typeof packages)[]): void {
+  const missing = missingFor(...programs)
+  if (missing.length > 0) throw new SetupError(`This needs:\n${missing.map((line) => `  - ${line}`).join('\n')}`)
 }
 
 /** Where a browser can be. */

@@ -12,6 +12,7 @@ import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { drawFigure, figureWidths, svgOf } from '../../src/export/index.ts'
+import { beginTable } from '../harness.mts'
 
 /** accuracy on all test images, as a fraction, after each epoch */
 type Curve = { seconds: number; accuracy: number }[]
@@ -22,9 +23,9 @@ const FIGURE = 'docs/figures/fast-pytorch.svg'
 const [folder, epochs] = process.argv.slice(2)
 if (!(Number(epochs) >= 1)) throw new Error('name the folder with the binary files of CIFAR-10, and the number of epochs')
 const [lab, pytorch] = [await trainInLab(), await trainInPyTorch()]
-const cells = ({ seconds, accuracy }: Curve[number]) => `${(100 * accuracy).toFixed(1)} % | ${Math.round(seconds)} s`
-const rows = lab.map((point, i) => `| ${i + 1} | ${cells(point)} | ${cells(pytorch[i])} |`)
-console.log(['| epoch | the lab | | PyTorch | |', '| --- | --- | --- | --- | --- |', ...rows].join('\n'))
+const cells = ({ seconds, accuracy }: Curve[number]) => [`${(100 * accuracy).toFixed(1)} %`, `${Math.round(seconds)} s`]
+const printRow = beginTable('epoch', 'the lab', '', 'PyTorch', '')
+for (const [i, point] of lab.entries()) printRow(i + 1, ...cells(point), ...cells(pytorch[i]))
 await writeFile(inProject(FIGURE), drawn())
 console.log(`\n${FIGURE} has the curves`)
 

@@ -3,12 +3,10 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { parseArgs } from 'node:util'
 import type { Page } from 'playwright'
 import { allLessons } from '../../src/app/lab/lessons/library/index.ts'
 import { sweepUnderWay } from '../../src/app/pages/sweep/sweep.fixture.ts'
-import type { LabAutomation } from '../../src/cluster/index.ts'
-import { openLab } from '../harness.mts'
+import { openLab, readFlags } from '../harness.mts'
 
 const sizes = [
   { width: 1440, height: 900 },
@@ -46,14 +44,8 @@ interface Shot {
   area?: 'Run' | 'Views' | 'Swarm'
 }
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    only: { type: 'string', multiple: true },
-    // Makes windows as high as their content, so that everything is in the picture.
-    whole: { type: 'boolean' },
-  },
-})
+/** `whole` makes windows as high as their content, so that everything is in the picture. */
+const [flags, positionals] = readFlags({ only: [] as string[], whole: false })
 const folder = path.resolve(positionals[0] ?? path.join(tmpdir(), 'tabswarm-contact-sheet'))
 const shots = chosenShots()
 
@@ -84,10 +76,10 @@ function chosenShots(): Shot[] {
     { name: 'swarm', open: (page) => openView(page, 'Charts'), area: 'Swarm' },
     { name: 'replay', open: openReplay, area: 'Views' },
   ]
-  const { only } = values
-  const unknown = only?.find((name) => !all.some((shot) => shot.name === name))
+  const { only } = flags
+  const unknown = only.find((name) => !all.some((shot) => shot.name === name))
   if (unknown) throw new Error(`--only: got ${JSON.stringify(unknown)}; allowed: ${all.map(({ name }) => name).join(', ')}`)
-  return only ? all.filter(({ name }) => only.includes(name)) : all
+  return only.length > 0 ? all.filter(({ name }) => only.includes(name)) : all
 }
 
 /** Loads the dashboard, and waits until it is in its room. */
@@ -95,7 +87,7 @@ async function openDashboard(page: Page, query: string): Promise<void> {
   // The page would not be loaded again if only the fragment of the address changed, or nothing.
   await page.goto('about:blank')
   await page.goto(`/${query}`)
-  await page.waitForFunction(() => (globalThis as unknown as { lab?: LabAutomation }).lab?.state().room.phase === 'open')
+  await page.waitForFunction(() => window.lab?.state().room.phase === 'open')
 }
 
 async function openComposer(page: Page): Promise<void> {
@@ -123,8 +115,8 @@ async function openView(page: Page, name: string): Promise<void> {
   await page.setViewportSize(sizes[0])
   if (!page.url().includes(run.get('algorithm.id') as string)) {
     await openDashboard(page, `?${run}`)
-    await page.evaluate(() => (globalThis as unknown as { lab: LabAutomation }).lab.start())
-    await page.waitForFunction(() => (globalThis as unknown as { lab: LabAutomation }).lab.state().run?.phase === 'finished', null, {
+    await page.evaluate(() => window.lab.start())
+    await page.waitForFunction(() => window.lab.state().run?.phase === 'finished', null, {
       timeout: 300_000,
     })
   }
@@ -147,7 +139,7 @@ async function takePictures(page: Page, { name, area = 'Run' }: Shot): Promise<v
     await page.setViewportSize(size)
     const choose = page.getByRole('navigation', { name: 'Parts of the dashboard' }).getByRole('button', { name: area })
     if (await choose.isVisible()) await choose.click()
-    if (values.whole) await page.setViewportSize({ ...size, height: size.height + (await hiddenHeight(page)) })
+    if (flags.whole) await page.setViewportSize({ ...size, height: size.height + (await hiddenHeight(page)) })
     await page.mouse.move(0, 0)
     for (const colorScheme of schemes) {
       await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })

@@ -1,5 +1,6 @@
-import { type Browser, chromium } from 'playwright'
+import { type Browser, chromium, type Page } from 'playwright'
 import { chromiumFlags, findChromium } from '../../scripts/chromium.mjs'
+import type { AutomationState } from '../cluster/index.ts'
 
 /** No Chromium could be started. */
 export class ChromiumError extends Error {
@@ -24,3 +25,16 @@ export async function launchChromium({ outlivesSignals = false } = {}): Promise<
     )
   }
 }
+
+/** The window of a laptop, in which all parts of the dashboard are in sight. */
+export const DASHBOARD = { width: 1440, height: 900 }
+
+/** Headless Chromium treats every tab as visible. A tab that is hidden before it loads saves the time for drawing its dashboard. */
+export const hide = (page: Page) => page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
+
+/** What a page of the lab says about itself; undefined while it loads. */
+export const stateOf = (page: Page): Promise<AutomationState | undefined> => page.evaluate(() => window.lab?.state())
+
+/** How many tabs a tab has links to, including itself. 0 before its room is open, when it cannot start a run. */
+export const linkedTabs = (state?: AutomationState): number =>
+  state?.room.phase === 'open' ? state.room.members.filter(({ link }) => link === 'open').length : 0

@@ -76,3 +76,10 @@ export interface LabAutomation {
   /** The open links of this tab. */
   links(): Promise<AutomationLink[]>
 }
+
+declare global {
+  interface Window {
+    /** absent while the page loads */
+    lab: LabAutomation
+  }
+}

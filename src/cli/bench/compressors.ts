@@ -1,4 +1,4 @@
-import { type Backend, compressorSchema, compressors, createCompressor, eachValue } from '../../engine/index.ts'
+import { type Backend, compressorSchema, compressors, createCompressor, eachValue, medianOf } from '../../engine/index.ts'
 
 /** Measurements of one compressor on a vector as long as ResNet20's. */
 export interface CompressorRow {
@@ -45,7 +45,7 @@ export async function benchCompressors(backend: Backend, seconds: number): Promi
       compressor: id,
       size: SIZE,
       ratio,
-      medianMs: times[times.length >> 1],
+      medianMs: medianOf(times),
       p95Ms: times[Math.floor(times.length * 0.95)],
       allocatedKiB: Math.max(0, heapAfter.heapUsed + heapAfter.arrayBuffers - heapBefore.heapUsed - heapBefore.arrayBuffers) / 1024,
       entries,

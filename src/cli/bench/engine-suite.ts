@@ -1,9 +1,8 @@
-import { isOnGpu, type ModelName, sum } from '../../engine/index.ts'
+import { isOnGpu, type ModelName, medianOf, sum } from '../../engine/index.ts'
 import { inTurns, ROUNDS } from '../../engine/speed/index.ts'
 import { BenchError, type BenchHost, type OpenPort } from './hosts.ts'
 import { deviceOf, type EngineName } from './page/engines.ts'
 import type { Started, TimedTraining } from './page/port.ts'
-import { median } from './statistics.ts'
 
 /** Measurements of one engine that trains one model. Those that only WebGPU has are null for other engines. */
 export interface EngineRow {
@@ -117,9 +116,9 @@ function figuresOf({ engine, started, warm, rounds }: Timed, first: Timed, batch
   const gpu = (value: number) => (onGpu ? value : null)
   return {
     engine,
-    imagesPerSecond: median(rounds.map(rate)),
-    firstSpeedup: median(rounds.map((round, i) => rate(first.rounds[i]) / rate(round))),
-    jsMsPerStep: gpu(median(rounds.map(({ jsMs }) => jsMs))),
+    imagesPerSecond: medianOf(rounds.map(rate)),
+    firstSpeedup: medianOf(rounds.map((round, i) => rate(first.rounds[i]) / rate(round))),
+    jsMsPerStep: gpu(medianOf(rounds.map(({ jsMs }) => jsMs))),
     submitsPerStep: gpu(sum(rounds.map(({ submits }) => submits)) / steps),
     buffersPerStep: gpu(sum(rounds.map(({ buffers }) => buffers)) / steps),
     gpuMiB: gpu(gpuBytes / MIB),

@@ -12,7 +12,6 @@ import {
   defenceNames,
   findAlgorithm,
   LabError,
-  type NumberRange,
   openBackend,
   parseRunConfig,
   type RunConfig,
@@ -24,21 +23,17 @@ import {
 } from '../../engine/index.ts'
 import { listOf } from '../choices.ts'
 import { addDefaultsFlag, tellCorrected } from '../config-flags.ts'
+import { ensureDataset } from '../datasets/index.ts'
 import { interruptSignal } from '../interrupt.ts'
-import { parseNumber } from '../numbers.ts'
+import { parseNumber, parseWholeFrom1 } from '../numbers.ts'
 import { progressLine } from '../progress.ts'
 import { jsonText, makeResultsFolder, writeWhole } from '../results.ts'
 import { usualPlace } from '../user-paths.ts'
 
-interface Flags {
+interface Flags extends Pick<RunConfig, 'topology' | 'attackers' | 'workers' | 'steps' | 'seed'> {
   algorithms: string[]
   attacks: string[]
   defences: string[]
-  topology: RunConfig['topology']
-  attackers: string
-  workers: string
-  steps: string
-  seed: string
   defaults?: number
   out: string
 }
@@ -96,10 +91,15 @@ export function attacksCommand(): Command {
     .addOption(
       new Option('--topology <name>', 'who gossips with whom; Krum needs at least four neighbors').choices(topologyNames).default('ring'),
     )
-    .option('--attackers <number>', 'most attackers to try, starting from none', wholeText('--attackers', { min: 0, max: 99 }), '2')
-    .option('--workers <number>', 'all workers', wholeText('--workers', { min: 1 }), '8')
-    .option('--steps <number>', 'gradient steps of each', wholeText('--steps', { min: 1 }), '80')
-    .option('--seed <number>', 'every random choice follows from it', wholeText('--seed', { min: 0 }), '42')
+    .option(
+      '--attackers <number>',
+      'most attackers to try, starting from none',
+      parseNumber('--attackers', { integer: true, min: 0, max: 99 }),
+      2,
+    )
+    .option('--workers <number>', 'all workers', parseWholeFrom1('--workers'), 8)
+    .option('--steps <number>', 'gradient steps of each', parseWholeFrom1('--steps'), 80)
+    .option('--seed <number>', 'every random choice follows from it', parseNumber('--seed', { integer: true, min: 0 }), 42)
     .option(
       '--out <file>',
       'where the table goes, run by run; what an earlier one of the same settings has is taken from there',
@@ -107,7 +107,7 @@ export function attacksCommand(): Command {
     )
   return addDefaultsFlag(command).action(async (flags: Flags) => {
     const { topology, workers, steps, seed } = flags
-    const config = parseRunConfig(upToDate({ ...common, topology, workers: Number(workers), steps: Number(steps), seed: Number(seed) }))
+    const config = parseRunConfig(upToDate({ ...common, topology, workers, steps, seed }))
     const earlier = await tableIn(flags.out, config)
     const defaults = flags.defaults ?? (earlier ? (earlier.defaults ?? 1) : CONFIG_VERSION)
     const wanted = cellsOf(flags)
@@ -134,13 +134,10 @@ export function attacksCommand(): Command {
   })
 }
 
-/** Checks a whole number, but returns it as text, because the defaults of these flags are text too. */
-const wholeText = (flag: string, range: NumberRange) => (text: string) => String(parseNumber(flag, { integer: true, ...range })(text))
-
 type Wanted = Omit<AttackedRun, 'accuracy'>
 
 function cellsOf({ algorithms, attacks, defences, attackers }: Flags): Wanted[] {
-  const counts = Array.from({ length: Number(attackers) }, (_, i) => i + 1)
+  const counts = Array.from({ length: attackers }, (_, i) => i + 1)
   const attacked = attacks.flatMap((attack) => counts.map((attackers) => ({ attack, attackers })))
   return algorithms.flatMap((algorithm) =>
     [{ attack: 'none', attackers: 0 }, ...attacked].flatMap((one) => defences.map((defence) => ({ algorithm, defence, ...one }) as Wanted)),
@@ -169,8 +166,7 @@ async function tableIn(file: string, config: RunConfig): Promise<AttackTable | n
 
 async function accuracyOf(config: RunConfig, backend: Backend, signal: AbortSignal): Promise<AttackedRun['accuracy']> {
   try {
-    const openDataset = () => Promise.reject(new Error('Shapes-10 is built in'))
-    const { summary } = await simulate({ run: randomUUID(), config, backend, openDataset, signal })
+    const { summary } = await simulate({ run: randomUUID(), config, backend, openDataset: ensureDataset, signal })
     return summary.accuracy && { mean: summary.accuracy.mean, worst: summary.accuracy.worst }
   } catch (error) {
     if (error instanceof LabError && error.kind === 'diverged') return null

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import type { Browser, Page } from 'playwright'
-import { type AutomationState, type LabAutomation, RunningSummary, type RunSummary } from '../../cluster/index.ts'
+import { RunningSummary, type RunSummary } from '../../cluster/index.ts'
 import { hasClients, messageOf, type RunConfig } from '../../engine/index.ts'
-import { launchChromium } from '../chromium.ts'
+import { DASHBOARD, hide, launchChromium, linkedTabs, stateOf } from '../chromium.ts'
 import { MODEL_FILE, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
 import { startServer } from '../server/index.ts'
@@ -11,7 +11,6 @@ const POLL_MS = 250
 const MEETING_LIMIT_MS = 120_000
 /** After the last metrics, the charts need up to this long to be drawn. */
 const DRAWING_MS = 2_500
-const DASHBOARD = { width: 1440, height: 900 }
 
 /** The run in the tabs failed. */
 export class TabRunError extends Error {
@@ -39,17 +38,16 @@ export async function runInTabs(config: RunConfig, progress: RunProgress, record
       for (let rank = 0; rank < config.workers; rank++) {
         progress.prepare(`tabs, ${rank} of ${config.workers} open`, rank / config.workers)
         const page = await context.newPage()
-        // Headless Chromium treats every tab as visible. Hiding all but the first saves the time for drawing their dashboards.
-        if (rank > 0) await page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }))
+        if (rank > 0) await hide(page)
         await load(page, address)
         pages.push(page)
         await waitForMembers(page, rank + 1, signal)
       }
       const [first] = pages
       for (const page of pages) await waitForMembers(page, config.workers, signal)
-      await first.evaluate((config) => (globalThis as unknown as { lab: LabAutomation }).lab.start(config), config)
+      await first.evaluate((config) => window.lab.start(config), config)
       const summary = await follow(pages, config, progress, recorder)
-      const model = await first.evaluate(() => (globalThis as unknown as { lab: LabAutomation }).lab.model())
+      const model = await first.evaluate(() => window.lab.model())
       await first.bringToFront()
       await first.waitForTimeout(DRAWING_MS)
       const attachments: Record<string, Uint8Array> = { 'dashboard.png': await first.screenshot() }
@@ -100,8 +98,7 @@ async function waitForMembers(page: Page, count: number, signal: AbortSignal): P
     // A page that hangs would never answer, so there is a time limit.
     const late = page.waitForTimeout(Math.max(0, deadlineMs - performance.now())).then(() => undefined)
     const state = await Promise.race([stateOf(page), late])
-    // Before the room is open, a tab sees only itself, and cannot start a run.
-    const there = state?.room.phase === 'open' ? state.room.members.filter((member) => member.link === 'open').length : 0
+    const there = linkedTabs(state)
     if (there >= count) return
     if (performance.now() > deadlineMs) {
       const problem = state ? `only ${there} of ${count} tabs found each other` : 'a tab did not answer'
@@ -130,7 +127,7 @@ async function follow(
       onBegin(summary)
     }
     if (summary) {
-      const events = await page.evaluate((from) => (globalThis as unknown as { lab: LabAutomation }).lab.metrics(from), heard)
+      const events = await page.evaluate((from) => window.lab.metrics(from), heard)
       heard += events.length
       for (const event of events) {
         summary.add(event)
@@ -145,12 +142,8 @@ async function follow(
     if (summary && (run?.phase === 'finished' || run?.phase === 'stopped')) return summary.now(run.phase)
     if (signal.aborted && !stopping) {
       stopping = true
-      await page.evaluate(() => (globalThis as unknown as { lab: LabAutomation }).lab.stop())
+      await page.evaluate(() => window.lab.stop())
     }
     await page.waitForTimeout(POLL_MS)
   }
-}
-
-function stateOf(page: Page): Promise<AutomationState | undefined> {
-  return page.evaluate(() => (globalThis as unknown as { lab?: LabAutomation }).lab?.state())
 }

@@ -8,6 +8,7 @@ import { type Backend, type BackendChoice, type BackendName, type Batch, compile
 import { byteTable, nextTokenBatch, PASSAGE_BYTES, type StoredImages, shapes10 } from '../data/index.ts'
 import { buildModel, type Model, type ModelName } from '../models/index.ts'
 import { randomStream } from '../random.ts'
+import { medianOf } from '../sums.ts'
 import { type LabLoop, labLoop } from './lab-loop.ts'
 import { inTurns, ROUNDS } from './turns.ts'
 
@@ -127,7 +128,7 @@ async function* compare(
     async measure(loop, speed) {
       const own = [...(rates.get(speed) ?? []), result.batch / (await timeSteps(loop, seconds / ROUNDS))]
       rates.set(speed, own)
-      speed.imagesPerSecond = own.toSorted((a, b) => a - b)[Math.floor(own.length / 2)]
+      speed.imagesPerSecond = medianOf(own)
     },
     close: (loop) => loop.dispose(),
     failed: (speed, problem) => Object.assign(speed, { imagesPerSecond: null, problem }),

@@ -3,12 +3,12 @@ import {
   type CompiledName,
   chooseBackend,
   type ModelName,
+  medianOf,
   profileStep,
   type StepProfile,
   shapes10,
 } from '../../../engine/index.ts'
 import { batchOf, type TrainingLoop } from '../../../engine/speed/index.ts'
-import { median } from '../statistics.ts'
 import { deviceOf, type EngineName, openLoop } from './engines.ts'
 
 /** Measurements of an engine's first step. */
@@ -79,7 +79,7 @@ export function createBenchPort(): BenchPort {
       return {
         steps: jsMs.length,
         ms,
-        jsMs: median(jsMs),
+        jsMs: medianOf(jsMs),
         submits: submits - before.submits,
         buffers: buffers - before.buffers,
         gpuBytes: bytes - bytesBefore,
