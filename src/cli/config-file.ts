@@ -1,6 +1,6 @@
 import { ConfigError, parseJsonText, parseRunConfig, shown, TextError, upToDate } from '../engine/index.ts'
 import { type Draft, draftOf, issueText, numberNote, withNumbers } from '../form/index.ts'
-import { readTextFile } from './text-file.ts'
+import { readTextFile } from './read-files.ts'
 
 /** Far more than any configuration needs: the longest part is 20 class names of 100 characters. */
 const MOST_BYTES = 1_000_000

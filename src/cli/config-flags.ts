@@ -33,11 +33,11 @@ import {
   usageOf,
   whyIdle,
 } from '../form/index.ts'
-import { offering } from './choices.ts'
 import { readConfigFile } from './config-file.ts'
 import { defaultOf, groupOf, helpOf } from './flag-help.ts'
+import { offering } from './flag-values.ts'
 import { parseNumber } from './numbers.ts'
-import { readTextFile } from './text-file.ts'
+import { readTextFile } from './read-files.ts'
 
 /** Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha, `algorithm.localSteps` becomes --local-steps. */
 export function addConfigFlags(command: Command): Command {

@@ -21,9 +21,9 @@ import {
   topologyNames,
   upToDate,
 } from '../../engine/index.ts'
-import { listOf } from '../choices.ts'
 import { addDefaultsFlag, tellCorrected } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
+import { listOf } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { parseNumber, parseWholeFrom1 } from '../numbers.ts'
 import { progressLine } from '../progress.ts'

@@ -9,7 +9,7 @@ import { type BenchHost, chromiumHost, nodeHost } from '../bench/hosts.ts'
 import { benchKernels } from '../bench/kernel-suite.ts'
 import { type EngineName, engineNames } from '../bench/page/engines.ts'
 import { deviceTable, engineTable, estimateTable, kernelTable } from '../bench/tables.ts'
-import { listOf, oneOf } from '../choices.ts'
+import { listOf, oneOf } from '../flag-values.ts'
 import { parseNumber, parseWholeFrom1 } from '../numbers.ts'
 
 interface Flags {

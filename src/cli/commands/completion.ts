@@ -1,6 +1,6 @@
 import { Argument, Command } from 'commander'
-import { parseOneOf } from '../choices.ts'
 import { completionScript, type Shell, shells } from '../completion/index.ts'
+import { parseOneOf } from '../flag-values.ts'
 import { labScript } from '../paths.ts'
 
 /** `lab completion SHELL`: prints a script for the shell to source. */

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
-import { oneOf, parseOneOf } from '../choices.ts'
+import { oneOf, parseOneOf } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { addMachineFlags, type MachineFlags } from '../machine-flags.ts'
 import { parseWholeFrom1 } from '../numbers.ts'

@@ -20,7 +20,7 @@ import {
 } from '../../cluster/index.ts'
 import { ConfigError } from '../../engine/index.ts'
 import { flagOf } from '../../form/index.ts'
-import { offering } from '../choices.ts'
+import { offering } from '../flag-values.ts'
 
 /** The results of one method with one k. */
 type MethodRow = Pick<Curve, 'method' | 'k' | 'diverged'> & CurveFigures

@@ -14,7 +14,7 @@ import {
   pdfOf,
   svgOf,
 } from '../../export/index.ts'
-import { oneOf } from '../choices.ts'
+import { oneOf } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { addMachineFlags, type MachineFlags } from '../machine-flags.ts'
 import { parseNumber } from '../numbers.ts'

@@ -2,7 +2,7 @@ import path from 'node:path'
 import { Command, Option } from 'commander'
 import { type CaseResult, type HandedCase, type VerifyPort, verifyModelCase, verifyTrajectory } from '../../cluster/index.ts'
 import { backendNames, chooseBackend, isOnGpu, openBackend, type RunConfig } from '../../engine/index.ts'
-import { oneOf } from '../choices.ts'
+import { oneOf } from '../flag-values.ts'
 import { makeReady } from '../set-up.ts'
 import { type CaseFile, readCase, readModelCase } from '../verify/cases.ts'
 

@@ -17,7 +17,7 @@ import {
   unpackZip,
 } from '../../engine/index.ts'
 import { openPieces } from '../file-pieces.ts'
-import { readTextFile } from '../text-file.ts'
+import { readTextFile } from '../read-files.ts'
 import { type ClassOrder, inOrder } from './class-order.ts'
 import { listFiles } from './list-files.ts'
 import { joinedOwners, type Owner, readOwners } from './owners.ts'

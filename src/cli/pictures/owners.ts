@@ -1,5 +1,5 @@
 import { foldedName, LabError, named, readTable, roughCells, shortened, TextError } from '../../engine/index.ts'
-import { readTextFile } from '../text-file.ts'
+import { readTextFile } from '../read-files.ts'
 
 /** Somebody who owns pictures. */
 export interface Owner {

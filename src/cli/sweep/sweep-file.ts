@@ -11,7 +11,7 @@ import {
   TextError,
 } from '../../engine/index.ts'
 import { allFields, checkDraft, type Draft, numberIn, numberNote, runFields } from '../../form/index.ts'
-import { readTextFile } from '../text-file.ts'
+import { readTextFile } from '../read-files.ts'
 import { isRuleNumber } from './rule-numbers.ts'
 
 /** The settings at one place in the file, by their paths in a draft. */

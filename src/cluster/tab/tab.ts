@@ -3,7 +3,7 @@
 import { isOwnData, type LabeledImages, type MetricEvent, type RunConfig, type TrainedModel } from '../../engine/index.ts'
 import { addBytes, addPayload, type DirectLink, Room, type RoomLink, type RoomOptions } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/index.ts'
-import { ModelCourier } from './model-courier.ts'
+import { ModelCourier } from './couriers.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 
 const FLUSH_MS = 250

@@ -3,11 +3,11 @@ import { Memory } from '../algorithms/memory.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
 import { plainVectors } from '../backends/index.ts'
 import { randomStream } from '../random.ts'
+import { ruleWorker } from './algorithm.ts'
 import { apart, inOneLine, numbersIn, withNumber } from './lines.ts'
 import { ruleOf } from './read.ts'
 import { type Expression, readRule } from './syntax.ts'
 import { tryRule } from './trial.ts'
-import { ruleWorker } from './worker.ts'
 
 const problemsOf = (text: string) => {
   const found = ruleOf(text)

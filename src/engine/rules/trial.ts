@@ -7,8 +7,8 @@ import { Memory } from '../algorithms/memory.ts'
 import type { AlgorithmParts, StepContext } from '../algorithms/types.ts'
 import type { Message } from '../message.ts'
 import type { Vector } from '../vector.ts'
+import { ruleWorker } from './algorithm.ts'
 import type { Rule } from './read.ts'
-import { ruleWorker } from './worker.ts'
 
 type Rows = number[][]
 

@@ -1,6 +1,6 @@
 import * as tf from '@tensorflow/tfjs'
 import type { Layer, StateSlot } from '../../models/types.ts'
-import type { LayerContext } from './layer-context.ts'
+import type { LayerContext } from './layer-parts.ts'
 import { spatialMean } from './spatial-mean.ts'
 
 type BatchNorm = Extract<Layer, { op: 'batch-norm' }>

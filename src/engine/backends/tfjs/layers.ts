@@ -6,8 +6,8 @@ import { batchNorm } from './batch-norm.ts'
 import { dense } from './dense.ts'
 import { gelu } from './gelu.ts'
 import { groupNorm } from './group-norm.ts'
-import type { LayerContext } from './layer-context.ts'
 import { layerNorm } from './layer-norm.ts'
+import type { LayerContext } from './layer-parts.ts'
 import { patches } from './patches.ts'
 
 /** Computes a layer with tfjs. Inputs are batches with shape [batch, height, width, channel] or [batch, token, channel]. */

@@ -6,7 +6,7 @@ import type { Vector } from '../../vector.ts'
 import { InParts } from '../in-parts.ts'
 import { countOf } from '../results.ts'
 import type { Batch, EvaluationResult, ModelRunner } from '../types.ts'
-import type { LayerContext } from './layer-context.ts'
+import type { LayerContext } from './layer-parts.ts'
 import { applyLayer } from './layers.ts'
 import { TfjsVector, tfjsVectors } from './vector.ts'
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { buildModel, shapes10, type TrainedModel } from '../../engine/index.ts'
 import { freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
 import { trainedIn } from '../model-files/index.ts'
-import { ModelCourier } from './model-courier.ts'
+import { ModelCourier } from './couriers.ts'
 
 const world = freshWorld()
 const { size, stateSize } = buildModel('cnn-tiny', { ...shapes10.manifest, classes: 2 })
