@@ -8,7 +8,7 @@ import react from '@vitejs/plugin-react'
 import { build } from 'esbuild'
 import { tsImport } from 'tsx/esm/api'
 import { defineConfig, type Plugin } from 'vite'
-import { plainRoot } from './src/cli/plain-root.ts'
+import { plainRoot } from './src/cli/paths.ts'
 import { contentPolicy, securityHeaders } from './src/cli/server/headers.ts'
 
 /** `npm run dev`: signalling and data sets beside Vite's own pages and socket, on the same port. */

@@ -1,3 +1,5 @@
+/* The settings of a run on the command line: a flag for each, a file with `--config`, and what follows from a folder of own data. */
+
 import { type Command, Option } from 'commander'
 import {
   allowedNames,
@@ -5,12 +7,14 @@ import {
   ConfigError,
   type ConfigIssue,
   DEFAULT_ALGORITHM,
+  parseJsonText,
   parseRunConfig,
   type RunConfig,
   readAllowed,
   settings,
   shown,
   TextError,
+  upToDate,
 } from '../engine/index.ts'
 import {
   activeFields,
@@ -32,11 +36,10 @@ import {
   toInput,
   usageOf,
   whyIdle,
+  withNumbers,
 } from '../form/index.ts'
-import { readConfigFile } from './config-file.ts'
 import { defaultOf, groupOf, helpOf } from './flag-help.ts'
-import { offering } from './flag-values.ts'
-import { parseNumber } from './numbers.ts'
+import { offering, parseNumber } from './flag-values.ts'
 import { readTextFile } from './read-files.ts'
 
 /** Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha, `algorithm.localSteps` becomes --local-steps. */
@@ -204,3 +207,55 @@ function reasonOf(path: string, draft: Draft): string {
 function inFlags({ field: path, message }: ConfigIssue): ConfigIssue {
   return { field: flagOf({ path }), message: issueText(path, message) }
 }
+
+/** Far more than any configuration needs: the longest part is 20 class names of 100 characters. */
+const MOST_BYTES = 1_000_000
+
+/**
+ * Reads a configuration, such as the `config.json` of an earlier run, as a draft that flags can change.
+ * @throws ConfigError naming the file, the field, its value and what is allowed
+ */
+export async function readConfigFile(file: string): Promise<Draft> {
+  try {
+    const settings = upToDate(parseJsonText(await readTextFile(file, MOST_BYTES)))
+    const config = parseRunConfig(withNumbers(settings))
+    for (const [path, typed] of Object.entries(draftOf(settings as object))) {
+      const note = numberNote(path, typed)
+      if (note) process.stderr.write(`${file}: ${path}: ${note}\n`)
+    }
+    return draftOf(config)
+  } catch (error) {
+    if (error instanceof ConfigError)
+      throw new ConfigError(error.issues.map(({ field, message }) => ({ field: `${file}: ${field}`, message: issueText(field, message) })))
+    if (!(error instanceof TextError)) throw error
+    throw new ConfigError([{ field: '--config', message: `got ${shown(file)}, which ${error.message}; allowed: the config.json of a run` }])
+  }
+}
+
+// With `--dataset folder:PATH` and `--dataset texts:PATH`, some of the settings follow from what is in the folder.
+
+const defaults = parseRunConfig({})
+/** The smallest value of `trainImages`. */
+const LEAST = 10
+/** The longest epoch unless the user asks for more. */
+const LONGEST = 60_000
+/** Share of the pictures or passages to learn from. The others are for evaluation. */
+const LEARNED = 0.8
+
+/**
+ * Returns the settings that the user has chosen, and a function that reads a number in them.
+ * @param resumed the settings of a run that continues
+ */
+export async function givenSettings(flags: Record<string, unknown>, resumed?: RunConfig) {
+  const given: Record<string, unknown> = {
+    ...(typeof flags.config === 'string' && (await readConfigFile(flags.config))),
+    ...flags,
+    ...resumed,
+  }
+  const numberOf = (path: 'workers' | 'batchSize') => numberIn(path, String(given[path] ?? defaults[path])) ?? defaults[path]
+  return { given, numberOf }
+}
+
+/** An epoch is one pass over what there is to learn from, and at least one batch for each worker. */
+export const epochOf = (count: number, workers: number, batchSize: number): number =>
+  Math.min(Math.max(Math.round(LEARNED * count), workers * batchSize, LEAST), LONGEST)

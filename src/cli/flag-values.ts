@@ -1,5 +1,7 @@
+/* Options that check their values, names or numbers, and say what is allowed. */
+
 import { InvalidArgumentError, type Option } from 'commander'
-import { allowedNames, didYouMean } from '../engine/index.ts'
+import { allowedNames, ConfigError, didYouMean, type NumberRange, readAllowed } from '../engine/index.ts'
 
 /** An option that lists these names in help and completion, but takes any text. Whoever reads the option must check it. */
 export function offering(option: Option, names: readonly string[]): Option {
@@ -28,3 +30,15 @@ export function parseOneOf(names: readonly string[]): (text: string) => string {
     return text
   }
 }
+
+/** Makes the parser of a numeric option. If a text such as `1.000` can mean two numbers, it says on stderr which one it has taken. */
+export function parseNumber(flag: string, allowed: NumberRange): (text: string) => number {
+  return (text) => {
+    const { value, said } = readAllowed(text, allowed)
+    if (value === null) throw new ConfigError([{ field: flag, message: said ?? '' }])
+    if (said) process.stderr.write(`${flag}: ${said}\n`)
+    return value
+  }
+}
+
+export const parseWholeFrom1 = (flag: string) => parseNumber(flag, { integer: true, min: 1 })

@@ -1,7 +1,6 @@
 import { Command } from 'commander'
 import { expect, it } from 'vitest'
-import { styled } from './help-style.ts'
-import { shortLines } from './short-lines.ts'
+import { shortLines, styled } from './help-style.ts'
 
 it('leaves only the beginning of a very long name, and all that is said about it', () => {
   const folder = `/home/ann/${'pictures/'.repeat(15)}`

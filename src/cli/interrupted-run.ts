@@ -4,8 +4,8 @@ import { setTimeout } from 'node:timers/promises'
 import { type OpenedRun, openSavedRun, type RunSummary, SavedRunError } from '../cluster/index.ts'
 import { isOwnData } from '../engine/index.ts'
 import { numberIn } from '../form/index.ts'
-import { openPieces } from './file-pieces.ts'
 import { shellWord, shownCommand } from './paths.ts'
+import { openPieces } from './read-files.ts'
 import { MODEL_FILE, ResultsError, SAVE_MS, SAVED_RUN, summaryIn } from './results.ts'
 
 export interface InterruptedRun {

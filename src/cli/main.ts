@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
+import { shortLines } from './help-style.ts'
 import { Interrupted } from './interrupt.ts'
 import { commandName, isPackage, projectFolder, shellWord, userFolder } from './paths.ts'
 import { labProgram, refuseCopiedSigns } from './program.ts'
-import { shortLines } from './short-lines.ts'
 
 /** The exit code that shells report for a process killed by SIGPIPE: 128 + 13. */
 const CLOSED_PIPE = 141

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { zipSync } from 'fflate'
 import { expect, it } from 'vitest'
 import { unpackZip } from '../engine/index.ts'
-import { openPieces } from './file-pieces.ts'
+import { openPieces } from './read-files.ts'
 
 it('reads an archive beyond 4 GiB, of which most is a hole here', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-pieces-'))

@@ -1,5 +1,6 @@
-import { PaceMeter } from '../cluster/index.ts'
+import { findLimit, limitText, PaceMeter, type RunPace } from '../cluster/index.ts'
 import { bitsPerCharacter, countedIn, isText, type LearningClients, learnedIn, type MetricEvent, type RunConfig } from '../engine/index.ts'
+import { draftOf, flagOf } from '../form/index.ts'
 import { type ProgressLine, progressLine } from './progress.ts'
 
 /** Shows the progress of a run on the terminal, from its metric events. */
@@ -58,4 +59,14 @@ export class RunProgress {
   done(message: string): void {
     this.line.done(message)
   }
+}
+
+/** Says what limits a run, and which flags would help most. Empty before the first step. */
+export async function limitLine(run: RunPace): Promise<string> {
+  const limit = await findLimit(run)
+  if (!limit) return ''
+  const before = draftOf(run.config)
+  const changed = limit.advice ? Object.entries(draftOf(limit.advice.config)).filter(([path, value]) => value !== before[path]) : []
+  const flags = changed.map(([path, value]) => `${flagOf({ path })} ${value}`).join(' ')
+  return `${limitText(limit, (rank) => `worker ${rank}`)}${flags && ` (${flags})`}\n`
 }

@@ -10,3 +10,32 @@ export class LabError extends Error {
 }
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+/** Messages quote at most this many characters of a wrong value, which is about a line. */
+const MOST = 80
+
+/** Returns the beginning of a text that may be very long, as one line. */
+export function shortened(text: string): string {
+  const begin = text.length > MOST ? `${text.slice(0, MOST - 1)}…` : text
+  return begin.replace(/[\s\p{Cc}]+/gu, ' ')
+}
+
+/** Quotes a wrong value in a message, as the beginning of its JSON. */
+export function shown(value: unknown): string {
+  if (value === undefined) return 'nothing'
+  if (typeof value === 'string') return JSON.stringify(value.length > MOST ? `${value.slice(0, MOST - 1)}…` : value)
+  try {
+    return shortened(JSON.stringify(value))
+  } catch {
+    // JSON from strangers can be nested so deeply that it can be parsed but not written.
+    return 'something nested too deeply'
+  }
+}
+
+/** Matches the beginning of most messages about a field: the wrong value, as JSON. */
+export const WRONG_VALUE = /^got ("(?:[^"\\]|\\.)*"|[^;]*);/
+
+/** Returns what a message says to do, as a sentence. The wrong value is left out, because the form shows it beside the message. */
+export const adviceIn = (message: string): string => asSentence(message.replace(WRONG_VALUE, '').trim())
+
+export const asSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?!]$/.test(text) ? '' : '.'}`

@@ -5,7 +5,7 @@ export * from './backends/index.ts'
 export { byName, foldedName, joinNames, LONGEST_CLASS_NAME, MOST_CLASSES, MOST_TAUGHT, splitNames } from './class-names.ts'
 export * from './compressors/index.ts'
 export * from './data/index.ts'
-export { LabError, messageOf } from './errors.ts'
+export { adviceIn, asSentence, LabError, messageOf, shortened, shown, WRONG_VALUE } from './errors.ts'
 export {
   type EvaluationEvent,
   evaluationEvent,
@@ -25,16 +25,15 @@ export {
   type ViewEvent,
   type WaitedFor,
 } from './events.ts'
-export { exchangeGraph } from './exchange-graph.ts'
 export { type Guess, INVERSION_STEPS, invertGradient } from './inversion.ts'
-export { parseJsonText } from './json-text.ts'
 export { decode, eachValue, type Message, type MessageKind, scalarCount } from './message.ts'
 export * from './models/index.ts'
+export { whitenTogether } from './models/whitening.ts'
 export { allowedNames, didYouMean } from './near-names.ts'
-export { type Participation, participantsOf, participationAt } from './participation.ts'
+export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './participation.ts'
 export { gradientNoiseOf, hasMasks, hiddenByNoise, noiseOf } from './privacy.ts'
 export { randomStream, secretStream, shuffle } from './random.ts'
-export { evaluationCount, nextEvaluation, roundUp } from './rounds.ts'
+export { evaluationCount, exchangeGraph, nextEvaluation, roundUp } from './rounds.ts'
 export {
   apart as ruleApart,
   inOneLine as ruleInOneLine,
@@ -49,10 +48,8 @@ export {
 export { type Secret, secretOf, withSecret } from './secret.ts'
 export * from './settings/index.ts'
 export { CONFIG_VERSION, isVersion, readPastConfig, type StoredConfig, storedConfig, upToDate, versionOfNew } from './settings/versions.ts'
-export { adviceIn, asSentence, shortened, shown, WRONG_VALUE } from './shown.ts'
-export { learningAtOnce, ownStepsPerRound } from './speeds.ts'
 export { meanOf, medianOf, sum } from './sums.ts'
-export { decodeText, TextError, textStream } from './text-bytes.ts'
+export { decodeText, parseJsonText, TextError, textStream } from './text-bytes.ts'
 export { bitsPerCharacter, canHoldSecret, canLearn, DEFAULT_TEXT_MODEL, isText } from './text-runs.ts'
 export * from './topology/index.ts'
 export * from './trained/index.ts'
@@ -83,9 +80,8 @@ export {
   uniformChoice,
 } from './trainer/insight.ts'
 export { DELTA, epsilonAfter, noisyGradient } from './trainer/noise.ts'
-export type { Standing } from './trainer/standing.ts'
+export type { Standing } from './trainer/trainer.ts'
 export { Trainer, type TrainerParts } from './trainer/trainer.ts'
-export { whitenTogether } from './trainer/whitening.ts'
 export type { OnDevice, Recovery, Snapshot, WorkerState } from './trainer/worker-state.ts'
 export { describeRange, isWithin, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './typed-number.ts'
 export type { Vector, VectorSpace } from './vector.ts'

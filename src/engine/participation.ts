@@ -1,5 +1,6 @@
 import { type AlgorithmConfig, findAlgorithm, partnersOf, stepsPerRound } from './algorithms/index.ts'
 import { randomStream, shuffle } from './random.ts'
+import type { RunConfig } from './settings/index.ts'
 import { type TopologyName, twoWayTopologies } from './topology/index.ts'
 
 /** What decides who takes part in a round. */
@@ -58,3 +59,38 @@ export function participationProblem({
     ? null
     : `allowed: 1 on ${topology}, whose links go one way; less than 1 on ${twoWayTopologies.join(', ')}`
 }
+
+/**
+ * The number of local steps that a worker takes in each round, in the time in which the fastest one takes all of them. It takes the first ones of a
+ * round, and rests during the others. From the fastest worker to the slowest, the time for a step rises evenly; who is how fast is drawn from the seed.
+ * @param worker its place in the run, which stays the same when others leave
+ */
+export function ownStepsPerRound(
+  { speedRatio, workers, seed, algorithm }: Pick<RunConfig, 'speedRatio' | 'workers' | 'seed' | 'algorithm'>,
+  worker: number,
+): number {
+  const steps = stepsPerRound({ algorithm })
+  if (speedRatio === 1 || workers === 1) return steps
+  const places = shuffle(
+    Array.from({ length: workers }, (_, place) => place),
+    randomStream(seed, 'speeds'),
+  )
+  const duration = 1 + ((speedRatio - 1) * places[worker % workers]) / (workers - 1)
+  return Math.max(1, Math.floor(steps / duration))
+}
+
+/** Says whether a worker computes nothing in this step, because it does not take part in the round, or has no time for more steps in it. */
+export function restsAt(config: RunConfig, { worker, ...place }: { worker: number; rank: number; size: number }, step: number): boolean {
+  const isSlow = config.speedRatio > 1 && step % stepsPerRound(config) >= ownStepsPerRound(config, worker)
+  return isSlow || participationAt(config, place, step)?.own === false
+}
+
+/** The share of a run's steps in which a worker computes a gradient, on average. In gossip, those that skip a round train on alone; elsewhere they rest. */
+export function shareOfSteps(config: RunConfig, size: number, worker: number): number {
+  if (partnersOf(config) !== 'everybody') return 1
+  return ((participantsOf(config, size, 0).length / size) * ownStepsPerRound(config, worker)) / stepsPerRound(config)
+}
+
+/** How many workers compute gradients at a time, on average. */
+export const learningAtOnce = (config: RunConfig, size: number): number =>
+  Array.from({ length: size }, (_, worker) => shareOfSteps(config, size, worker)).reduce((sum, share) => sum + share, 0)

@@ -1,4 +1,4 @@
-import { stepsPerRound } from './algorithms/index.ts'
+import { findAlgorithm, partnersOf, stepsPerRound } from './algorithms/index.ts'
 import type { RunConfig } from './settings/index.ts'
 
 type Rounds = Pick<RunConfig, 'algorithm'>
@@ -39,4 +39,22 @@ export function evaluationCount(config: Evaluations): number {
   if (evaluateEvery === 0) return 1
   const grid = evaluationGrid(config)
   return Math.floor(((Math.ceil(steps / grid) - 1) * grid) / evaluateEvery) + 1
+}
+
+/**
+ * Returns the graph along which a run's vectors travel: the topology if neighbors gossip, that of the aggregation if everybody averages, and
+ * null if nobody communicates. Ring all-reduce is only for dense vectors; compressed ones go from everybody to everybody.
+ */
+export function exchangeGraph({
+  algorithm,
+  aggregation,
+  compressor,
+  topology,
+}: Pick<RunConfig, 'algorithm' | 'aggregation' | 'compressor' | 'topology'>): RunConfig['topology'] | null {
+  const partners = partnersOf({ algorithm })
+  if (partners === 'nobody') return null
+  if (partners === 'neighbors') return topology
+  if (aggregation === 'server') return 'star'
+  const dense = !findAlgorithm(algorithm)?.compressors || compressor.id === 'identity'
+  return aggregation === 'ring' && dense ? 'ring' : 'complete'
 }

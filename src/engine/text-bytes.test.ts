@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { decodeText, textStream } from './text-bytes.ts'
+import { decodeText, parseJsonText, textStream } from './text-bytes.ts'
 
 const text = 'Zoë: 中文\n{"a": 1}\n'
 const utf8 = Buffer.from(text)
@@ -64,4 +64,18 @@ it('names the line in which another encoding shows', async () => {
   expect(() => decodeText(Buffer.from('file;owner\r\n1.png;Zoë', 'latin1'))).toThrow(
     /^is not in UTF-8 \(line 2: “1.png;Zo\ufffd”\). Save it again/,
   )
+})
+
+it('reads JSON as editors allow it', () => {
+  const text = '// of Monday\n{\n  "alpha": 0.5, /* was 1,\n */ "url": "http://a,]/*b*/", "list": [1, 2,], // ,]\n}\n'
+  expect(parseJsonText(text)).toEqual({ alpha: 0.5, url: 'http://a,]/*b*/', list: [1, 2] })
+})
+
+it.each([
+  ['', 'is empty'],
+  ['{"learningRate": 0,005}', 'is no JSON: write 0.005 instead of 0,005'],
+  ['{\n  "alpha": 1,\n  beta: 2\n}', 'is no JSON: line 3: Expected double-quoted property name'],
+  ['alpha: 1', 'is no JSON: Unexpected token'],
+])('says what is wrong with %j', (text, message) => {
+  expect(() => parseJsonText(text)).toThrow(message)
 })

@@ -1,6 +1,6 @@
 /* Reads numbers as people type them, with a comma or a point, and says so if a text could mean two different numbers. */
 
-import { shown } from './shown.ts'
+import { shown } from './errors.ts'
 
 /** The result of reading a number that a person has typed. */
 export interface TypedNumber {

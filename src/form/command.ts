@@ -1,6 +1,6 @@
 import { type BackendChoice, ConfigError, isOnGpu, isOwnData, isText, joinNames, parseRunConfig, type RunConfig } from '../engine/index.ts'
 import { activeFields, type Draft, draftOf, fieldValue, isAsked, scriptDefault, scriptDraft, toInput } from './draft.ts'
-import { flagOf } from './flag-names.ts'
+import { flagOf } from './fields.ts'
 import { issueText } from './issue-text.ts'
 import { recipeIn, recipeNames, recipes } from './recipes.ts'
 

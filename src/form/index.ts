@@ -19,7 +19,6 @@ export {
   variantFields,
   whyIdle,
 } from './draft.ts'
-export { type FieldSpec, fieldsOf, runFields } from './fields.ts'
-export { algorithmFields, flagOf, isHyperparameter, nameOf, usageOf } from './flag-names.ts'
+export { algorithmFields, type FieldSpec, fieldsOf, flagOf, isHyperparameter, nameOf, runFields, usageOf } from './fields.ts'
 export { fieldAdvice, fieldNote, issueText, numberIn, numberNote, withNumbers } from './issue-text.ts'
 export * from './recipes.ts'

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { benchEngines } from './engine-suite.ts'
 import type { BenchHost } from './hosts.ts'
-import type { EngineName } from './page/engines.ts'
-import type { BenchPort, TimedTraining } from './page/port.ts'
+import type { BenchPort, EngineName, TimedTraining } from './page/port.ts'
 
 const options = { models: ['cnn' as const], engines: ['wgsl', 'tfjs-webgpu', 'tfjs-wasm'] as EngineName[], batch: 16, seconds: 3 }
 

@@ -1,8 +1,8 @@
 import { isOnGpu, type ModelName, medianOf, sum } from '../../engine/index.ts'
 import { inTurns, ROUNDS } from '../../engine/speed/index.ts'
 import { BenchError, type BenchHost, type OpenPort } from './hosts.ts'
-import { deviceOf, type EngineName } from './page/engines.ts'
 import type { Started, TimedTraining } from './page/port.ts'
+import { deviceOf, type EngineName } from './page/port.ts'
 
 /** Measurements of one engine that trains one model. Those that only WebGPU has are null for other engines. */
 export interface EngineRow {

@@ -3,7 +3,7 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Browser, Page } from 'playwright'
-import { plainRoot } from '../plain-root.ts'
+import { plainRoot } from '../paths.ts'
 import { makeReady } from '../set-up.ts'
 import { type BenchPort, createBenchPort } from './page/port.ts'
 

@@ -7,10 +7,9 @@ import { benchEngines } from '../bench/engine-suite.ts'
 import { type EstimateRow, estimateStep, type StepSettings } from '../bench/gpu-estimate.ts'
 import { type BenchHost, chromiumHost, nodeHost } from '../bench/hosts.ts'
 import { benchKernels } from '../bench/kernel-suite.ts'
-import { type EngineName, engineNames } from '../bench/page/engines.ts'
+import { type EngineName, engineNames } from '../bench/page/port.ts'
 import { deviceTable, engineTable, estimateTable, kernelTable } from '../bench/tables.ts'
-import { listOf, oneOf } from '../flag-values.ts'
-import { parseNumber, parseWholeFrom1 } from '../numbers.ts'
+import { listOf, oneOf, parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 
 interface Flags {
   seconds: number

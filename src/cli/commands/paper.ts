@@ -1,9 +1,7 @@
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
-import { oneOf, parseOneOf } from '../flag-values.ts'
+import { oneOf, parseOneOf, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
-import { addMachineFlags, type MachineFlags } from '../machine-flags.ts'
-import { parseWholeFrom1 } from '../numbers.ts'
 import {
   besidePublished,
   besideText,
@@ -29,7 +27,17 @@ import {
   usualSeeds,
 } from '../paper/index.ts'
 import { shellWord, shownCommand } from '../paths.ts'
-import { countRuns, dryRunText, durationText, estimateSeconds, runSweep, type Settings, tableText } from '../sweep/index.ts'
+import {
+  addMachineFlags,
+  countRuns,
+  dryRunText,
+  durationText,
+  estimateSeconds,
+  type MachineFlags,
+  runSweep,
+  type Settings,
+  tableText,
+} from '../sweep/index.ts'
 import { usualPlace } from '../user-paths.ts'
 
 interface PaperFlags extends MachineFlags {

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { classify, cutOffLine, type ImageShape, imagesAt, leftOutLines } from '../../engine/index.ts'
-import { readModel } from '../model-file.ts'
 import { readPictures } from '../pictures/index.ts'
+import { readModel } from '../read-files.ts'
 
 /** How many classes are named after the likeliest one. */
 const OTHERS = 2

@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { cifarFormats } from '../../engine/index.ts'
 import { ICE_EXPECTED, parseIceServer } from '../../p2p/index.ts'
-import { parseNumber } from '../numbers.ts'
+import { parseNumber } from '../flag-values.ts'
 import { openBrowser } from '../open-browser.ts'
 import { progressLine } from '../progress.ts'
 import type { LabServer } from '../server/index.ts'

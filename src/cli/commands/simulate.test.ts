@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { machineMemory } from '../machine-memory.ts'
+import { machineMemory } from './simulate.ts'
 
 const GB = 1e9
 /** What Node 20 returns where there is no limit. */

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { availableParallelism } from 'node:os'
+import { availableParallelism, freemem, totalmem } from 'node:os'
 import { Command } from 'commander'
+import type { MachineMemory } from '../../cluster/index.ts'
 import {
   memoryLine,
   mostThreads,
@@ -32,15 +33,13 @@ import {
 import type { LinkModel } from '../../p2p/index.ts'
 import { addConfigFlags, configOfFlags, refuseChanges } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
+import { parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { type InterruptedRun, readInterrupted } from '../interrupted-run.ts'
-import { limitLine } from '../limit-line.ts'
-import { machineMemory } from '../machine-memory.ts'
-import { readModel } from '../model-file.ts'
-import { parseNumber, parseWholeFrom1 } from '../numbers.ts'
 import { type RunOfFolder, runOfFolder, withoutFolder } from '../pictures/index.ts'
+import { readModel } from '../read-files.ts'
 import { MODEL_FILE, makeResultsFolder, type RecordedRun, recordRun, resultTable } from '../results.ts'
-import { RunProgress } from '../run-progress.ts'
+import { limitLine, RunProgress } from '../run-progress.ts'
 import { runOfTexts, withoutTexts } from '../texts/index.ts'
 import { startThread } from '../threads/index.ts'
 import { usualPlace } from '../user-paths.ts'
@@ -240,4 +239,16 @@ async function timeLines({ config, steps, simulatedTime }: SimulationResult['sum
   const workers = Array.from({ length: config.workers }, (_, rank) => ({ rank, busyMs, exchangeMs, waitedFor: [] }))
   return `on the simulated network: ${totalSeconds.toFixed(1)} s, of these ${computingSeconds.toFixed(1)} s computing (as measured here) and ${communicatingSeconds.toFixed(1)} s communicating
 ${steps > 0 ? await limitLine({ config, workers, links }) : ''}`
+}
+
+/** What Node says about the memory of this machine. `limit` is that of a container; without one, it is 0 or larger than `total`. */
+const readings = () => ({ platform: process.platform, total: totalmem(), free: freemem(), limit: process.constrainedMemory() })
+
+/**
+ * The memory of this machine. On Macs and in Linux containers, Node counts memory as used that only caches files (libuv#3897), and which programs get
+ * whenever they need it. There, all memory counts as free.
+ */
+export function machineMemory({ platform, total, free, limit } = readings()): MachineMemory {
+  if (limit > 0 && limit < total) return { total: limit, free: limit }
+  return { total, free: platform === 'darwin' ? total : free }
 }

@@ -14,17 +14,28 @@ import {
   pdfOf,
   svgOf,
 } from '../../export/index.ts'
-import { oneOf } from '../flag-values.ts'
+import { oneOf, parseNumber } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
-import { addMachineFlags, type MachineFlags } from '../machine-flags.ts'
-import { parseNumber } from '../numbers.ts'
 import { openBrowser } from '../open-browser.ts'
 import { shellWord, shownCommand } from '../paths.ts'
 import { sweepsIn } from '../report/files.ts'
 import { methodsIn } from '../report/page.ts'
 import { makeResultsFolder, ResultsError, writeWhole } from '../results.ts'
 import { makeReady } from '../set-up.ts'
-import { dryRunText, Freight, type Job, openServer, planIn, readSweepFile, runSweep, SweepQueue, tableText, work } from '../sweep/index.ts'
+import {
+  addMachineFlags,
+  dryRunText,
+  Freight,
+  type Job,
+  type MachineFlags,
+  openServer,
+  planIn,
+  readSweepFile,
+  runSweep,
+  SweepQueue,
+  tableText,
+  work,
+} from '../sweep/index.ts'
 import { usualPlace } from '../user-paths.ts'
 
 interface SweepFlags extends MachineFlags {

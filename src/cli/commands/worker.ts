@@ -2,8 +2,8 @@ import { availableParallelism, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, Option } from 'commander'
 import { renewIceServers } from '../../p2p/index.ts'
+import { parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
-import { parseWholeFrom1 } from '../numbers.ts'
 
 interface WorkerFlags {
   join: string

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { continueText, USUAL_TEMPERATURE } from '../../engine/index.ts'
-import { readModel } from '../model-file.ts'
-import { parseNumber } from '../numbers.ts'
+import { parseNumber } from '../flag-values.ts'
+import { readModel } from '../read-files.ts'
 
 interface WriteOptions {
   length: number

@@ -1,11 +1,25 @@
+/* Makes sure that a data set is there: finds or downloads its official files, and stores them in the form that workers read. */
+
 import { rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type DatasetManifest, fileFormatOf, type OfficialFiles, type PublishedSet, prepareImages } from '../../engine/index.ts'
-import { downloadsFolder } from '../paths.ts'
+import {
+  type Dataset,
+  type DatasetManifest,
+  datasetFormats,
+  fileFormatOf,
+  formatNames,
+  isFormatName,
+  LabError,
+  type OfficialFiles,
+  type PublishedSet,
+  prepareImages,
+  speeches,
+} from '../../engine/index.ts'
+import { datasetsFolder, downloadsFolder } from '../paths.ts'
 import { download } from './download.ts'
-import { findFileDataset } from './file-dataset.ts'
-import { fileAt, type LocalSource, readOfficialFolder } from './local-source.ts'
+import { findFileDataset, openFileDataset } from './file-dataset.ts'
+import { fileAt, findUsualSource, type LocalSource, readOfficialFolder } from './local-source.ts'
 import { storePrepared } from './store.ts'
 
 export interface DatasetProgress {
@@ -115,3 +129,29 @@ const downloadFolder = ({ name, downloads }: PublishedSet, { downloadsRoot = dow
   downloads.length === 1 ? downloadsRoot : path.join(downloadsRoot, name)
 
 const megabytes = (bytes: number) => Math.round(bytes / 1e6)
+
+export interface EnsureDatasetOptions {
+  root?: string
+  onProgress?: (progress: DatasetProgress) => void
+  signal?: AbortSignal
+}
+
+/**
+ * Opens a prepared data set. If it is missing, prepares it first: from a copy that TABSWARM_DATASETS names, from one in
+ * `../shared/datasets`, or from the official download.
+ * @throws LabError `dataset`
+ */
+export async function ensureDataset(
+  name: string,
+  { root = datasetsFolder, onProgress, signal }: EnsureDatasetOptions = {},
+): Promise<Dataset> {
+  if (name === speeches.name) return openFileDataset(root, name)
+  if (!isFormatName(name)) throw new LabError('dataset', `got data set "${name}"; allowed: ${[speeches.name, ...formatNames].join(', ')}`)
+  try {
+    return await openFileDataset(root, name)
+  } catch {
+    const format = datasetFormats[name]
+    await prepareDataset(format, { root, source: await findUsualSource(format), onProgress, signal, unlessThere: true })
+    return openFileDataset(root, name)
+  }
+}

@@ -1,5 +1,5 @@
+import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import { lanCertificateFile } from '../paths.ts'
-import { lanAddresses, ownNames } from './addresses.ts'
 import { type Certificate, lanCertificate } from './certificate.ts'
 
 const EVERY_INTERFACE = '0.0.0.0'
@@ -35,4 +35,27 @@ export async function openLan(host = EVERY_INTERFACE, file = lanCertificateFile,
     throw new LanError('--lan: this computer is in no network (no IPv4 address but its own); connect it to one, or start without --lan.')
   const names = [...HERE, ...ownNames(), ...own, ...(elsewhere ? [elsewhere] : [])]
   return { host, addresses, certificate: await lanCertificate(file, names) }
+}
+
+type Interfaces = NodeJS.Dict<NetworkInterfaceInfo[]>
+
+/** Network interfaces of containers, virtual machines and tunnels, which other devices on the local network usually cannot reach. */
+const VIRTUAL = /^(docker|br-|veth|virbr|vmnet|vboxnet|vEthernet|utun|tun|tap|wg|tailscale|zt|lxc|lxd|podman|cni|flannel|bridge)/
+const LINK_LOCAL = /^169\.254\./
+
+/** IPv4 addresses at which other devices of the local network may reach this machine, the likeliest first. */
+export function lanAddresses(interfaces: Interfaces = networkInterfaces()): string[] {
+  const usable = Object.entries(interfaces).flatMap(([name, addresses]) =>
+    (addresses ?? [])
+      .filter(({ family, internal, address }) => family === 'IPv4' && !internal && !LINK_LOCAL.test(address))
+      .map(({ address }) => ({ address, virtual: VIRTUAL.test(name) })),
+  )
+  const likeliestFirst = usable.sort((a, b) => Number(a.virtual) - Number(b.virtual))
+  return [...new Set(likeliestFirst.map(({ address }) => address))]
+}
+
+/** Names by which other devices may find this machine: its host name, and that name in multicast DNS. Empty if the host name is not usable. */
+export function ownNames(name = hostname().toLowerCase()): string[] {
+  const isHostName = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/.test(name)
+  return isHostName && name !== 'localhost' ? [name, `${name.replace(/\.local$/, '')}.local`] : []
 }

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { SweepSummary } from '../../cluster/index.ts'
 import { planOf, readSweep, runSweep } from '../sweep/index.ts'
-import { keepSummary, readKnownRuns } from './known-runs.ts'
+import { keepSummary, readKnownRuns } from './chosen-runs.ts'
 
 let folder: string
 beforeEach(async () => {

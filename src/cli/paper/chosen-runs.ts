@@ -1,6 +1,14 @@
+/* Which runs of a claim are computed: the rows that `--only` names, as many seeds as a verdict needs, and none that is known already. */
+
+import { mkdir, readFile } from 'node:fs/promises'
+import path from 'node:path'
 import { InvalidArgumentError } from 'commander'
+import { readSweepSummary, type SweepSummary } from '../../cluster/index.ts'
 import { allowedNames } from '../../engine/index.ts'
+import { writeWhole } from '../results.ts'
 import { type Settings, settingNames } from '../sweep/index.ts'
+import { isRow } from './claim.ts'
+import type { Compared } from './verdict.ts'
 
 /**
  * The settings that rows must have to be run, as `--only algorithm=fedavg,partition=iid` names them. A name that stands there twice allows either
@@ -29,4 +37,47 @@ export function issueOfOnly(only: Only, rows: readonly { settings: Settings }[])
     if (!values.includes(value)) return `got "${name}=${value}"; ${allowedNames(value, values)}`
   }
   return rows.some(({ settings }) => isWanted(settings, only)) ? null : 'no row has all of these settings'
+}
+
+/** How many runs each setting gets. Settings whose comparisons are not decided get twice as many, until there are `most`. */
+export class Seeds {
+  private readonly counts = new Map<string, number>()
+
+  constructor(
+    private readonly first: number,
+    readonly most: number,
+  ) {}
+
+  of = (settings: Settings): number => this.counts.get(JSON.stringify(settings)) ?? this.first
+
+  /** Returns whether there is anything left to run. */
+  add(compared: readonly Compared[], table: readonly { settings: Settings }[]): boolean {
+    const open = compared.filter(({ verdict }) => verdict === 'not decided').flatMap(({ comparison: { more, less } }) => [...more, ...less])
+    const short = table.filter(({ settings }) => this.of(settings) < this.most && open.some((wanted) => isRow(settings, wanted)))
+    // Runs are compared seed by seed, so the settings of a comparison need equally many.
+    const count = Math.min(this.most, 2 * Math.min(...short.map(({ settings }) => this.of(settings))))
+    for (const { settings } of short) this.counts.set(JSON.stringify(settings), Math.max(count, this.of(settings)))
+    return short.length > 0
+  }
+}
+
+const fileOf = (folder: string, sweep: string) => path.join(folder, `${sweep}.json`)
+
+/** Reads the finished runs of a sweep from a folder of small summaries. */
+export async function readKnownRuns(folder: string, sweep: string): Promise<SweepSummary['runs']> {
+  const text = await readFile(fileOf(folder, sweep), 'utf8').catch(() => null)
+  return text === null ? [] : readSweepSummary(text).runs
+}
+
+/**
+ * Writes a sweep's summary to that folder, a line for each run, so that changes are easy to read. It leaves out curves and names of machines. It never
+ * replaces a summary of more runs.
+ */
+export async function keepSummary(folder: string, summary: SweepSummary): Promise<void> {
+  const finished = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
+  if (finished.length < (await readKnownRuns(folder, summary.name)).length) return
+  const { runs: _, ...rest } = { ...summary, machines: [], expectedEnd: null }
+  const lines = finished.map((run) => JSON.stringify({ ...run, machine: null, curve: [] }))
+  await mkdir(folder, { recursive: true })
+  await writeWhole(fileOf(folder, summary.name), `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`)
 }

@@ -9,11 +9,9 @@ import { prSgd } from './claims/pr-sgd.ts'
 import { serverSteps } from './claims/server-steps.ts'
 import { ump } from './claims/ump.ts'
 
-export { issueOfOnly, isWanted, type Only, parseOnly } from './chosen-runs.ts'
+export { issueOfOnly, isWanted, keepSummary, type Only, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
 export { type Claim, isRow, planOfClaim, type Scale, scales, scalesOf, usualSeeds, type WantedSettings } from './claim.ts'
-export { keepSummary, readKnownRuns } from './known-runs.ts'
 export { type Beside, besideCells, besideHeader, besidePublished, besideText } from './published.ts'
-export { Seeds } from './seeds.ts'
 export { comparedText, countsText, differenceText, mapText, publishedPoints, publishedText } from './text.ts'
 export { type Compared, type ComparedMap, judge, pairedDifference, together } from './verdict.ts'
 

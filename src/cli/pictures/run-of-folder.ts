@@ -17,7 +17,7 @@ import {
   shortened,
 } from '../../engine/index.ts'
 import { numberIn } from '../../form/index.ts'
-import { epochOf, givenSettings } from '../folder-settings.ts'
+import { epochOf, givenSettings } from '../config-flags.ts'
 import { CLASSES_FILE, classLine, classTable, type Earlier, orderFor } from './class-order.ts'
 import { listFolder, type PictureFolder } from './folder.ts'
 import type { Owner } from './owners.ts'

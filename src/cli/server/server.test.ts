@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { get as httpsGet } from 'node:https'
 import { Server } from 'node:net'
@@ -15,7 +15,7 @@ import type { DatasetStatuses } from '../../form/index.ts'
 import { lanCertificate } from '../lan/index.ts'
 import { ownDatasetsFolder } from '../paths.ts'
 import { type LabServer, startServer } from './index.ts'
-import { whyRefused } from './server.ts'
+import { keptRoomSecret, whyRefused } from './server.ts'
 
 const { cifar10 } = cifarFormats
 const script = 'let a = 1\n'.repeat(100)
@@ -207,4 +207,15 @@ describe('https beside http', () => {
       await both.close()
     }
   })
+})
+
+it('the secret of rooms is the same after a restart, and replaced if the file is damaged', async () => {
+  const file = path.join(folder, 'cache/room-secret')
+  const made = await keptRoomSecret(file)
+  expect(made).toMatch(/^[0-9a-f]{32}$/)
+  expect(await keptRoomSecret(file)).toBe(made)
+  await writeFile(file, '')
+  const next = await keptRoomSecret(file)
+  expect(next).not.toBe(made)
+  expect(await readFile(file, 'utf8')).toBe(next)
 })

@@ -1,13 +1,17 @@
+/* Starts the server of the lab: its pages, the signalling for its rooms, and their secret. */
+
+import { randomBytes } from 'node:crypto'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
+import path from 'node:path'
 import type { LabSettings } from '../../p2p/index.ts'
-import { builtLabFolder, commandOnPages, datasetsFolder, isPackage } from '../paths.ts'
+import { builtLabFolder, commandOnPages, datasetsFolder, isPackage, roomSecretFile } from '../paths.ts'
 import type { Relay } from '../relay/index.ts'
 import { acceptBoth } from './both-protocols.ts'
 import type { DatasetBoard } from './dataset-board.ts'
 import { createLabApp } from './lab-app.ts'
 import { PEER_PATH } from './peer-server.ts'
-import { newRoomSecret } from './room-secret.ts'
 
 export interface ServerOptions {
   /** 0 takes any free port */
@@ -132,4 +136,17 @@ export function whyRefused(port: number, platform = process.platform): string {
 function urlHost(host: string): string {
   if (host === '0.0.0.0' || host === '::') return '127.0.0.1'
   return host.includes(':') ? `[${host}]` : host
+}
+
+/** The secret of rooms whose address contains none. Only pages of this lab receive it. */
+export const newRoomSecret = (): string => randomBytes(16).toString('hex')
+
+/** Keeps the secret in a file, so that after a restart of the lab old and new tabs still find each other. */
+export async function keptRoomSecret(file = roomSecretFile): Promise<string> {
+  const kept = await readFile(file, 'utf8').catch(() => '')
+  if (/^[0-9a-f]{32}$/.test(kept)) return kept
+  const made = newRoomSecret()
+  await mkdir(path.dirname(file), { recursive: true })
+  await writeFile(file, made, { mode: 0o600 })
+  return made
 }

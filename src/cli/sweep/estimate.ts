@@ -3,6 +3,8 @@ import { chooseBackend, evaluationCount, isText, openBackend, parseRunConfig, ty
 import { ensureDataset } from '../datasets/index.ts'
 import { imagesOf } from './outlook.ts'
 import type { SweepPlan } from './plan.ts'
+import { countRuns } from './plan.ts'
+import { settingsText } from './table.ts'
 
 /** Evaluating a model on an image takes about a third of the time of learning from it. */
 const EVALUATING = 1 / 3
@@ -55,4 +57,25 @@ async function imagesPerSecond({ dataset, model, batchSize, backend }: RunConfig
     backend: await openBackend(await chooseBackend(backend)),
   })
   return summary.imagesPerSecond ?? Number.NaN
+}
+
+/** Lists the runs of a sweep, and estimates how long they take. */
+export async function dryRunText(plan: SweepPlan, threads: number): Promise<string> {
+  const lines = plan.rows.flatMap(({ choices }) => [
+    ...(choices.length > 1 ? choices.map(({ trial }) => `${settingsText(trial.settings)}: a trial, on held-out images`) : []),
+    ...choices[0].runs.map(({ settings }) =>
+      choices.length > 1 ? `${settingsText({ ...settings, ...unknownOf(choices[0].tuned) })}` : settingsText(settings),
+    ),
+  ])
+  const [seconds, runs] = [await estimateSeconds(plan, threads), countRuns(plan)]
+  return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${durationText(seconds)} on ${threads} threads of this machine\n`
+}
+
+const unknownOf = (tuned: object) => Object.fromEntries(Object.keys(tuned).map((name) => [name, 'the best']))
+
+/** A duration in a suitable unit, such as `14 minutes`. */
+export function durationText(seconds: number): string {
+  if (seconds < 120) return `${Math.ceil(seconds)} s`
+  if (seconds < 7_200) return `${Math.round(seconds / 60)} minutes`
+  return seconds < 172_800 ? `${(seconds / 3_600).toFixed(1)} hours` : `${(seconds / 86_400).toFixed(1)} days`
 }

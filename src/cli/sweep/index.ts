@@ -1,11 +1,10 @@
 export { openServer } from './database.ts'
 export { planIn } from './defaults.ts'
-export { dryRunText, durationText } from './dry-run.ts'
-export { estimateSeconds } from './estimate.ts'
+export { dryRunText, durationText, estimateSeconds } from './estimate.ts'
 export { Freight } from './freight.ts'
 export { countRuns, keysIn, planOf, type Settings, type SweepPlan } from './plan.ts'
 export { type Job, SweepQueue } from './queue.ts'
-export { runSweep } from './run-sweep.ts'
+export { addMachineFlags, type MachineFlags, runSweep } from './run-sweep.ts'
 export { readSweep, readSweepFile } from './sweep-file.ts'
 export {
   type Estimate,

@@ -1,6 +1,10 @@
+/* Computes a sweep on this machine, and has the flags that say how much of the machine it may use. */
+
+import { availableParallelism } from 'node:os'
 import path from 'node:path'
+import type { Command } from 'commander'
 import type { SweepSummary } from '../../cluster/index.ts'
-import type { MachineFlags } from '../machine-flags.ts'
+import { parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { shellWord, shownCommand } from '../paths.ts'
 import { progressLine } from '../progress.ts'
 import { makeResultsFolder } from '../results.ts'
@@ -13,6 +17,31 @@ import { collectSweep, runsFolder } from './sweep.ts'
 import type { SweepFile } from './sweep-file.ts'
 import { estimateText, type RunRecord, settingsText } from './table.ts'
 import { work } from './work.ts'
+
+/** How this machine takes part in a sweep. */
+export interface MachineFlags {
+  threads: number
+  /** the most runs at a time; default: one for each thread */
+  parallel?: number
+  /** seconds without a sign of life after which other machines take over this one's runs */
+  lease: number
+}
+
+export function addMachineFlags(command: Command): Command {
+  return command
+    .option('--threads <number>', 'threads on this machine, for all runs together', parseWholeFrom1('--threads'), availableParallelism())
+    .option(
+      '--parallel <number>',
+      'the most runs at a time; default: one for each thread, which is fastest, but takes most memory',
+      parseWholeFrom1('--parallel'),
+    )
+    .option(
+      '--lease <seconds>',
+      'after this long without a sign of life, other machines take over the runs of one',
+      parseNumber('--lease', { min: 1 }),
+      60,
+    )
+}
 
 export interface RunSweepOptions extends MachineFlags {
   plan: SweepPlan

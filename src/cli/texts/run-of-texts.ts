@@ -10,7 +10,7 @@ import {
   type PictureClass,
   type RunConfig,
 } from '../../engine/index.ts'
-import { epochOf, givenSettings } from '../folder-settings.ts'
+import { epochOf, givenSettings } from '../config-flags.ts'
 import { CLASSES_FILE, type ClassOrder, classTable, type Earlier, inOrder, orderFor } from '../pictures/class-order.ts'
 import { type RunOfFolder, refuseOwners } from '../pictures/index.ts'
 import { type Author, readAuthors, WHERE } from './authors.ts'

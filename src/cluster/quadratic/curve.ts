@@ -1,7 +1,9 @@
+/* Runs a method on the quadratic problem, and reads from its curve how near it has come to the optimum. */
+
 import { exactTopK, findAlgorithm, mixingMatrix, plainVectors, yieldToMessages } from '../../engine/index.ts'
 import { meanEvaluationPoint, runQuadratic } from '../reference/index.ts'
 import type { Experiment } from './experiment.ts'
-import { type QuadraticMethodId, quadraticMethods } from './methods.ts'
+import { type QuadraticMethodId, quadraticMethods } from './experiment.ts'
 import { optimum, quadraticDistance, quadraticProblem } from './problem.ts'
 
 /** The path of one method to the optimum. */
@@ -89,4 +91,27 @@ export async function runCurve(experiment: Experiment, { method, k }: Pick<Curve
     curve.diverged = true
   }
   return curve
+}
+
+/** Figures read from a curve. Distances are null for a run that diverged. */
+export interface CurveFigures {
+  /** Step and distance after a tenth of the steps, after half of them and at the end. */
+  distances: { step: number; distance: number | null }[]
+  /** Mean distance over the last tenth of the steps. */
+  tailDistance: number | null
+  /** First step that ends within a fifth of the starting distance; null if none does. */
+  firstWithinFifth: number | null
+}
+
+const TAIL = 0.1
+const NEAR = 0.2
+
+export function figuresOf({ distances, diverged }: Pick<Curve, 'distances' | 'diverged'>, steps: number): CurveFigures {
+  const first = distances.findIndex((distance) => distance <= NEAR * distances[0])
+  const tail = distances.slice(-Math.max(1, Math.round(TAIL * steps)))
+  return {
+    distances: [Math.round(steps / 10), Math.round(steps / 2), steps].map((step) => ({ step, distance: distances[step] ?? null })),
+    tailDistance: diverged ? null : tail.reduce((sum, distance) => sum + distance, 0) / tail.length,
+    firstWithinFifth: first < 0 ? null : first,
+  }
 }

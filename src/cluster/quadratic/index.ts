@@ -1,4 +1,4 @@
-export { type Curve, curvesOf, runCurve } from './curve.ts'
+export { type Curve, type CurveFigures, curvesOf, figuresOf, runCurve } from './curve.ts'
 export {
   checkExperiment,
   defaultTexts,
@@ -7,9 +7,10 @@ export {
   experimentFields,
   experimentNote,
   parseExperiment,
+  type QuadraticMethodId,
+  quadraticMethodIds,
+  quadraticMethods,
 } from './experiment.ts'
-export { type CurveFigures, figuresOf } from './figures.ts'
-export { type QuadraticMethodId, quadraticMethodIds, quadraticMethods } from './methods.ts'
 export {
   meanCurvature,
   optimum,

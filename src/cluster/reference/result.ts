@@ -1,3 +1,4 @@
+import type { RunConfig } from '../../engine/index.ts'
 /** Result of one reference case, which is one line of `lab verify`. */
 export type CaseResult =
   | { id: string; status: 'passed' | 'failed'; error: number; tolerance: number; detail: string }
@@ -38,4 +39,14 @@ export function relativeMaximum(a: ArrayLike<number>, b: ArrayLike<number>): num
     largest = Math.max(largest, Math.abs(b[i]))
   }
   return difference / largest
+}
+
+/** A case that the command line passes to a page: the content of a trajectory, or the address of a model case's folder. */
+export type HandedCase = { kind: 'trajectory'; json: unknown } | { kind: 'model'; folder: string }
+
+/** Functions that verify.html offers as `globalThis.verify`. */
+export interface VerifyPort {
+  /** Resolves with a description of what computes, for the user. */
+  open(backend: RunConfig['backend']): Promise<string>
+  run(handed: HandedCase): Promise<CaseResult>
 }

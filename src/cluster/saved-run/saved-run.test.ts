@@ -3,8 +3,7 @@ import { expect, it } from 'vitest'
 import { parseRunConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
 import { evaluationEvent, stepEvent } from '../events.fixture.ts'
-import { npyHeader } from './npy.ts'
-import { readSavedRun, type SavedRun, writeSavedRun } from './saved-run.ts'
+import { npyHeader, readSavedRun, type SavedRun, writeSavedRun } from './saved-run.ts'
 
 const long = Float32Array.from({ length: 5_000 }, (_, i) => i / 7)
 const worker = {

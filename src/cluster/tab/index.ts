@@ -1,6 +1,6 @@
+export { MOST_RECORDING_BYTES, RecordingCourier } from './couriers.ts'
 export type { Cores, Platform } from './platform.ts'
 export type { WorkerAlive, WorkerCommand, WorkerEvent } from './protocol.ts'
-export { MOST_RECORDING_BYTES, RecordingCourier } from './recording-courier.ts'
 export { bytesIn, type RunShelf } from './stored-simulation.ts'
 export { Tab, type TabLink } from './tab.ts'
 export { TrainingWorker } from './training-worker.ts'

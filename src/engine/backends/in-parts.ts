@@ -1,6 +1,6 @@
 import type { Vector } from '../vector.ts'
 import { learnedParts, partOf } from './parts.ts'
-import { countOf } from './results.ts'
+import { countOf } from './plans.ts'
 import type { Batch, ModelRunner } from './types.ts'
 
 /** Computes the gradient of a batch part by part, for models that normalize over parts, on engines that otherwise compute a batch at once. */

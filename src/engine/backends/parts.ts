@@ -1,5 +1,5 @@
 import type { Model } from '../models/types.ts'
-import { countOf } from './results.ts'
+import { countOf } from './plans.ts'
 import type { Batch } from './types.ts'
 
 /** Consecutive images of a batch. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Message } from '../message.ts'
 import { randomStream } from '../random.ts'
-import { countOf, ratio } from './ratio.ts'
+import { countOf, ratio } from './select.ts'
 import type { Compressor, CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({

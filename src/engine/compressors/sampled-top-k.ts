@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { randomStream } from '../random.ts'
-import { countOf, ratio } from './ratio.ts'
-import { kthLargest, largestEntries } from './select.ts'
+import { countOf, kthLargest, largestEntries, ratio } from './select.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({

@@ -1,6 +1,5 @@
 import { z } from 'zod'
-import { countOf, ratio } from './ratio.ts'
-import { largestEntries } from './select.ts'
+import { countOf, largestEntries, ratio } from './select.ts'
 import type { Compressor, CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({ ratio })

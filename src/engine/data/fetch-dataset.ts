@@ -1,6 +1,7 @@
 import { LabError } from '../errors.ts'
-import type { Dataset } from './dataset.ts'
+import type { Dataset, OpenDataset } from './dataset.ts'
 import { parseManifest } from './manifest.ts'
+import { openOpfsDataset } from './opfs-dataset.ts'
 import { preparedDataset } from './prepared-dataset.ts'
 
 const ATTEMPTS = 3
@@ -71,5 +72,25 @@ async function bodyOf(url: string, response: Response): Promise<Uint8Array> {
     return new Uint8Array(await response.arrayBuffer())
   } catch (error) {
     throw new LabError('dataset', `${url}: the connection broke while the data came; try again.`, { cause: error })
+  }
+}
+
+/**
+ * Opens data sets for a tab: from the server if it has them, because all tabs of the room get the same there, and otherwise those that were
+ * dropped on the page.
+ * @param datasetsUrl absolute address of the folder of data sets on the server
+ */
+export function browserDatasets(datasetsUrl: string): OpenDataset {
+  return async (name) => {
+    try {
+      return await openFetchDataset(datasetsUrl, name)
+    } catch (serverError) {
+      try {
+        return await openOpfsDataset(name)
+      } catch {
+        const reason = serverError instanceof Error ? serverError.message : String(serverError)
+        throw new LabError('dataset', `${reason}; or drop the official files on the page.`, { cause: serverError })
+      }
+    }
   }
 }

@@ -4,8 +4,7 @@
  */
 
 import { byName, foldedName } from '../class-names.ts'
-import { LabError } from '../errors.ts'
-import { shortened } from '../shown.ts'
+import { LabError, shortened } from '../errors.ts'
 
 /** Files and folders that operating systems, network drives and archives put beside pictures. */
 const OF_SYSTEMS =

@@ -5,8 +5,8 @@
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
+import { shortened } from '../errors.ts'
 import { olderEncoding } from '../older-encodings.ts'
-import { shortened } from '../shown.ts'
 import { decodeAs, TextError, textStream } from '../text-bytes.ts'
 import { named } from './picture-folder.ts'
 

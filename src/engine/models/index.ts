@@ -1,3 +1,4 @@
+import type { Matrix } from '../algorithms/orthogonal.ts'
 import { benchmarkModel } from './benchmarks.ts'
 import { cnn } from './cnn.ts'
 import { fast } from './fast.ts'
@@ -60,9 +61,18 @@ export function buildModel(name: ModelName, data: DataShape, extras: ModelExtras
   return model
 }
 
+/** The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers, without the last layer's. */
+export function innerMatrices({ nodes }: Model): Matrix[] {
+  return nodes.slice(0, -1).flatMap(({ layer }) => {
+    if (layer.op !== 'conv' && layer.op !== 'dense') return []
+    const { offset, size, shape } = layer.weight
+    const columns = shape[shape.length - 1]
+    return [{ offset, rows: size / columns, columns }]
+  })
+}
+
 export { isTextModel, textModelNames } from './gpt.ts'
 export { commonParameters, initialParameters, initialState } from './initialize.ts'
-export { innerMatrices } from './matrices.ts'
 export type { AttentionMask, DataShape, Layer, Model, ModelExtras, Node, Parameter, StateSlot } from './types.ts'
 export { WHITENED } from './types.ts'
 export { filtersFrom, productsOf } from './whitening.ts'

@@ -9,7 +9,7 @@ import { byteTable, nextTokenBatch, PASSAGE_BYTES, type StoredImages, shapes10 }
 import { buildModel, type Model, type ModelName } from '../models/index.ts'
 import { randomStream } from '../random.ts'
 import { medianOf } from '../sums.ts'
-import { type LabLoop, labLoop } from './lab-loop.ts'
+import { type LabLoop, labLoop } from './training-loop.ts'
 import { inTurns, ROUNDS } from './turns.ts'
 
 export interface SpeedOptions {
@@ -206,4 +206,25 @@ export async function batchOf(count: number, { positions }: Pick<Model, 'positio
   const { manifest } = shapes10
   const images = { bytes: await shapes10.testImages(count), crops: new Int8Array(count * 3), table: byteTable(manifest) }
   return { images, labels: (await shapes10.testLabels()).subarray(0, count), seeds: Uint32Array.from({ length: count }, (_, i) => i) }
+}
+
+/** Rounds a speed to what two measurements have in common. */
+export const rateText = (imagesPerSecond: number) => Number(imagesPerSecond.toPrecision(2)).toLocaleString('en')
+
+/**
+ * The results in one line that people can send: `Tabswarm speed, images/s in batches of 32: cnn wgsl 5,300, simd 1,200; ... (nvidia ampere, Chrome 156)`
+ * @param place the program that has measured, and its machine
+ */
+export function speedLine({ adapter, batch, models, peakGflops, memoryGBs }: DeviceSpeed, place: string): string {
+  const speeds = models.map(({ model, engines }) => {
+    const own = engines.map(({ engine, imagesPerSecond, problem, tested }) => {
+      const measured = imagesPerSecond === null ? 'not measured' : `${rateText(imagesPerSecond)}${tested ? ' (self-test passed)' : ''}`
+      return `${engine} ${problem === null ? measured : `failed (${problem})`}`
+    })
+    return `${model} ${own.join(', ')}`
+  })
+  const peak = peakGflops === null ? [] : [`${rateText(peakGflops)} GFLOP/s`]
+  const memory = memoryGBs === null ? [] : [`${rateText(memoryGBs)} GB/s`]
+  const facts = [...peak, ...memory, adapter ?? 'no graphics card', place]
+  return `Tabswarm speed, images/s in batches of ${batch}: ${speeds.join('; ')} (${facts.join(', ')})`.replace(/\s+/g, ' ')
 }

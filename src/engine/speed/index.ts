@@ -5,11 +5,11 @@ export {
   enginesHere,
   type ModelSpeed,
   measureDevice,
+  rateText,
   type SpeedOptions,
   type StepLimits,
   type StoredBatch,
+  speedLine,
 } from './device-speed.ts'
-export { labLoop } from './lab-loop.ts'
-export { rateText, speedLine } from './speed-text.ts'
-export { LEARNING_RATE, MOMENTUM, SEED, type TrainingLoop } from './training-loop.ts'
+export { LEARNING_RATE, labLoop, MOMENTUM, SEED, type TrainingLoop } from './training-loop.ts'
 export { inTurns, ROUNDS } from './turns.ts'

@@ -4,10 +4,11 @@ export {
   type Graph,
   graphOf,
   isChanging,
+  type MixingMatrix,
+  mixingMatrix,
   periodOf,
   type TopologyName,
   topologyNames,
   twoWayTopologies,
 } from './graphs.ts'
-export { type MixingMatrix, mixingMatrix } from './mixing.ts'
 export { gapPerRound, spectralGap } from './spectral-gap.ts'

@@ -1,6 +1,5 @@
 import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
-import { periodOf, type TopologyName } from './graphs.ts'
-import { type MixingMatrix, mixingMatrix } from './mixing.ts'
+import { type MixingMatrix, mixingMatrix, periodOf, type TopologyName } from './graphs.ts'
 
 // Workers need not agree on the last bits of these numbers, so the functions of Math are good enough.
 

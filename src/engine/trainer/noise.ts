@@ -1,7 +1,7 @@
 import erfc from '@stdlib/math-base-special-erfc'
 import exp from '@stdlib/math-base-special-exp'
 import { partOf } from '../backends/parts.ts'
-import { countOf } from '../backends/results.ts'
+import { countOf } from '../backends/plans.ts'
 import type { Batch, ModelRunner } from '../backends/types.ts'
 import { drawnClients } from '../data/clients.ts'
 import { noiseOf } from '../privacy.ts'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Room, RoomState } from '../room/index.ts'
-import { renewIceServers } from './ice-servers.ts'
+import { renewIceServers } from './ice.ts'
 
 const HOUR_MS = 3_600_000
 

@@ -1,3 +1,5 @@
+import type { Room } from '../room/index.ts'
+
 /** A host or [IPv6], with an optional port. */
 const PLACE = String.raw`(?<host>[A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\])(?::(?<port>\d{1,5}))?`
 const STUN = new RegExp(`^(?<url>stuns?:${PLACE})$`)
@@ -20,3 +22,23 @@ export function parseIceServer(text: string): RTCIceServer | null {
 }
 
 const isPort = (text: string | undefined) => text === undefined || (Number(text) >= 1 && Number(text) <= 65_535)
+
+/** Passwords for the lab's relay are valid for a day. */
+const RENEW_EVERY_MS = 60 * 60_000
+
+/**
+ * Updates the list of STUN and TURN servers in place: every hour, because a relay's passwords expire, and after a restart of the lab, which creates
+ * new ones. New connections use the list as it is then.
+ */
+export function renewIceServers(ask: () => Promise<RTCIceServer[]>, room: Room, iceServers: RTCIceServer[]): void {
+  const renew = async () => {
+    const fresh = await ask()
+    if (fresh.length > 0) iceServers.splice(0, iceServers.length, ...fresh)
+  }
+  setInterval(renew, RENEW_EVERY_MS)
+  let before = room.getState().signalling
+  room.subscribe(({ signalling }) => {
+    if (signalling === 'connected' && before === 'lost') void renew()
+    before = signalling
+  })
+}

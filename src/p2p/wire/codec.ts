@@ -2,8 +2,8 @@
 
 import type { Message } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
-import { FrameError } from './frame-errors.ts'
 import type { Codec } from './frame-layout.ts'
+import { FrameError } from './frame-layout.ts'
 import { type PositionCoding, planPositions, readPositions, writePositions } from './positions.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 

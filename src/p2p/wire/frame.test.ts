@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { crc32 } from './crc32.ts'
 import { decodeFrame, encodeFrame, type Frame, type FrameArray, type RoundFrame, runHash } from './frame.ts'
-import type { FrameFault } from './frame-errors.ts'
+import type { FrameFault } from './frame-layout.ts'
 import { MAX_ELEMENTS, MAX_MESSAGE_BYTES } from './frame-layout.ts'
 import { anyMessage, bitsOf, dense, valueBits } from './messages.fixture.ts'
 

@@ -6,11 +6,12 @@
 import type { Message, VectorKind } from '../../engine/index.ts'
 import { type ArrayCoding, planMessage, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
-import { FrameError, type FrameFault } from './frame-errors.ts'
 import {
   CHECKSUM_OFFSET,
   CODEC_CODES,
   ENTRY_BYTES,
+  FrameError,
+  type FrameFault,
   HEADER_BYTES,
   KIND_CODES,
   MAGIC,

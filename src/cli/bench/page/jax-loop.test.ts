@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { buildModel, byteTable, type ModelName, type StoredImages, shapes10 } from '../../../engine/index.ts'
-import { type EngineName, openLoop } from './engines.ts'
+import { type EngineName, openLoop } from './port.ts'
 
 /** A batch of one image. */
 const images: StoredImages = {

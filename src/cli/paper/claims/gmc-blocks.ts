@@ -1,5 +1,5 @@
 import type { Claim } from '../claim.ts'
-import { full, minutes, night } from './scales.ts'
+import { full, minutes, night } from '../claim.ts'
 
 /** One random block in each tensor, as in the code that the paper compares with. */
 const blocksOf = (ratio: number) => ({ compressor: 'block', 'compressor.perTensor': true, 'compressor.ratio': ratio })

@@ -1,5 +1,5 @@
 import type { Claim, Sweep } from '../claim.ts'
-import { full } from './scales.ts'
+import { full } from '../claim.ts'
 
 /** The paper's network, batches, compression and decay of the learning rate, but 10 epochs instead of 200. */
 const base: Sweep['base'] = {

@@ -1,5 +1,5 @@
 import type { Claim, ClaimMap, WantedSettings } from '../claim.ts'
-import { gmcFull, minutes, night } from './scales.ts'
+import { gmcFull, minutes, night } from '../claim.ts'
 
 const methods = ['gmc', { id: 'dgc', masking: false }, { id: 'dgc', masking: true }]
 const others = ['def-a', { id: 'cser', resetInterval: 50 }]

@@ -1,5 +1,5 @@
 import type { Claim } from '../claim.ts'
-import { gmcFull, minutes } from './scales.ts'
+import { gmcFull, minutes } from '../claim.ts'
 
 const methods = ['gmc', 'gmc-server-momentum', 'gmc-lr-residual']
 

@@ -1,5 +1,5 @@
 import type { Claim, Comparison } from '../claim.ts'
-import { full, minutes, night } from './scales.ts'
+import { full, minutes, night } from '../claim.ts'
 
 const row = (algorithm: string, alpha: number, topology = 'ring') => ({ algorithm, alpha, topology })
 const tracking = { id: 'gt-dsum', localSteps: 8, momentumChanges: 'each-round' }

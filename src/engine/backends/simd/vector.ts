@@ -1,6 +1,6 @@
 import { eachValue, type Message } from '../../message.ts'
 import type { Entries, Vector, VectorSpace } from '../../vector.ts'
-import { sampleOf } from '../host-select.ts'
+import { sampleOf } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
 
 /** A vector in the kernels' memory. */

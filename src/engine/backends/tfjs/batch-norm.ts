@@ -1,7 +1,7 @@
 import * as tf from '@tensorflow/tfjs'
 import type { Layer, StateSlot } from '../../models/types.ts'
 import type { LayerContext } from './layer-parts.ts'
-import { spatialMean } from './spatial-mean.ts'
+import { spatialMean } from './layer-parts.ts'
 
 type BatchNorm = Extract<Layer, { op: 'batch-norm' }>
 

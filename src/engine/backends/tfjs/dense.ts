@@ -1,5 +1,5 @@
 import * as tf from '@tensorflow/tfjs'
-import { asRows, columnSum } from './column-sum.ts'
+import { asRows, columnSum } from './layer-parts.ts'
 
 /** Computes x W + b over the last axis. */
 export function dense(x: tf.Tensor, weight: tf.Tensor2D, bias: tf.Tensor1D | null): tf.Tensor {

@@ -1,5 +1,5 @@
 import * as tf from '@tensorflow/tfjs'
-import { spatialMean } from './spatial-mean.ts'
+import { spatialMean } from './layer-parts.ts'
 
 /**
  * Group normalization of [N, H, W, C] with its own gradient: y = scale (x - mean_g) / sqrt(var_g + epsilon) + bias, with mean and variance for

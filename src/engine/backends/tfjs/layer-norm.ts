@@ -1,5 +1,5 @@
 import * as tf from '@tensorflow/tfjs'
-import { columnSum } from './column-sum.ts'
+import { columnSum } from './layer-parts.ts'
 
 /** Normalizes over the last axis, with its own gradient: y = scale (x - mean) / sqrt(var + epsilon) + bias, with the variance over the count. */
 export function layerNorm(x: tf.Tensor, scale: tf.Tensor1D, bias: tf.Tensor1D, epsilon: number): tf.Tensor {

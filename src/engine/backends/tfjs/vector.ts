@@ -1,7 +1,7 @@
 import * as tf from '@tensorflow/tfjs'
 import { decode, eachValue, type Message } from '../../message.ts'
 import type { Entries, Vector, VectorSpace } from '../../vector.ts'
-import { reachingOf, sampleOf } from '../host-select.ts'
+import { reachingOf, sampleOf } from '../plain/vector.ts'
 
 /** A vector in a tfjs tensor. Every operation replaces the tensor and disposes of the old one. */
 export class TfjsVector implements Vector {

@@ -1,6 +1,6 @@
 import { initialParameters } from '../../models/index.ts'
 import type { Model } from '../../models/types.ts'
-import { countOf } from '../results.ts'
+import { countOf } from '../plans.ts'
 import { groupBy, type KernelTime, type StepProfile } from '../step-profile.ts'
 import type { BackendChoice, Batch } from '../types.ts'
 import { openParts } from './backend.ts'

@@ -5,7 +5,7 @@
 
 import { RESULTS } from '../../plan/index.ts'
 import { yieldToMessages } from '../../yield.ts'
-import { seedsFor } from '../results.ts'
+import { seedsFor } from '../plans.ts'
 import type { Batch } from '../types.ts'
 import type { Commands, Place, Reading } from './commands.ts'
 import type { PlanOnDevice } from './compiled.ts'
