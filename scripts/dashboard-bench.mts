@@ -1,2 +1,2 @@
-// The released address of this benchmark.
+// The released address of this script.
 import './bench/dashboard.mts'

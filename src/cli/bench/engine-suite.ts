@@ -93,7 +93,7 @@ export async function benchEngines(options: EngineOptions, host: BenchHost, say:
     })
     for await (const _ of steps);
     const [first] = timed.values()
-    for (const own of timed.values()) result.rows.push({ model, batch, ...figuresOf(own, first, batch) })
+    for (const own of timed.values()) result.rows.push({ model, batch, ...measurementsOf(own, first, batch) })
     result.adapter ??= [...timed.values()].find(({ started }) => started.adapter)?.started.adapter ?? null
   }
   if (result.rows.length === 0) throw new BenchError(`nothing could be measured: ${result.failures.join('; ')}`)
@@ -108,7 +108,7 @@ function checkLosses(own: Timed, first: Timed): void {
     throw new Error(`the losses of its first two steps are ${losses.join(' and ')}; on ${first.engine} they are ${expected.join(' and ')}`)
 }
 
-function figuresOf({ engine, started, warm, rounds }: Timed, first: Timed, batch: number): Omit<EngineRow, 'model' | 'batch'> {
+function measurementsOf({ engine, started, warm, rounds }: Timed, first: Timed, batch: number): Omit<EngineRow, 'model' | 'batch'> {
   const rate = ({ steps, ms }: TimedTraining) => (steps * batch) / (ms / 1000)
   const steps = sum(rounds.map((round) => round.steps))
   const { gpuBytes } = rounds[rounds.length - 1]

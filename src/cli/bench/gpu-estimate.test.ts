@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { estimateOn, figuresOf, MARK } from './gpu-estimate.ts'
+import { estimateOn, MARK, shaderCostsIn } from './gpu-estimate.ts'
 
 const statistics = (latency: number, interval: number, spilled: number) => `${MARK}
 *** SHADER STATS ***
@@ -14,11 +14,11 @@ Inverse Throughput: ${interval}
 
 describe('the estimate of a training step', () => {
   it('reads what the compiler says about each shader', () => {
-    expect(figuresOf(`Warning: something\n${statistics(2400, 240, 0)}${statistics(800, 16, 7)}`)).toEqual([
+    expect(shaderCostsIn(`Warning: something\n${statistics(2400, 240, 0)}${statistics(800, 16, 7)}`)).toEqual([
       { latency: 2400, interval: 240, spilled: 0 },
       { latency: 800, interval: 16, spilled: 7 },
     ])
-    expect(() => figuresOf(`${MARK}\nnothing`)).toThrow('does not tell "Spilled VGPRs"')
+    expect(() => shaderCostsIn(`${MARK}\nnothing`)).toThrow('does not tell "Spilled VGPRs"')
   })
 
   it('takes the longest of waiting, computing and moving memory, with the real rounds of loops, and the start of each dispatch', () => {

@@ -27,7 +27,7 @@ export interface EstimateRow extends StepSettings {
  * The compiler's statistics about a shader. `latency` is how many cycles a wave of 64 threads takes from start to end, `interval` how many
  * pass between the ends of two waves.
  */
-export interface ShaderFigures {
+export interface ShaderCost {
   spilled: number
   latency: number
   interval: number
@@ -73,7 +73,7 @@ export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
 }
 
 /** @param shaders statistics of each shader, by its number in `work` */
-export function estimateOn(gpu: Gpu, work: DispatchWork[], shaders: ShaderFigures[]): Omit<EstimateRow, keyof StepSettings | 'gpu'> {
+export function estimateOn(gpu: Gpu, work: DispatchWork[], shaders: ShaderCost[]): Omit<EstimateRow, keyof StepSettings | 'gpu'> {
   const byKernel = new Map<string, { kernel: string; dispatches: number; ms: number }>()
   for (const { kernel, shader, threads, workgroup, loops, bytes } of work) {
     const { latency, interval } = shaders[shader]
@@ -95,7 +95,7 @@ export function estimateOn(gpu: Gpu, work: DispatchWork[], shaders: ShaderFigure
 }
 
 /** Compiles in another process, because a process chooses its driver when it starts. */
-function compile({ backend, model, batch, workers }: StepSettings): ShaderFigures[] {
+function compile({ backend, model, batch, workers }: StepSettings): ShaderCost[] {
   const script = fileURLToPath(new URL('../../../scripts/compile-step.mjs', import.meta.url))
   const { status, stderr } = spawnSync(process.execPath, [script, backend, model, String(batch), String(workers)], {
     env: { ...process.env, ...driverEnvironment('amd') },
@@ -103,22 +103,22 @@ function compile({ backend, model, batch, workers }: StepSettings): ShaderFigure
     maxBuffer: 2 ** 28,
   })
   if (status !== 0) throw new BenchError(`the shaders of ${model} could not be compiled: ${stderr.trim().split('\n').slice(-3).join(' ')}`)
-  return figuresOf(stderr)
+  return shaderCostsIn(stderr)
 }
 
 /** Reads the statistics that Mesa prints with RADV_DEBUG=shaderstats. */
-export function figuresOf(text: string): ShaderFigures[] {
+export function shaderCostsIn(text: string): ShaderCost[] {
   const blocks = text.split(`${MARK}\n`).slice(1)
   return blocks.map((block) => {
-    const figure = (name: string) => {
+    const statistic = (name: string) => {
       const match = new RegExp(`^${name}: (\\d+)`, 'm').exec(block)
       if (!match) throw new BenchError(`AMD's compiler does not tell "${name}" of a shader; this needs Mesa 23 or newer`)
       return Number(match[1])
     }
     return {
-      spilled: figure('Spilled VGPRs') + figure('Spilled SGPRs'),
-      latency: figure('Latency'),
-      interval: figure('Inverse Throughput'),
+      spilled: statistic('Spilled VGPRs') + statistic('Spilled SGPRs'),
+      latency: statistic('Latency'),
+      interval: statistic('Inverse Throughput'),
     }
   })
 }

@@ -24,7 +24,7 @@ interface ModelFlags extends Flags {
 
 const JSON_HELP = 'print one line of JSON, the last of the output'
 
-/** `lab bench SUITE`: measures speed. Only figures from the same run on the same machine can be compared. */
+/** `lab bench SUITE`: measures speed. Only numbers from the same run on the same machine can be compared. */
 export function benchCommand(): Command {
   return new Command('bench')
     .description('Measure speed. Only compare figures from the same run on the same machine')

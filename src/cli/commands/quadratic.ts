@@ -1,7 +1,6 @@
 import { Command, Option } from 'commander'
 import {
   type Curve,
-  type CurveFigures,
   checkExperiment,
   curvesOf,
   defaultTexts,
@@ -9,7 +8,8 @@ import {
   type ExperimentText,
   experimentFields,
   experimentNote,
-  figuresOf,
+  type Milestones,
+  milestonesOf,
   optimum,
   quadraticDistance,
   quadraticMethodIds,
@@ -23,7 +23,7 @@ import { flagOf } from '../../form/index.ts'
 import { offering } from '../flag-values.ts'
 
 /** The results of one method with one k. */
-type MethodRow = Pick<Curve, 'method' | 'k' | 'diverged'> & CurveFigures
+type MethodRow = Pick<Curve, 'method' | 'k' | 'diverged'> & Milestones
 
 /** What `--json` prints; format: docs/files.md. */
 interface QuadraticResult {
@@ -75,7 +75,7 @@ async function resultOf(experiment: Experiment): Promise<QuadraticResult> {
   const curves: MethodRow[] = []
   for (const { method, k } of curvesOf(experiment)) {
     const curve = await runCurve(experiment, { method, k })
-    curves.push({ method, k, diverged: curve.diverged, ...figuresOf(curve, experiment.steps) })
+    curves.push({ method, k, diverged: curve.diverged, ...milestonesOf(curve, experiment.steps) })
   }
   return {
     schema: 'tabswarm/quadratic/1',

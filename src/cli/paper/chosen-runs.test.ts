@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { SweepSummary } from '../../cluster/index.ts'
-import { planOf, readSweep, runSweep } from '../sweep/index.ts'
+import { planOfSweep, readSweep, runSweep } from '../sweep/index.ts'
 import { keepSummary, readKnownRuns } from './chosen-runs.ts'
 
 let folder: string
@@ -12,7 +12,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(folder, { recursive: true, force: true }))
 
-const plan = planOf(
+const plan = planOfSweep(
   readSweep('small', JSON.stringify({ base: { workers: 1, steps: 1, trainImages: 10, testImages: 10 }, axes: { seed: [1, 2] } })),
 )
 const runs = plan.rows[0].choices[0].runs.map(({ key, settings }, i): SweepSummary['runs'][number] => ({

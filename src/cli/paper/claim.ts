@@ -1,6 +1,6 @@
 /* What a claim of a paper consists of, the sizes at which it is tested, and the runs that follow from it. */
 
-import { planOf, readSweep, type Settings, type SweepPlan } from '../sweep/index.ts'
+import { planOfSweep, readSweep, type Settings, type SweepPlan } from '../sweep/index.ts'
 
 /** How large the experiments are. All claims together take 15 minutes or 8 hours on two cores; `full` is as in the papers, for graphics cards. */
 export const scales = ['minutes', 'night', 'full'] as const
@@ -108,7 +108,7 @@ const DEFAULTS = 1
 export function planOfClaim({ name, sweeps }: Claim, scale: Scale, most: number, countOf = (_: Settings) => most): SweepPlan {
   const seed = Array.from({ length: most }, (_, i) => i + 1)
   const plans = (sweeps[scale] ?? []).map(({ base, axes, tune = {} }) =>
-    planOf(readSweep(name, JSON.stringify({ defaults: DEFAULTS, base, axes: { ...axes, seed }, tune }))),
+    planOfSweep(readSweep(name, JSON.stringify({ defaults: DEFAULTS, base, axes: { ...axes, seed }, tune }))),
   )
   const rows = plans.flatMap(({ rows }) => rows)
   return {

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { SweepSummary } from '../../cluster/index.ts'
 import { CONFIG_VERSION } from '../../engine/index.ts'
-import { keysIn, planOf, type SweepPlan } from './plan.ts'
+import { keysIn, planOfSweep, type SweepPlan } from './plan.ts'
 import type { SweepQueue } from './queue.ts'
 import type { SweepFile } from './sweep-file.ts'
 
@@ -15,7 +15,7 @@ import type { SweepFile } from './sweep-file.ts'
 export async function planIn(folder: string, sweep: SweepFile): Promise<SweepPlan> {
   const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
   const begun = text === null ? undefined : ((JSON.parse(text) as Partial<SweepSummary>).defaults ?? 1)
-  return planOf(sweep, sweep.defaults ?? begun)
+  return planOfSweep(sweep, sweep.defaults ?? begun)
 }
 
 /**
@@ -27,7 +27,7 @@ export async function begunIn(queue: Pick<SweepQueue, 'count'>, sweep: SweepFile
   const todays = new Set(keysIn(plan))
   let [begun, most]: [SweepPlan | null, number] = [null, 0]
   for (let version = 1; version < CONFIG_VERSION; version++) {
-    const earlier = planOf(sweep, version)
+    const earlier = planOfSweep(sweep, version)
     const count = await queue.count(keysIn(earlier).filter((key) => !todays.has(key)))
     if (count > most) [begun, most] = [earlier, count]
   }

@@ -8,7 +8,7 @@ import { readSweepSummary } from '../../cluster/index.ts'
 import { CONFIG_VERSION, parseRunConfig, upToDate } from '../../engine/index.ts'
 import { begunIn, defaultsNote, planIn } from './defaults.ts'
 import { imagesOf } from './outlook.ts'
-import { countRuns, keyOf, keysIn, planOf, type SweepPlan } from './plan.ts'
+import { countRuns, keyOf, keysIn, planOfSweep, type SweepPlan } from './plan.ts'
 import { readSweep, readSweepFile } from './sweep-file.ts'
 import { chosenOf, estimateOf, type RunRecord, runsCsv, settingsText, tableOf } from './table.ts'
 
@@ -21,7 +21,7 @@ afterAll(() => rm(folder, { recursive: true, force: true }))
 async function planned(text: string): Promise<SweepPlan> {
   const file = path.join(folder, 'sweep.yaml')
   await writeFile(file, text)
-  return planOf(await readSweepFile(file))
+  return planOfSweep(await readSweepFile(file))
 }
 
 it('names a typed rule in one line', () => {
@@ -106,7 +106,7 @@ describe('a sweep', () => {
     expect(sweep).toMatch(/axes.alpha: got 0.1 twice/)
     await writeFile(file, 'base:\n  learningRate:\u00a00,005\n  trainImages: 10.000\naxes:\n  steps: 1 500')
     const { notes, ...others } = await readSweepFile(file)
-    expect(planOf({ notes, ...others }).rows[0].choices[0].trial.config).toMatchObject({
+    expect(planOfSweep({ notes, ...others }).rows[0].choices[0].trial.config).toMatchObject({
       learningRate: 0.005,
       trainImages: 10,
       steps: 1_500,
@@ -176,7 +176,7 @@ it.each([
 
 it('knows the runs of a sweep that version 1 has computed: whatever a run can have since, their keys stay', async () => {
   const stored = (name: string) => fileURLToPath(new URL(`../../released/41407ff/${name}`, import.meta.url))
-  const plan = planOf(await readSweepFile(stored('sweep.yaml')))
+  const plan = planOfSweep(await readSweepFile(stored('sweep.yaml')))
   const { runs } = readSweepSummary(await readFile(stored('sweep-summary.json'), 'utf8'))
   expect(plan.rows.flatMap(({ choices }) => choices[0].runs.map(({ key }) => key)).sort()).toEqual(runs.map(({ key }) => key).sort())
 })
@@ -193,7 +193,7 @@ it('a sweep keeps the defaults with which it has begun, here or on another machi
   })
   expect(await begunIn(queueOf(today), sweep, today)).toBeNull()
 
-  const first = planOf(sweep, 1)
+  const first = planOfSweep(sweep, 1)
   expect(await begunIn(queueOf(first), sweep, today)).toEqual(first)
   expect(defaultsNote(sweep, first)).toContain('keeps them: algorithm.momentumChanges each-step.')
   // Releases up to 2026-12-21 did not write `defaults` into the summary.

@@ -65,7 +65,7 @@ const HELD_OUT_SHARE = 0.1
  * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planOf({ name, base, axes, tune, ...file }: SweepFile, defaults = file.defaults ?? CONFIG_VERSION): SweepPlan {
+export function planOfSweep({ name, base, axes, tune, ...file }: SweepFile, defaults = file.defaults ?? CONFIG_VERSION): SweepPlan {
   const isSeed = ({ options }: Axis) => options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
   const others = axes.filter((axis) => !isSeed(axis))

@@ -8,7 +8,7 @@ import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { type SweepSummary, simulate } from '../../cluster/index.ts'
 import { chooseBackend, openBackend } from '../../engine/index.ts'
 import { labScript } from '../paths.ts'
-import { planOf } from './plan.ts'
+import { planOfSweep } from './plan.ts'
 import { findPostgres, startPostgres } from './postgres.fixture.ts'
 import { readSweepFile } from './sweep-file.ts'
 
@@ -27,7 +27,7 @@ beforeAll(async () => {
   const place = path.join(await mkdtemp(path.join(tmpdir(), 'tabswarm-sweep-')), 'sweep.yaml')
   await writeFile(place, sweep)
   const backend = await openBackend(await chooseBackend('simd'))
-  for (const { choices } of planOf(await readSweepFile(place)).rows)
+  for (const { choices } of planOfSweep(await readSweepFile(place)).rows)
     for (const { key, config } of choices[0].runs) {
       const { summary } = await simulate({ run: key, config, backend, openDataset: () => Promise.reject(new Error('not asked for')) })
       expected.set(key, summary.parametersSha256)
@@ -89,7 +89,7 @@ it('goes on after kill -9, and ends with the numbers of runs that nobody has int
 it('lets a worker for each thread play the clients of a run, with the same result', async () => {
   const clients = 'algorithm: fedavg, clients: 20, clientsPerRound: 6, rounds: 2'
   await writeFile(file, `base: { ${clients}, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { seed: [1] }`)
-  const [{ key, config }] = planOf(await readSweepFile(file)).rows[0].choices[0].runs
+  const [{ key, config }] = planOfSweep(await readSweepFile(file)).rows[0].choices[0].runs
   const backend = await openBackend(await chooseBackend('simd'))
   const { summary } = await simulate({ run: key, config, backend, openDataset: () => Promise.reject(new Error('not asked for')) })
   await says(lab(file, '--out', path.join(folder, 'out'), '--threads', '3'), /results in/)

@@ -93,8 +93,8 @@ export async function runCurve(experiment: Experiment, { method, k }: Pick<Curve
   return curve
 }
 
-/** Figures read from a curve. Distances are null for a run that diverged. */
-export interface CurveFigures {
+/** How near a curve has come to the optimum, and when. Distances are null for a run that diverged. */
+export interface Milestones {
   /** Step and distance after a tenth of the steps, after half of them and at the end. */
   distances: { step: number; distance: number | null }[]
   /** Mean distance over the last tenth of the steps. */
@@ -106,7 +106,7 @@ export interface CurveFigures {
 const TAIL = 0.1
 const NEAR = 0.2
 
-export function figuresOf({ distances, diverged }: Pick<Curve, 'distances' | 'diverged'>, steps: number): CurveFigures {
+export function milestonesOf({ distances, diverged }: Pick<Curve, 'distances' | 'diverged'>, steps: number): Milestones {
   const first = distances.findIndex((distance) => distance <= NEAR * distances[0])
   const tail = distances.slice(-Math.max(1, Math.round(TAIL * steps)))
   return {

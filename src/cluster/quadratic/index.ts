@@ -1,4 +1,4 @@
-export { type Curve, type CurveFigures, curvesOf, figuresOf, runCurve } from './curve.ts'
+export { type Curve, curvesOf, type Milestones, milestonesOf, runCurve } from './curve.ts'
 export {
   checkExperiment,
   defaultTexts,

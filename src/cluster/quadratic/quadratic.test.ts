@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { ConfigError } from '../../engine/index.ts'
 import {
-  type CurveFigures,
   checkExperiment,
   curvesOf,
   type Experiment,
   type ExperimentText,
   experimentNote,
-  figuresOf,
+  type Milestones,
   meanCurvature,
+  milestonesOf,
   optimum,
   parseExperiment,
   type QuadraticMethodId,
@@ -18,12 +18,12 @@ import {
   runCurve,
 } from './index.ts'
 
-async function figures(experiment: Experiment, method: QuadraticMethodId, k: number | null): Promise<CurveFigures> {
-  return figuresOf(await runCurve(experiment, { method, k }), experiment.steps)
+async function milestones(experiment: Experiment, method: QuadraticMethodId, k: number | null): Promise<Milestones> {
+  return milestonesOf(await runCurve(experiment, { method, k }), experiment.steps)
 }
 
 async function tail(experiment: Experiment, method: QuadraticMethodId, k: number | null): Promise<number> {
-  return (await figures(experiment, method, k)).tailDistance ?? Number.NaN
+  return (await milestones(experiment, method, k)).tailDistance ?? Number.NaN
 }
 
 describe('the effect that the constants are chosen to show', () => {
@@ -42,7 +42,7 @@ describe('the effect that the constants are chosen to show', () => {
   it('large: GMC settles nearest, but at k = 1 it comes near later than DGC without masking', async () => {
     const experiment = parseExperiment({ preset: 'large' })
     const [gmc, without, masked] = await Promise.all(
-      (['gmc', 'dgc-no-masking', 'dgc'] as const).map((method) => figures(experiment, method, 1)),
+      (['gmc', 'dgc-no-masking', 'dgc'] as const).map((method) => milestones(experiment, method, 1)),
     )
     expect((without.tailDistance ?? 0) / (gmc.tailDistance ?? 0)).toBeGreaterThan(2.5)
     expect((masked.tailDistance ?? 0) / (gmc.tailDistance ?? 0)).toBeGreaterThan(2)
@@ -76,7 +76,7 @@ describe('runs', () => {
     expect(run.diverged).toBe(true)
     expect(run.distances.length).toBeLessThan(experiment.steps)
     expect(run.distances.every(Number.isFinite)).toBe(true)
-    const { tailDistance, distances } = figuresOf(run, experiment.steps)
+    const { tailDistance, distances } = milestonesOf(run, experiment.steps)
     expect([tailDistance, distances.at(-1)]).toEqual([null, { step: 400, distance: null }])
   })
 

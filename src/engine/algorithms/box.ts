@@ -3,7 +3,7 @@
  * can change it into a rule of their own.
  */
 
-import { letter, programOf, ruleWorker, typeset } from '../rules/index.ts'
+import { letter, programOf, ruleAlgorithm, typeset } from '../rules/index.ts'
 import { type OptimizerConfig, optimizerLines } from './local-step.ts'
 import type { Equations } from './notation.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
@@ -40,7 +40,7 @@ export const createFromBox = (
   definition: Pick<AlgorithmDefinition, 'box'>,
   hyperparameters: Hyperparameters,
   parts: AlgorithmParts,
-): Algorithm => ruleWorker(programOf(ruleTextOf(definition, hyperparameters)), parts)
+): Algorithm => ruleAlgorithm(programOf(ruleTextOf(definition, hyperparameters)), parts)
 
 /** A number in TeX: a macro of the same name, which stands for a letter or for the number itself. */
 export const macroOf = (name: string): string =>

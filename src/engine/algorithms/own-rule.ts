@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { needsCommonModel, programOf, ruleOf, ruleWorker, type Sent, sentBy, toldOf } from '../rules/index.ts'
+import { needsCommonModel, programOf, ruleAlgorithm, ruleOf, type Sent, sentBy, toldOf } from '../rules/index.ts'
 import { isChanging, topologyNames } from '../topology/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
@@ -44,7 +44,7 @@ export const ownRule: OwnRule = {
     const { step } = sentBy(programOf(rule))
     return step.vectors + step.messages > 0 ? 1 : programOf(rule).stepsPerRound
   },
-  create: ({ rule }, parts) => ruleWorker(programOf(rule), parts),
+  create: ({ rule }, parts) => ruleAlgorithm(programOf(rule), parts),
 }
 
 /** What holds for rules that add up what neighbors send, compressed. */

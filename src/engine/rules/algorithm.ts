@@ -7,8 +7,8 @@ import type { Operation, Program, Source } from './schedule.ts'
 /** The kinds under which other vectors than the model travel. */
 const kinds = ['momentum', 'tracker', 'gradient', 'residual'] as const
 
-/** One worker that trains with a rule. */
-export function ruleWorker(program: Program, { model, memory, compressor }: AlgorithmParts): Algorithm {
+/** One worker's algorithm, which does what a rule says. */
+export function ruleAlgorithm(program: Program, { model, memory, compressor }: AlgorithmParts): Algorithm {
   const { slots, stepsPerRound } = program
   /** The memory has the model itself under the name `model`, which a vector of the rule can have too. */
   const placeOf = (slot: string) => (slot === 'model' ? 'vector called model' : slot)

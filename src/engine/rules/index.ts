@@ -1,4 +1,4 @@
-export { needsCommonModel, ruleWorker, type Sent, sentBy } from './algorithm.ts'
+export { needsCommonModel, ruleAlgorithm, type Sent, sentBy } from './algorithm.ts'
 export { apart, inOneLine, numbersIn, withNumber } from './lines.ts'
 export { programOf, ruleOf, toldOf } from './read.ts'
 export type { RuleProblem } from './syntax.ts'

@@ -3,7 +3,7 @@ import { Memory } from '../algorithms/memory.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
 import { plainVectors } from '../backends/index.ts'
 import { randomStream } from '../random.ts'
-import { ruleWorker } from './algorithm.ts'
+import { ruleAlgorithm } from './algorithm.ts'
 import { apart, inOneLine, numbersIn, withNumber } from './lines.ts'
 import { ruleOf } from './read.ts'
 import { type Expression, readRule } from './syntax.ts'
@@ -213,7 +213,7 @@ it.each([
   const found = ruleOf(text)
   const { program } = 'rule' in found ? found.rule : expect.fail()
   const compressor = { compress: () => expect.fail() }
-  const worker = ruleWorker(program, { model, memory, compressor, resetCompressor: compressor })
+  const worker = ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor })
   const gradient = space.zeros()
   gradient.write(Float32Array.of(1, 1))
   const common: string[] = []
@@ -246,7 +246,7 @@ it('keeps vectors of any name beside the model, also after an interruption', asy
   for (const expected of [-1, -2.5]) {
     const memory = new Memory(space, saved)
     const model = memory.vector('model')
-    await ruleWorker(program, { model, memory, compressor, resetCompressor: compressor }).step(context)
+    await ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }).step(context)
     saved = await memory.save()
     expect([...saved.vectors.model]).toEqual([expected])
   }

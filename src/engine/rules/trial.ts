@@ -7,7 +7,7 @@ import { Memory } from '../algorithms/memory.ts'
 import type { AlgorithmParts, StepContext } from '../algorithms/types.ts'
 import type { Message } from '../message.ts'
 import type { Vector } from '../vector.ts'
-import { ruleWorker } from './algorithm.ts'
+import { ruleAlgorithm } from './algorithm.ts'
 import type { Rule } from './read.ts'
 
 type Rows = number[][]
@@ -45,7 +45,7 @@ export async function tryRule({ program }: Rule, trial: Trial): Promise<TrialSta
     const values = valuesOf(model)
     values.splice(0, size, ...trial.initial)
     const compressor: AlgorithmParts['compressor'] = { compress: async (v) => messageOf(trial.compress([...valuesOf(v)])) }
-    return { model, algorithm: ruleWorker(program, { model, memory, compressor, resetCompressor: compressor }), rank }
+    return { model, algorithm: ruleAlgorithm(program, { model, memory, compressor, resetCompressor: compressor }), rank }
   })
   const states: TrialState[] = []
   for (let step = 0; step < trial.steps; step++) {

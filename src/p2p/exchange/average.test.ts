@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Message, RoundArray } from '../../engine/index.ts'
 import { flush, members, swarm } from '../memory/swarm.fixture.ts'
 import { CHUNK_HEADER_BYTES } from '../wire/chunks.ts'
-import { countIn, planMessage } from '../wire/codec.ts'
+import { codingOf, countIn } from '../wire/codec.ts'
 import { fromFloat16, toFloat16 } from '../wire/float16.ts'
 import { zeroPayload } from '../wire/ledger.ts'
 import { bitsOf, MESSAGE_KINDS, randomMessage, randomPositions, uniformFrom, valueBits } from '../wire/messages.fixture.ts'
@@ -161,8 +161,8 @@ describe('messages', () => {
 
   test('sparse ones by server: up as they are, down at the union; by all-gather to everybody', async () => {
     const messages = messagesFor('sparse', 4)
-    const bytes = messages.map((message) => planMessage(message).bytes)
-    const answer = planMessage(mean(messages, LENGTH)).bytes
+    const bytes = messages.map((message) => codingOf(message).bytes)
+    const answer = codingOf(mean(messages, LENGTH)).bytes
     const payload = async (aggregation: Aggregation) => {
       const { exchanges } = swarm(4, { aggregation })
       await Promise.all(exchanges.map((exchange, i) => exchange.averageMessage('residual', messages[i])))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { planMessage } from './codec.ts'
+import { codingOf } from './codec.ts'
 import { randomMessage, uniformFrom } from './messages.fixture.ts'
 
 /** Number of parameters of ResNet20. */
@@ -24,7 +24,7 @@ test.each([0.0005, 0.001, 0.0025, 0.005, 0.01, 0.02, 0.03, 0.05])(
   (density) => {
     for (const seed of [1, 2, 3]) {
       const message = randomMessage('sparse', SIZE, density, uniformFrom(seed))
-      const { codec, bytes } = planMessage(message)
+      const { codec, bytes } = codingOf(message)
       const excess = (8 * bytes) / boundBits(Math.round(density * SIZE), SIZE) - 1
       expect(codec).toBe('rice')
       expect(excess).toBeGreaterThan(0)

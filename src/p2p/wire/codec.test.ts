@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import type { Message } from '../../engine/index.ts'
-import { asReceived, planMessage, readMessage, writeMessage } from './codec.ts'
+import { asReceived, codingOf, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
 import { decodeFrame, encodeFrame, type FrameArray, type RoundFrame } from './frame.ts'
 import { MAX_ELEMENTS, padded } from './frame-layout.ts'
@@ -11,10 +11,10 @@ import { anyBits, bitsOf, dense, MESSAGE_KINDS, messagesOf, randomMessage, unifo
 vi.setConfig({ testTimeout: 60_000 })
 
 function throughBytes(message: Message, float16 = false): Message | null {
-  const plan = planMessage(message, float16)
-  const buffer = new ArrayBuffer(8 + padded(plan.bytes))
-  writeMessage(message, plan, buffer, 4)
-  return readMessage(plan, message.size, buffer, 4)
+  const coding = codingOf(message, float16)
+  const buffer = new ArrayBuffer(8 + padded(coding.bytes))
+  writeMessage(message, coding, buffer, 4)
+  return readMessage(coding, message.size, buffer, 4)
 }
 
 describe('round trip', () => {
@@ -83,7 +83,7 @@ describe('hostile frames', () => {
   test('100,000 random, truncated and changed frames: nothing is thrown, nothing large is set aside', () => {
     const uniform = uniformFrom(7)
     const arrays = samples(uniform)
-    const codecs = new Set(arrays.map(({ message, float16 }) => planMessage(message, float16).codec))
+    const codecs = new Set(arrays.map(({ message, float16 }) => codingOf(message, float16).codec))
     expect([...codecs].sort()).toEqual(['bitmap', 'blocks', 'byte', 'float16', 'float32', 'rice', 'sign', 'varint'])
     const frames = arrays.map((array) => encodeFrame(frameOf(array)))
     const pick = (count: number) => Math.floor(uniform() * count)
@@ -114,7 +114,7 @@ describe('hostile frames', () => {
         accepted++
         for (const array of decoded.frame.arrays) {
           // An accepted message must be consistent, so it can be written again.
-          planMessage(array.message, array.float16)
+          codingOf(array.message, array.float16)
           mostExtra = Math.max(mostExtra, extraBytes(array, buffer) / buffer.byteLength)
         }
       }

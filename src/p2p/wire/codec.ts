@@ -4,7 +4,7 @@ import type { Message } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import type { Codec } from './frame-layout.ts'
 import { FrameError } from './frame-layout.ts'
-import { type PositionCoding, planPositions, readPositions, writePositions } from './positions.ts'
+import { type PositionCoding, positionCodingOf, readPositions, writePositions } from './positions.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 
 /** How an array is encoded in its frame. This is its table entry without the kind and length of the vector. */
@@ -21,7 +21,7 @@ export interface ArrayCoding {
 const SCALE_BYTES = 4
 
 /** Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the message contradicts itself. */
-export function planMessage(message: Message, float16 = false): ArrayCoding {
+export function codingOf(message: Message, float16 = false): ArrayCoding {
   const { size } = message
   switch (message.kind) {
     case 'dense':
@@ -30,7 +30,7 @@ export function planMessage(message: Message, float16 = false): ArrayCoding {
     case 'sparse': {
       const { indices, values } = message
       check(indices.length === values.length, message, `${values.length} values at ${indices.length} positions`)
-      const positions = planPositions(indices, size)
+      const positions = positionCodingOf(indices, size)
       if (!positions) throw contradiction(message, 'positions that do not ascend below it')
       return { codec: positions.name, shift: positions.shift, argument: values.length, bytes: values.byteLength + positions.bytes }
     }
@@ -52,25 +52,25 @@ export function planMessage(message: Message, float16 = false): ArrayCoding {
   }
 }
 
-/** Writes a message as planned. The bytes from `start`, a multiple of four, must be zero. */
-export function writeMessage(message: Message, plan: ArrayCoding, buffer: ArrayBuffer, start: number): void {
+/** Writes a message with its coding. The bytes from `start`, a multiple of four, must be zero. */
+export function writeMessage(message: Message, coding: ArrayCoding, buffer: ArrayBuffer, start: number): void {
   switch (message.kind) {
     case 'dense':
-      if (plan.codec === 'float16') new Uint16Array(buffer, start, message.size).set(toFloat16(message.values))
+      if (coding.codec === 'float16') new Uint16Array(buffer, start, message.size).set(toFloat16(message.values))
       else new Float32Array(buffer, start, message.size).set(message.values)
       break
     case 'sparse': {
       const { values, indices } = message
-      const bytes = plan.bytes - values.byteLength
+      const bytes = coding.bytes - values.byteLength
       new Float32Array(buffer, start, values.length).set(values)
-      const name = plan.codec as PositionCoding['name']
-      writePositions({ name, shift: plan.shift, bytes }, new Uint8Array(buffer, start + values.byteLength, bytes), indices)
+      const name = coding.codec as PositionCoding['name']
+      writePositions({ name, shift: coding.shift, bytes }, new Uint8Array(buffer, start + values.byteLength, bytes), indices)
       break
     }
     case 'blocks': {
       const { values, edges } = message
       new Float32Array(buffer, start, values.length).set(values)
-      writeVarints(new Uint8Array(buffer, start + values.byteLength, plan.bytes - values.byteLength), edges)
+      writeVarints(new Uint8Array(buffer, start + values.byteLength, coding.bytes - values.byteLength), edges)
       break
     }
     case 'byte':

@@ -4,7 +4,7 @@
  */
 
 import type { Message, VectorKind } from '../../engine/index.ts'
-import { type ArrayCoding, planMessage, readMessage, writeMessage } from './codec.ts'
+import { type ArrayCoding, codingOf, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
 import {
   CHECKSUM_OFFSET,
@@ -73,10 +73,10 @@ export function runHash(run: string): number {
 
 /** Returns the length in bytes of a round's frame with these arrays. Throws FrameError if a message contradicts itself. */
 export const frameLength = (arrays: readonly FrameArray[]): number =>
-  lengthOf(arrays.map(({ message, float16 }) => planMessage(message, float16)))
+  lengthOf(arrays.map(({ message, float16 }) => codingOf(message, float16)))
 
-const lengthOf = (plans: readonly ArrayCoding[]) =>
-  plans.reduce((sum, { bytes }) => sum + padded(bytes), HEADER_BYTES + ENTRY_BYTES * plans.length)
+const lengthOf = (codings: readonly ArrayCoding[]) =>
+  codings.reduce((sum, { bytes }) => sum + padded(bytes), HEADER_BYTES + ENTRY_BYTES * codings.length)
 
 /**
  * Writes a frame into a new buffer. Throws FrameError if a number does not fit its field, a message contradicts itself, or the frame exceeds
@@ -84,8 +84,8 @@ const lengthOf = (plans: readonly ArrayCoding[]) =>
  */
 export function encodeFrame(frame: Frame): ArrayBuffer {
   const arrays = frame.type === 'round' ? frame.arrays : []
-  const plans = arrays.map(({ message, float16 }) => planMessage(message, float16))
-  const length = lengthOf(plans)
+  const codings = arrays.map(({ message, float16 }) => codingOf(message, float16))
+  const length = lengthOf(codings)
   if (length > MAX_MESSAGE_BYTES)
     throw new FrameError(
       'too-large',
@@ -107,16 +107,16 @@ export function encodeFrame(frame: Frame): ArrayBuffer {
 
   let start = HEADER_BYTES + ENTRY_BYTES * arrays.length
   arrays.forEach(({ kind, message }, i) => {
-    const plan = plans[i]
+    const coding = codings[i]
     const entry = HEADER_BYTES + ENTRY_BYTES * i
     view.setUint8(entry, KIND_CODES[kind])
-    view.setUint8(entry + 1, CODEC_CODES[plan.codec])
-    view.setUint8(entry + 2, plan.shift)
+    view.setUint8(entry + 1, CODEC_CODES[coding.codec])
+    view.setUint8(entry + 2, coding.shift)
     view.setUint32(entry + 4, uint('number of elements', message.size), true)
-    view.setUint32(entry + 8, plan.argument, true)
-    view.setUint32(entry + 12, plan.bytes, true)
-    writeMessage(message, plan, buffer, start)
-    start += padded(plan.bytes)
+    view.setUint32(entry + 8, coding.argument, true)
+    view.setUint32(entry + 12, coding.bytes, true)
+    writeMessage(message, coding, buffer, start)
+    start += padded(coding.bytes)
   })
   view.setUint32(CHECKSUM_OFFSET, checksum(buffer), true)
   return buffer

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { randomPositions, uniformFrom } from './messages.fixture.ts'
-import { planPositions, readPositions, writePositions } from './positions.ts'
+import { positionCodingOf, readPositions, writePositions } from './positions.ts'
 import { readRice } from './rice.ts'
 import { readVarints, varintsLength } from './varint.ts'
 
@@ -9,7 +9,7 @@ import { readVarints, varintsLength } from './varint.ts'
 vi.setConfig({ testTimeout: 60_000 })
 
 function written(positions: Uint32Array, size: number) {
-  const coding = planPositions(positions, size)
+  const coding = positionCodingOf(positions, size)
   if (!coding) throw new Error('no positions')
   const bytes = new Uint8Array(coding.bytes)
   writePositions(coding, bytes, positions)
@@ -49,8 +49,8 @@ test.each([
   ['twice the same', Uint32Array.of(1, 1)],
   ['descending', Uint32Array.of(2, 1)],
   ['beyond the vector', Uint32Array.of(1, 10)],
-])('what does not ascend below the size has no plan: %s', (_, positions) => {
-  expect(planPositions(positions, 10)).toBeNull()
+])('what does not ascend below the size has no coding: %s', (_, positions) => {
+  expect(positionCodingOf(positions, 10)).toBeNull()
 })
 
 describe('bytes that are not exactly the positions', () => {
@@ -75,7 +75,7 @@ describe('bytes that are not exactly the positions', () => {
         const positions = readPositions(name, shift, given, count, size)
         if (!positions) return
         expect(positions).toHaveLength(count)
-        expect(planPositions(positions, size)).not.toBeNull()
+        expect(positionCodingOf(positions, size)).not.toBeNull()
         const again = new Uint8Array(given.length)
         writePositions({ name, shift, bytes: given.length }, again, positions)
         expect(again).toEqual(new Uint8Array(given))

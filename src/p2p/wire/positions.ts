@@ -1,4 +1,4 @@
-import { planRice, readRice, writeRice } from './rice.ts'
+import { readRice, riceCodingOf, writeRice } from './rice.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 
 /** How the positions of a sparse message are written. `shift` is Rice's parameter, or 0 for other codecs. */
@@ -9,16 +9,16 @@ export interface PositionCoding {
 }
 
 /** Returns the shortest way to write the positions, or null if they are not strictly ascending and below `size`. */
-export function planPositions(positions: Uint32Array, size: number): PositionCoding | null {
+export function positionCodingOf(positions: Uint32Array, size: number): PositionCoding | null {
   const varintBytes = varintsLength(positions, size)
   if (varintBytes === null) return null
   const bitmap: PositionCoding = { name: 'bitmap', shift: 0, bytes: bitmapLength(size) }
   const varint: PositionCoding = { name: 'varint', shift: 0, bytes: varintBytes }
-  const rice: PositionCoding = { name: 'rice', ...planRice(positions) }
+  const rice: PositionCoding = { name: 'rice', ...riceCodingOf(positions) }
   return [bitmap, varint, rice].reduce((best, other) => (other.bytes < best.bytes ? other : best))
 }
 
-/** Writes into `bytes`, which must be zero and as long as planned. */
+/** Writes into `bytes`, which must be zero and as long as the coding says. */
 export function writePositions(coding: PositionCoding, bytes: Uint8Array, positions: Uint32Array): void {
   switch (coding.name) {
     case 'bitmap':

@@ -7,23 +7,23 @@
 /** Upper limit for `shift`: a gap has fewer bits than this. */
 const MAX_SHIFT = 31
 
-export interface RicePlan {
+export interface RiceCoding {
   shift: number
   bytes: number
 }
 
 /** Returns the shift that takes the fewest bytes. It is near the one that fits the mean gap. */
-export function planRice(positions: Uint32Array): RicePlan {
+export function riceCodingOf(positions: Uint32Array): RiceCoding {
   const count = positions.length
   if (count === 0) return { shift: 0, bytes: 0 }
   const meanGap = (positions[count - 1] + 1 - count) / count
   const middle = 31 - Math.clz32(Math.max(1, meanGap))
-  let best: RicePlan | null = null
+  let best: RiceCoding | null = null
   for (let shift = Math.max(0, middle - 2); shift <= Math.min(MAX_SHIFT, middle + 1); shift++) {
     const bytes = Math.ceil(bitsAt(positions, shift) / 8)
     if (!best || bytes < best.bytes) best = { shift, bytes }
   }
-  return best as RicePlan
+  return best as RiceCoding
 }
 
 function bitsAt(positions: Uint32Array, shift: number): number {
@@ -36,7 +36,7 @@ function bitsAt(positions: Uint32Array, shift: number): number {
   return bits
 }
 
-/** Writes into `bytes`, which must be zero and as long as planned. */
+/** Writes into `bytes`, which must be zero and as long as the coding says. */
 export function writeRice(bytes: Uint8Array, positions: Uint32Array, shift: number): void {
   let at = 0
   let next = 0

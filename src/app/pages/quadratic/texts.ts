@@ -1,7 +1,7 @@
 import {
-  type CurveFigures,
   type Experiment,
-  figuresOf,
+  type Milestones,
+  milestonesOf,
   type QuadraticMethodId,
   type QuadraticPreset,
   quadraticMethods,
@@ -76,14 +76,14 @@ export function sentence(shown: ShownCurve[]): string {
 
 const timesFarther = (ratio: number) => (ratio > 1_000 ? 'more than a thousand times' : `${ratio.toFixed(ratio < 10 ? 1 : 0)} times`)
 
-const tailOf = ({ curve, experiment }: ShownCurve): number => figuresOf(curve, experiment.steps).tailDistance ?? Number.NaN
+const tailOf = ({ curve, experiment }: ShownCurve): number => milestonesOf(curve, experiment.steps).tailDistance ?? Number.NaN
 
 /** One row of the table. */
 export interface FigureRow {
   method: QuadraticMethodId
   k: number | null
-  figures: CurveFigures
+  figures: Milestones
 }
 
 export const figureRows = (shown: ShownCurve[]): FigureRow[] =>
-  shown.map(({ curve, experiment }) => ({ method: curve.method, k: curve.k, figures: figuresOf(curve, experiment.steps) }))
+  shown.map(({ curve, experiment }) => ({ method: curve.method, k: curve.k, figures: milestonesOf(curve, experiment.steps) }))

@@ -7,7 +7,7 @@ const detached = (id: string, lambdas: number[]) => lambdas.map((lambda) => ({ i
 const plus = (lambda: number) => ({ algorithm: 'gmc-plus', 'algorithm.lambda': lambda })
 const defA = (lambda: number) => ({ algorithm: 'def-a', 'algorithm.lambda': lambda })
 
-/** Sending random blocks of the vector. The published figures are for ResNet20 on CIFAR-100, IID. */
+/** Sending random blocks of the vector. The published numbers are for ResNet20 on CIFAR-100, IID. */
 export const gmcBlocks: Claim = {
   name: 'gmc-blocks',
   paper: 'GMC, Tables 3 and 4',

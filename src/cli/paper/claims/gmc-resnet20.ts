@@ -14,7 +14,7 @@ const base: Sweep['base'] = {
 }
 const masked = { id: 'dgc', masking: true }
 
-/** Puts a figure of our own beside a published one. The paper gives no learning rates: these were the best of several after one epoch. */
+/** Puts a number of our own beside a published one. The paper gives no learning rates: these were the best of several after one epoch. */
 export const gmcResnet20: Claim = {
   name: 'gmc-resnet20',
   paper: 'GMC, Table 2, with ResNet20',

@@ -39,7 +39,7 @@ const against = (name: string, title: string, rival: WantedSettings): ClaimMap =
   },
 })
 
-/** Compression with top-k. The published figures are for ResNet20 on CIFAR-10. */
+/** Compression with top-k. The published numbers are for ResNet20 on CIFAR-10. */
 export const gmcTables: Claim = {
   name: 'gmc-tables',
   paper: 'GMC, Tables 1 and 2',

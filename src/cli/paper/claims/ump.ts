@@ -39,7 +39,7 @@ const aheadOf = (title: string, algorithm: string, { where = '', topology = 'rin
   from: 0,
 })
 
-/** There are no published figures here, because the paper's tables were not available. A summary says that accuracy improves by "up to 57.6 %". */
+/** There are no published numbers here, because the paper's tables were not available. A summary says that accuracy improves by "up to 57.6 %". */
 export const ump: Claim = {
   name: 'ump',
   paper: 'UMP',
