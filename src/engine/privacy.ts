@@ -52,21 +52,12 @@ export const hiddenByNoise = ({ clients, dataset }: { clients: number; dataset: 
   clients > 0 ? 'client' : isText(dataset) ? 'passage' : 'picture'
 
 /**
- * Algorithms that only send sums of gradients, all taken at the common model. What others see then depends only on the noise of all workers
- * together. With other algorithms, a worker's later gradients depend on its own earlier ones, so each worker needs the full noise.
- */
-const sumsOnly = ['dmsgd', 'gmc', 'gmc-server-momentum', 'gmc-lr-residual', 'dgc']
-
-/**
  * Returns the share of the noise that each worker adds. Behind masks only sums are visible, so the workers share it. Any N - 1 of them add the
  * full noise, because each worker knows its own part.
  */
 export function shareOfNoise(config: Private & { algorithm: AlgorithmConfig }, workers: number): number {
-  return hasMasks(config) && sumsOnly.includes(config.algorithm.id) ? 1 / Math.sqrt(Math.max(1, workers - 1)) : 1
+  return hasMasks(config) && findAlgorithm(config.algorithm)?.sendsOnlySums ? 1 / Math.sqrt(Math.max(1, workers - 1)) : 1
 }
-
-/** Algorithms whose clients send something beside their models. */
-const sendsMore = ['scaffold', 'fednova']
 
 /** The settings that must go together with the privacy. */
 interface Checked extends Private, Division {
@@ -101,7 +92,7 @@ export function privacyIssues(config: Checked): Issue[] {
     )
   if (config.clients > 0) {
     if (hasMasks(config)) refuse('privacy.id', 'allowed with clients: none, noise. Workers add up what clients send before they send it')
-    if (noiseOf(config) && sendsMore.includes(algorithm.id))
+    if (noiseOf(config) && findAlgorithm(algorithm)?.clientsSendMore)
       refuse(
         'privacy.id',
         `allowed with ${findAlgorithm(algorithm)?.title} and clients: none. Its clients send more than a model, which gets no noise`,

@@ -13,6 +13,12 @@ import { judge, together } from './verdict.ts'
 /** Enough to plan a claim quickly. */
 const SEEDS = 2
 
+it('index.ts lists every claim of the folder', () => {
+  const files = import.meta.glob<object>('./claims/*.ts', { eager: true })
+  const inFolder = Object.values(files).flatMap((exports) => Object.values(exports).flatMap((value) => (value?.sweeps ? [value.name] : [])))
+  expect(claims.map(({ name }) => name).sort()).toEqual(inFolder.sort())
+})
+
 describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, claim) => {
   const made = (scale: Scale) => {
     const plan = planOfClaim(claim, scale, SEEDS)

@@ -37,6 +37,7 @@ export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   }),
   commonModel: true,
   partners: 'everybody',
+  sendsOnlySums: true,
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,

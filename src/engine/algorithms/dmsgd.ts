@@ -24,6 +24,7 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta ${stepAlong('m', nesterov)}`,
   commonModel: true,
   partners: 'everybody',
+  sendsOnlySums: true,
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

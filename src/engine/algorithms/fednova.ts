@@ -32,6 +32,7 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'everybody',
   weighsByImages: true,
   samplesWorkers: true,
+  clientsSendMore: true,
   compressors: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

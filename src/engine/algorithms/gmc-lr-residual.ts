@@ -26,6 +26,7 @@ export const gmcLrResidual: AlgorithmDefinition<typeof hyperparameters.shape> = 
   whenMembersChange: 'The momentum restarts at zero.',
   commonModel: true,
   partners: 'everybody',
+  sendsOnlySums: true,
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,

@@ -26,6 +26,7 @@ export const gmcServerMomentum: AlgorithmDefinition<typeof hyperparameters.shape
       x = x - eta m`,
   commonModel: true,
   partners: 'everybody',
+  sendsOnlySums: true,
   compressors: 1,
   denseDown: true,
   hyperparameters,

@@ -27,6 +27,7 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange: 'The momentum restarts at zero.',
   commonModel: true,
   partners: 'everybody',
+  sendsOnlySums: true,
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,

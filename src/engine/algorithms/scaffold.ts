@@ -26,6 +26,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange: 'The common control variate is taken over the workers that are present; new ones start without one of their own.',
   partners: 'everybody',
   samplesWorkers: true,
+  clientsSendMore: true,
   keptByClients: ['own'],
   compressors: 0,
   hyperparameters,

@@ -42,7 +42,7 @@ export interface StepContext {
   beginMix(vectors: Exchanged): Promise<() => Promise<void>>
   /**
    * Replaces each vector by its exact mean over all workers, v_i <- mean_j v_j, and each of the numbers too. All of them travel in one round. With clients,
-   * numbers are neither shortened nor hidden by noise, so an algorithm that has some belongs in `sendsMore` (engine/privacy.ts).
+   * numbers are neither shortened nor hidden by noise, so an algorithm that has some must say `clientsSendMore`.
    */
   average(vectors: Exchanged, numbers?: Float32Array): Promise<void>
   /** Returns the mean of all workers' messages. */
@@ -158,6 +158,13 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   samplesWorkers?: true
   /** names of the vectors in its memory that belong to a client, and wait until it takes part again; absent: a client begins with the common state */
   keptByClients?: readonly string[]
+  /** whether its clients send something beside their models, which would get no noise, so that the lab refuses noise with clients */
+  clientsSendMore?: true
+  /**
+   * Whether it only sends sums of gradients, all taken at the common model. What others see behind masks then depends only on the noise of all workers
+   * together, so they can share it. Absent: a worker's later gradients depend on its own earlier ones, so each needs the full noise.
+   */
+  sendsOnlySums?: true
   /**
    * Whether its averages weigh workers by their images, where shards differ in size. Absent: all workers count the same, as they do if it has a
    * hyperparameter `weighted` that is off.
