@@ -50,7 +50,9 @@ const lists: [page: string, what: string, belongs: (method: AlgorithmDefinition)
 it.each(lists)('docs/%s has a sentence that names all methods that %s', async (page, _, belongs) => {
   const sentences = (await docs(page)).split(/\.\s|\n/).map((sentence) => sentence.split(/[^\w+-]+/))
   const missing = sentences.map((words) =>
-    methods.filter((method) => belongs(method) && !words.includes(method.id) && !words.includes(method.title)).map(({ id }) => id),
+    methods
+      .filter((method) => belongs(method) && !words.includes(method.id) && !words.includes(method.title.replace(/ \(.*/, '')))
+      .map(({ id }) => id),
   )
   const [fewest] = missing.sort((a, b) => a.length - b.length)
   expect(fewest, 'missing in the sentence that names most of them').toEqual([])

@@ -16,8 +16,8 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   title: 'FedNova',
   goodFor: 'FedAvg for workers of different speed',
   source: 'Wang et al. (2020)',
-  whatIsSent: 'The model to every other worker every K steps.',
-  bytesPerStep: '4D (N-1) / K',
+  whatIsSent: 'The model and one number to every other worker every K steps.',
+  bytesPerStep: '4(D+1) (N-1) / K',
   box: () => `
       x = x - eta g
       after K_i steps:  d = average((x_start - x) / K_i),  x = x_start - average(K_i) d`,
