@@ -3,7 +3,7 @@ import { chromiumFlags, findChromium } from '../../scripts/chromium.mjs'
 import type { AutomationState } from '../cluster/index.ts'
 
 /** No Chromium could be started. */
-export class ChromiumError extends Error {
+class ChromiumError extends Error {
   readonly kind = 'chromium'
 }
 

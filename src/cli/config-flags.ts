@@ -215,7 +215,7 @@ const MOST_BYTES = 1_000_000
  * Reads a configuration, such as the `config.json` of an earlier run, as a draft that flags can change.
  * @throws ConfigError naming the file, the field, its value and what is allowed
  */
-export async function readConfigFile(file: string): Promise<Draft> {
+async function readConfigFile(file: string): Promise<Draft> {
   try {
     const settings = upToDate(parseJsonText(await readTextFile(file, MOST_BYTES)))
     const config = parseRunConfig(withNumbers(settings))

@@ -46,7 +46,7 @@ import { shellWord, shownCommand } from './paths.ts'
 import type { RunProgress } from './run-progress.ts'
 
 /** The name of a run's folder, such as `2026-11-20T12-00-00-d-sum-ring-4`. Names sort by time. */
-export function runName(config: RunConfig, now = new Date()): string {
+function runName(config: RunConfig, now = new Date()): string {
   return `${now.toISOString().slice(0, 19).replaceAll(':', '-')}-${config.algorithm.id}-${config.topology}-${config.workers}`
 }
 

@@ -22,7 +22,7 @@ export function usualPlace(place: string): string {
 }
 
 /** Replaces `~` by the home folder, in case the shell has not done so. */
-export function meantPath(text: string): string {
+function meantPath(text: string): string {
   return text.replace(/^~(?=$|[\\/])/, () => homedir())
 }
 

@@ -38,7 +38,6 @@ export {
   apart as ruleApart,
   inOneLine as ruleInOneLine,
   numbersIn as numbersInRule,
-  type RuleProblem,
   ruleOf,
   type Trial,
   type TrialState,
@@ -50,10 +49,10 @@ export * from './settings/index.ts'
 export { CONFIG_VERSION, isVersion, readPastConfig, type StoredConfig, storedConfig, upToDate, versionOfNew } from './settings/versions.ts'
 export { meanOf, medianOf, sum } from './sums.ts'
 export { decodeText, parseJsonText, TextError, textStream } from './text-bytes.ts'
-export { bitsPerCharacter, canHoldSecret, canLearn, DEFAULT_TEXT_MODEL, isText } from './text-runs.ts'
+export { bitsPerCharacter, canLearn, DEFAULT_TEXT_MODEL, isText } from './text-runs.ts'
 export * from './topology/index.ts'
 export * from './trained/index.ts'
-export { type PlayedClients, STEPS_IN_TURN } from './trainer/client-rounds.ts'
+export { STEPS_IN_TURN } from './trainer/client-rounds.ts'
 export {
   beginExchange,
   type Communicator,
@@ -82,7 +81,7 @@ export {
 export { DELTA, epsilonAfter, noisyGradient } from './trainer/noise.ts'
 export type { Standing } from './trainer/trainer.ts'
 export { Trainer, type TrainerParts } from './trainer/trainer.ts'
-export type { OnDevice, Recovery, Snapshot, WorkerState } from './trainer/worker-state.ts'
-export { describeRange, isWithin, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './typed-number.ts'
-export type { Vector, VectorSpace } from './vector.ts'
+export type { OnDevice, Snapshot, WorkerState } from './trainer/worker-state.ts'
+export { describeRange, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './typed-number.ts'
+export type { Vector } from './vector.ts'
 export { sleep, yieldToMessages } from './yield.ts'

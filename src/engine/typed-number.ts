@@ -23,7 +23,7 @@ export interface NumberRange {
   below?: number
 }
 
-export const isWithin = (value: number, { integer, min, max, above, below }: NumberRange): boolean =>
+const isWithin = (value: number, { integer, min, max, above, below }: NumberRange): boolean =>
   (!integer || Number.isInteger(value)) &&
   (min === undefined || value >= min) &&
   (max === undefined || value <= max) &&

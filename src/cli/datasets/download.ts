@@ -108,7 +108,7 @@ async function withLock(lock: string, url: string, action: () => Promise<void>):
   }
 }
 
-export async function sha256OfFile(file: string, signal?: AbortSignal): Promise<string> {
+async function sha256OfFile(file: string, signal?: AbortSignal): Promise<string> {
   const hash = createHash('sha256')
   for await (const chunk of createReadStream(file, { signal })) hash.update(chunk)
   return hash.digest('hex')

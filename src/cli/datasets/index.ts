@@ -1,9 +1,3 @@
 export { findFileDataset, openFileDataset } from './file-dataset.ts'
-export { findLocalSource, findUsualSource, type LocalSource } from './local-source.ts'
-export {
-  type DatasetProgress,
-  type EnsureDatasetOptions,
-  ensureDataset,
-  type PrepareDatasetOptions,
-  prepareDataset,
-} from './prepare-dataset.ts'
+export { findLocalSource, findUsualSource } from './local-source.ts'
+export { type DatasetProgress, ensureDataset, prepareDataset } from './prepare-dataset.ts'

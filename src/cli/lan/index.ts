@@ -1,3 +1,3 @@
 export { announcement } from './announcement.ts'
-export { type Certificate, lanCertificate } from './certificate.ts'
-export { type Lan, LanError, lanAddresses, openLan, ownNames } from './lan.ts'
+export { lanCertificate } from './certificate.ts'
+export { LanError, lanAddresses, openLan, ownNames } from './lan.ts'

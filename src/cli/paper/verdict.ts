@@ -66,7 +66,7 @@ const pointsOf = ({ status, diverged, accuracy }: Run): number | null =>
   diverged ? GUESSING : status === 'finished' && accuracy?.averaged != null ? 100 * accuracy.averaged : null
 
 /** A comparison is decided once the whole confidence interval lies inside the expected range, or outside of it. */
-export function verdictOf(
+function verdictOf(
   { from = Number.NEGATIVE_INFINITY, to = Number.POSITIVE_INFINITY }: Pick<Comparison, 'from' | 'to'>,
   difference: Estimate | null,
 ): Verdict {

@@ -1,1 +1,1 @@
-export { type Relay, RelayError, startRelay } from './relay.ts'
+export { type Relay, startRelay } from './relay.ts'

@@ -32,7 +32,7 @@ export interface Relay {
 }
 
 /** The relay could not be started. */
-export class RelayError extends Error {
+class RelayError extends Error {
   readonly kind = 'relay'
 }
 

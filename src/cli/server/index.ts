@@ -1,5 +1,3 @@
 export { datasetsFolder } from '../paths.ts'
-export { DatasetBoard } from './dataset-board.ts'
-export { createLabApp, type LabApp } from './lab-app.ts'
-export { PEER_PATH } from './peer-server.ts'
-export { keptRoomSecret, type LabServer, type ServerOptions, startServer } from './server.ts'
+export { createLabApp } from './lab-app.ts'
+export { keptRoomSecret, type LabServer, startServer } from './server.ts'

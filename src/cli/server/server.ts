@@ -56,7 +56,7 @@ const MOST_RESERVED = 5_000
 const FIRST_FREE_FOR_ALL = 1_024
 
 /** The server could not listen on any of the requested ports. */
-export class ServerError extends Error {
+class ServerError extends Error {
   readonly kind = 'server'
 }
 
@@ -139,7 +139,7 @@ function urlHost(host: string): string {
 }
 
 /** The secret of rooms whose address contains none. Only pages of this lab receive it. */
-export const newRoomSecret = (): string => randomBytes(16).toString('hex')
+const newRoomSecret = (): string => randomBytes(16).toString('hex')
 
 /** Keeps the secret in a file, so that after a restart of the lab old and new tabs still find each other. */
 export async function keptRoomSecret(file = roomSecretFile): Promise<string> {

@@ -13,7 +13,7 @@ const MEETING_LIMIT_MS = 120_000
 const DRAWING_MS = 2_500
 
 /** The run in the tabs failed. */
-export class TabRunError extends Error {
+class TabRunError extends Error {
   readonly kind = 'tabs'
 }
 

@@ -8,7 +8,7 @@ import { readTextFile } from '../read-files.ts'
 export type CaseFile = { kind: 'trajectory'; file: string; json: unknown } | { kind: 'model'; folder: string }
 
 /** A file that is no reference case. */
-export class CaseError extends Error {
+class CaseError extends Error {
   readonly kind = 'reference'
 }
 

@@ -13,7 +13,7 @@ const POLL_MS = 100
 const MEETING_LIMIT_MS = 120_000
 
 /** The run of the workers failed. */
-export class HeadlessRunError extends Error {
+class HeadlessRunError extends Error {
   readonly kind = 'headless'
 }
 

@@ -42,7 +42,7 @@ const VECTORS_PER_MEAN = 5
 /** The same for each worker that plays clients: a sum in float64, and what a client adds to it. */
 const VECTORS_PER_SUM = 5
 
-export async function memoryNeeds(config: RunConfig, threads: number): Promise<MemoryNeeds> {
+async function memoryNeeds(config: RunConfig, threads: number): Promise<MemoryNeeds> {
   const { workers, batchSize, trainImages, testImages } = config
   const { plannedBytes, MOST_KERNEL_BYTES } = await loadNeeds()
   const images = imagesOf(config)

@@ -308,7 +308,7 @@ const types = {
 
 export type SavedArray = InstanceType<(typeof types)[keyof typeof types]>
 
-export const isSavedArray = (value: unknown): value is SavedArray => Object.values(types).some((type) => value instanceof type)
+const isSavedArray = (value: unknown): value is SavedArray => Object.values(types).some((type) => value instanceof type)
 
 /** Returns the beginning of the file, after which the bytes of the array follow. */
 export function npyHeader(array: SavedArray): Uint8Array<ArrayBuffer> {
@@ -320,7 +320,7 @@ export function npyHeader(array: SavedArray): Uint8Array<ArrayBuffer> {
 }
 
 /** Returns the array of a file that starts where its buffer starts; null if it is no such file. */
-export function readNpy(file: Uint8Array<ArrayBuffer>): SavedArray | null {
+function readNpy(file: Uint8Array<ArrayBuffer>): SavedArray | null {
   if (!MAGIC.every((byte, i) => file[i] === byte)) return null
   const start = MAGIC.length + 2 + file[8] + 256 * file[9]
   const [, type, length] = /'descr': '(.{3})'.*'shape': \((\d+),\)/.exec(new TextDecoder().decode(file.subarray(0, start))) ?? []

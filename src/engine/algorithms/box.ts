@@ -43,7 +43,7 @@ export const createFromBox = (
 ): Algorithm => ruleAlgorithm(programOf(ruleTextOf(definition, hyperparameters)), parts)
 
 /** A number in TeX: a macro of the same name, which stands for a letter or for the number itself. */
-export const macroOf = (name: string): string =>
+const macroOf = (name: string): string =>
   Object.entries(letters).find(([, symbol]) => symbol === name)?.[0] ??
   name.replace(/[^A-Za-z]/g, (sign) => `Z${'abcdefghij'[Number(sign)] ?? 'z'}`)
 

@@ -4,7 +4,7 @@ import { isChanging, topologyNames } from '../topology/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /** Momentum and gossip, to begin with. */
-export const FIRST_RULE = `m = beta m + g
+const FIRST_RULE = `m = beta m + g
 x = x - eta m
 every K steps:  x = mix(x)
 

@@ -44,7 +44,6 @@ export {
   compiledNames,
   type EvaluationResult,
   type ModelRunner,
-  type PortToHelper,
   type SelfTest,
   type WgslName,
 } from './types.ts'

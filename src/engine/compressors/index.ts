@@ -50,4 +50,4 @@ export function createCompressor(config: CompressorConfig, place: CompressorPlac
 
 export { blockFrom } from './block.ts'
 export { exactTopK } from './top-k.ts'
-export type { Compressor, CompressorDefinition, CompressorPlace } from './types.ts'
+export type { Compressor } from './types.ts'

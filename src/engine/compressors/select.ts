@@ -60,6 +60,6 @@ export function largestEntries(values: Float32Array, k: number): Entries {
 }
 
 /** Returns the values at these positions. */
-export function valuesAt(values: Float32Array, indices: Uint32Array): Float32Array {
+function valuesAt(values: Float32Array, indices: Uint32Array): Float32Array {
   return Float32Array.from(indices, (index) => values[index])
 }

@@ -1,7 +1,5 @@
 export { compilePlan, type NetworkPlan, RESULTS } from './compile.ts'
-export { layOut } from './memory.ts'
 export {
-  type AttentionShape,
   type ChannelShape,
   type ConvShape,
   convFlops,
@@ -9,7 +7,6 @@ export {
   type Operation,
   type OperationOf,
   type Region,
-  type RowShape,
   regionsOf,
   type SquaresShape,
 } from './operations.ts'

@@ -34,8 +34,8 @@ export interface Program {
 }
 
 /** Vectors that travel in one round: the model, and one of each other kind. */
-export const MOST_TOGETHER = 5
-export const MOST_VECTORS = 24
+const MOST_TOGETHER = 5
+const MOST_VECTORS = 24
 /** Rounds in one step: vectors that are mixed, mixed again, and so on. */
 const MOST_ROUNDS = 4
 

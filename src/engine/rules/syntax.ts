@@ -32,11 +32,11 @@ export class RuleError extends Error {
   }
 }
 
-export const functionNames = ['mix', 'average', 'compress', 'grad'] as const
+const functionNames = ['mix', 'average', 'compress', 'grad'] as const
 export type FunctionName = (typeof functionNames)[number]
 
 /** Whose value a name with an ending stands for: one step ago, when the round began, or the mean over the steps of the round. */
-export const momentNames = ['before', 'start', 'mean'] as const
+const momentNames = ['before', 'start', 'mean'] as const
 export type MomentName = (typeof momentNames)[number]
 
 export type Expression =

@@ -6,7 +6,7 @@ import { isOwnData } from '../data/dataset.ts'
 import { MOST_WORKERS, titlesWith } from './communication.ts'
 import type { Chosen, Issue, Setting } from './setting.ts'
 
-export const MOST_CLIENTS = 100_000
+const MOST_CLIENTS = 100_000
 const MOST_LOCAL_EPOCHS = 1_000
 
 /** What decides who learns in each round. */

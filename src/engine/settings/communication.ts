@@ -9,7 +9,7 @@ import { type Setting, unlessAlgorithm } from './setting.ts'
 
 export const DEFAULT_ALGORITHM = 'd-sum'
 export const MOST_WORKERS = 128
-export const aggregationNames = ['all-gather', 'server', 'ring'] as const
+const aggregationNames = ['all-gather', 'server', 'ring'] as const
 const linkNames = ['webrtc', 'direct'] as const
 
 // zod's types cannot be derived from the list of definitions. At run time this is the union over all algorithms.

@@ -20,9 +20,9 @@ import type { Issue, Setting } from './setting.ts'
 import { stepsOf, training } from './training.ts'
 
 export { type Clients, countedIn, hasClients, imagesPerStep, mostPlayers, roundsPerEpoch, type StepOrRound } from './clients.ts'
-export { aggregationNames, DEFAULT_ALGORITHM, MOST_WORKERS } from './communication.ts'
+export { DEFAULT_ALGORITHM, MOST_WORKERS } from './communication.ts'
 export { datasetNames, isDrawnAnew } from './data.ts'
-export { DEFAULT_MODEL, extrasOf, hasTrainedStart } from './model.ts'
+export { extrasOf } from './model.ts'
 export { type Chosen, groupNames, type Setting } from './setting.ts'
 export { backendNames, imagesPerWorker } from './training.ts'
 

@@ -6,8 +6,8 @@ import { type Setting, unlessImages } from './setting.ts'
 
 /* Which network a run trains, and from where it starts. */
 
-export const DEFAULT_MODEL = 'cnn-tiny'
-export const startNames = ['cifar10', 'scratch'] as const
+const DEFAULT_MODEL = 'cnn-tiny'
+const startNames = ['cifar10', 'scratch'] as const
 
 /** Models that are also available trained on CIFAR-10. */
 const trainedModels: readonly string[] = ['cnn']

@@ -50,7 +50,7 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
 }
 
 /** The chosen algorithm; undefined while there is none of this name. */
-export const algorithmOf = (chosen: Chosen): AlgorithmDefinition | undefined =>
+const algorithmOf = (chosen: Chosen): AlgorithmDefinition | undefined =>
   findAlgorithm({ id: chosen('algorithm.id'), rule: chosen('algorithm.rule') })
 
 /** The reason why runs of text have no use for a setting; null for those of images. */

@@ -3,11 +3,8 @@ export {
   type DeviceSpeed,
   type EngineSpeed,
   enginesHere,
-  type ModelSpeed,
   measureDevice,
   rateText,
-  type SpeedOptions,
-  type StepLimits,
   type StoredBatch,
   speedLine,
 } from './device-speed.ts'

@@ -334,7 +334,7 @@ export type Standing = keyof typeof standings
  * Tells the others this worker's standing and its number of steps, and receives theirs.
  * @returns the ranks of the workers that stayed, the step from which all continue, the first worker that is there already, and whether anybody is new
  */
-export async function exchangeStandings(
+async function exchangeStandings(
   communicator: Communicator,
   standing: Standing,
   ownStep: number,

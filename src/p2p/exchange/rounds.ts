@@ -249,7 +249,7 @@ export class Rounds {
 }
 
 /** Encodes a worker's frames, passes them to the transport and counts them as the links do. */
-export class Outbox {
+class Outbox {
   readonly sent = zeroBytes()
   readonly sentByKind = zeroPayload()
   /** Time spent on passing frames to the transport, in milliseconds. */

@@ -21,7 +21,7 @@ export type DataKind = Exclude<TrafficKind, 'control'>
 /** Length of a chunk with its header, unless the channel's limit is lower. Every WebRTC implementation supports this length. */
 export const DEFAULT_CHUNK_BYTES = 65_536
 export const CHUNK_HEADER_BYTES = 16
-export const TRANSFER_DEADLINE_MS = 30_000
+const TRANSFER_DEADLINE_MS = 30_000
 
 const VERSION = 1
 /** Largest memory reserved because a sender announces a long message. Beyond that, at most twice the size of what has arrived. */

@@ -7,7 +7,7 @@ import type { Entries, Vector, VectorSpace } from '../../vector.ts'
  * A vector in a plain array, with the roundings of float32 arithmetic. It is for vectors of a few values, for which a device costs more time
  * than it saves, and for pages that should work without one.
  */
-export class PlainVector implements Vector {
+class PlainVector implements Vector {
   private readonly values: Float32Array
 
   constructor(readonly size: number) {

@@ -202,7 +202,7 @@ async function sha256Of(file: File): Promise<string> {
 export const recordBytesOf = (format: CifarFormat) => format.labelBytes + imageBytes(format.imageShape)
 
 /** Reads one file. @throws LabError `dataset` as `checkRecords` does */
-export function cifarRecords(format: CifarFormat, file: NamedBytes, expectedRecords: number | null): Records {
+function cifarRecords(format: CifarFormat, file: NamedBytes, expectedRecords: number | null): Records {
   return {
     count: checkRecords(format, file, expectedRecords),
     labelOf: (record) => labelOf(format, file, record),

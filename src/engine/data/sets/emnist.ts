@@ -109,7 +109,7 @@ const matRecordsOfFiles: typeof idxRecords = (format, split, [file], partial) =>
  * Recognizes a file of EMNIST that has whole data sets: one for MATLAB by its name, and the ZIP file by its exact size or its name.
  * @param chosen the data set to take from a ZIP file, if it is one of EMNIST
  */
-export function emnistFormatOfArchive(fileName: string, bytes: number, chosen?: string): IdxFormat | undefined {
+function emnistFormatOfArchive(fileName: string, bytes: number, chosen?: string): IdxFormat | undefined {
   const formats = Object.values(emnistFormats)
   const [, set] = /^(.*?)(?: ?\(\d+\))?\.mat$/i.exec(fileName) ?? []
   if (set) return formats.find(({ name }) => name === set.toLowerCase())

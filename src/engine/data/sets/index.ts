@@ -5,7 +5,6 @@ import type { FileFormat } from './file-format.ts'
 import { type IdxFormat, idx, mnistFormats, officialNameIn } from './idx.ts'
 
 export { type CifarFormat, cifarFormats } from './cifar.ts'
-export type { FileFormat, ReadOptions } from './file-format.ts'
 export type { IdxFormat } from './idx.ts'
 
 /** All data sets that are prepared from official files. Form, flags, links, sweeps and `lab datasets` know them from here. */
