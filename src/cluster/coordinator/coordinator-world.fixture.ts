@@ -4,6 +4,7 @@ import { afterEach, beforeEach, vi } from 'vitest'
 import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
 import type { Room } from '../../p2p/index.ts'
 import { RoomWorld as Rooms, run } from '../../p2p/room/room-world.fixture.ts'
+import { type FakeNetwork, slowNetwork } from '../../p2p/room/signalling.fixture.ts'
 import { finishedEvent, stepEvent } from '../events.fixture.ts'
 import { RunCoordinator } from './coordinator.ts'
 import type { WorkerOrder } from './own-worker.ts'
@@ -23,6 +24,7 @@ export class Page {
   /** Events from before it joined, as sent to it afterwards. */
   readonly earlier: MetricEvent[] = []
   step = 0
+  onOrder = (_order: WorkerOrder) => {}
   readonly flushing: ReturnType<typeof setInterval>
 
   /** @param storage what the tab kept from the page that it had before */
@@ -35,7 +37,11 @@ export class Page {
       setItem: (key: string, value: string) => void storage.set(key, value),
     }
     this.room = rooms.join({ storage: kept })
-    this.coordinator = new RunCoordinator(this.room, (order) => this.orders.push(structuredClone(order)), kept)
+    const post = (order: WorkerOrder) => {
+      this.orders.push(structuredClone(order))
+      this.onOrder(order)
+    }
+    this.coordinator = new RunCoordinator(this.room, post, kept)
     this.coordinator.onMetrics((events) => events.forEach((event) => this.heard.push(`${event.type} ${event.rank}`)))
     this.coordinator.onHistory((events) => this.earlier.push(...events))
     this.flushing = setInterval(() => this.coordinator.flush(), FLUSH_EVERY_MS)
@@ -99,8 +105,8 @@ class CoordinatorWorld {
   rooms = new Rooms()
   pages: Page[] = []
 
-  begin(): void {
-    this.rooms = new Rooms()
+  begin(network?: FakeNetwork): void {
+    this.rooms = new Rooms(network)
     this.pages = []
   }
 
@@ -125,11 +131,27 @@ class CoordinatorWorld {
     return joined
   }
 
+  /** Begins anew on a slow network. The first page founds the room, and the others come all at once. */
+  async slowRoom(count: number, seed: number): Promise<Page[]> {
+    this.end()
+    vi.clearAllTimers()
+    this.begin(slowNetwork(seed))
+    await this.comeLate()
+    for (let i = 1; i < count; i++) this.enter()
+    await run(5_000)
+    return [...this.pages]
+  }
+
   /** Adds a page whose worker has reported its backend, so that it may train in a run under way. */
-  async comeLate(storage?: Map<string, string>): Promise<Page> {
+  enter(storage?: Map<string, string>): Page {
     const page = new Page(this.rooms, storage)
     this.pages.push(page)
     page.coordinator.onWorker({ type: 'hello', backend })
+    return page
+  }
+
+  async comeLate(storage?: Map<string, string>): Promise<Page> {
+    const page = this.enter(storage)
     await this.settle(1_000)
     return page
   }

@@ -15,6 +15,7 @@ import { OwnWorker, type WorkerNews, type WorkerOrder } from './own-worker.ts'
 import {
   type About,
   isActive,
+  keptPlan,
   noPlan,
   nothingSaid,
   planOf,
@@ -82,6 +83,7 @@ export class RunCoordinator implements Run {
     private readonly storage?: TabStorage,
   ) {
     this.about = { ...nothingSaid, before: readWorkerBefore(storage?.getItem(WORKER_KEY)) }
+    room.keepPlanWith(keptPlan)
     this.worker = new OwnWorker(post, room.selfId)
     this.courier = new WorkerCourier(room, this, (worker) => post({ type: 'restore', worker }))
     this.metrics = new MetricsRelay(room)

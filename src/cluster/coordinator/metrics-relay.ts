@@ -109,8 +109,11 @@ export class MetricsRelay {
   send(): void {
     const state = this.room.getState()
     const { run } = planOf(state)
-    if (!run || !state.hostId) return
-    for (const message of messagesOf(run.run, this.outbox.splice(0))) {
+    // After a change of host, the events wait for the channel to the new one. It accepts only those of this page's own worker.
+    if (!run || !state.hostId || !this.room.reaches([state.hostId])) return
+    const own = workerOf(run, state.selfId)
+    const events = this.outbox.splice(0).filter(({ rank }) => this.room.isHost || rank === own)
+    for (const message of messagesOf(run.run, events)) {
       if (this.room.isHost) this.room.broadcast(message)
       else this.room.send(state.hostId, message)
     }

@@ -200,6 +200,11 @@ export const isActive = ({ phase }: RunStatus): boolean => phase === 'preparing'
 const readPlan = reader(plan, noPlan)
 /** Returns the host's decisions about runs. */
 export const planOf = ({ phase, plan }: RoomState): RoomPlan => (phase === 'joined' ? readPlan(plan) : noPlan)
+/** A tab that stands in as host of a locked room keeps the run going. It can start no other one, and decides nothing else. */
+export function keptPlan(owners: unknown, standIns: unknown): RoomPlan {
+  const [kept, { run }] = [readPlan(owners), readPlan(standIns)]
+  return { ...kept, run: run && run.run === kept.run?.run ? { ...run, config: kept.run.config } : null }
+}
 export const readAbout = reader(about, nothingSaid)
 export const readReport = reader(report, null)
 /** Returns null for nonsense, and 'new' for a message of a kind that only other versions know. */

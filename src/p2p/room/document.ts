@@ -12,6 +12,8 @@ export const MAX_TABS = 128
 const MOST_TABS = 1_024
 /** Number of removed tabs that the host remembers. The earliest are forgotten first. */
 const MAX_DISMISSED = 256
+/** Number of replaced claims that a room remembers, for tabs that have missed a few changes of host. */
+export const MAX_GIVEN_UP = 8
 export const MAX_NAME_LENGTH = 40
 
 /** An id is never a number, nor the name of a property that every object has. So `tabs` has only these keys, in the order in which tabs joined. */
@@ -42,6 +44,8 @@ const decisions = z.object({
   dismissed: z.array(peerId).max(MAX_DISMISSED),
   /** Hash of a secret. A tab that knows the secret gets the role of host back. Empty until a new host has set its own. */
   claim: z.string().regex(/^([0-9a-f]{64})?$/),
+  /** The secrets of the last claims that were replaced. Hosts of older versions do not have it. */
+  givenUp: z.array(z.string().length(32)).max(MAX_GIVEN_UP).optional(),
   /** Decisions of the host for the layers above. */
   plan: z.unknown(),
 })
@@ -129,7 +133,7 @@ export function changesOf(before: RoomDocument, after: RoomDocument): Changes | 
   return { ...pick(after, decided), number: after.number, gone, tabs: pick(after.tabs, changedTabs) }
 }
 
-const isSame = (a: unknown, b: unknown) => a === b || JSON.stringify(a) === JSON.stringify(b)
+export const isSame = (a: unknown, b: unknown) => a === b || JSON.stringify(a) === JSON.stringify(b)
 
 const pick = <T extends object, K extends keyof T>(from: T, keys: K[]) =>
   Object.fromEntries(keys.map((key) => [key, from[key]])) as Pick<T, K>

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { TabStorage } from './identity.ts'
 import type { Room } from './room.ts'
-import { expectTogether, RoomWorld, run } from './room-world.fixture.ts'
+import { expectTogether, RoomWorld, run, storageOf } from './room-world.fixture.ts'
 import { FakeNetwork } from './signalling.fixture.ts'
 
 let world: RoomWorld
@@ -13,12 +13,6 @@ afterEach(() => {
   world.end()
   vi.useRealTimers()
 })
-
-/** Returns a storage that a tab keeps over reloads. */
-function storageOf(): TabStorage {
-  const kept = new Map<string, string>()
-  return { getItem: (key) => kept.get(key) ?? null, setItem: (key, value) => void kept.set(key, value) }
-}
 
 async function together(count: number, first?: TabStorage): Promise<Room[]> {
   world = new RoomWorld()

@@ -5,10 +5,11 @@
 
 import type { PeerId } from '../wire/types.ts'
 import { changesOf, type RoomDocument, type RoomTab, withDismissed, withHost, withoutTab, withTab } from './document.ts'
-import { hashOf, idOf, type TabStorage } from './identity.ts'
+import { hashOf, idOf } from './identity.ts'
 import type { Links } from './links.ts'
+import { ABSENCE_S, type HostClaim, isGivenUp } from './lock.ts'
 import { encodeMessage, type RoomMessage } from './messages.ts'
-import { type PeerSession, randomHex } from './session.ts'
+import type { PeerSession } from './session.ts'
 
 /**
  * Seconds in which a tab that has lost its channel may open another. Here and in the other files, only seconds count in which this page was awake.
@@ -18,8 +19,6 @@ const PATIENCE_S = 5
 const MOVING_S = 15
 /** A room may be founded while another exists whose host had lost the front desk. It finds out before it is this many seconds old. */
 const YOUNG_S = 30
-/** Seconds in which the tab that has locked a room may come back. Until then, no other tab may do what only the host may. */
-const ABSENCE_S = 300
 /** Shortest time between two messages about changes. It grows with the room, because all tabs receive them. */
 const TELL_EVERY_MS = 50
 const TELL_EVERY_MS_PER_TAB = 2
@@ -80,7 +79,8 @@ export class Host {
       tabs[id] = { ...tabs[id], away }
       if (away) this.awaySinceS.set(id, unreachable.has(id) ? 0 : MOVING_S)
     }
-    this.currentDocument = { ...document, tabs, claim: document.claim || claim.stake() }
+    const stakes = document.claim === '' || claim.isOwn(document.claim)
+    this.currentDocument = { ...document, tabs, ...(stakes && claim.stake(document)) }
     // The document must be the first message of a host.
     this.sendChanges()
   }
@@ -108,9 +108,10 @@ export class Host {
     this.isOver = true
   }
 
-  /** Makes another tab host. This is the last message of this one. */
-  handOver(to: PeerId): void {
-    this.currentDocument = { ...withHost(this.currentDocument, to), claim: '' }
+  /** Makes another tab host. This is the last message of this one. Unless the role is that tab's own, it only stands in. */
+  handOver(to: PeerId, isItsOwn = !this.standsIn): void {
+    const document = this.currentDocument
+    this.currentDocument = { ...withHost(document, to), ...(isItsOwn && this.options.claim.giveUp(document)) }
     this.sendChanges(true)
     this.options.onHandOver(this.currentDocument)
   }
@@ -161,16 +162,12 @@ export class Host {
   }
 
   /** Handles a request to become a member. It may come from a newcomer, a tab that lost its channel, or the host of another room with this name. */
-  admit(session: PeerSession, { tab, report, tabs, claim, former, called }: Extract<RoomMessage, { type: 'join' }>): void {
+  admit(session: PeerSession, { tab, report, tabs, claim, former, called, lockedBy }: Extract<RoomMessage, { type: 'join' }>): void {
     const { self, maxTabs, onOlder, claim: own } = this.options
     const { peer } = session
     const document = this.currentDocument
     if (document.dismissed.includes(peer)) return session.send({ type: 'removed', reason: DISMISSED, final: true })
-    if (tabs > 1) {
-      // Any tab can claim that it brings others along. So only a new host that is alone gives way to it.
-      const young = document.term === 0 && this.awakeS < YOUNG_S
-      return young && this.present === 1 ? onOlder(peer) : session.send({ type: 'moved', to: self })
-    }
+    if (tabs > 1 || lockedBy !== undefined) return this.givesWay(lockedBy) ? onOlder(peer) : session.send({ type: 'moved', to: self })
     if (!document.tabs[peer] && Object.keys(document.tabs).length >= maxTabs)
       return session.send({ type: 'removed', reason: `The room is full (${maxTabs} tabs).`, final: false })
     if (former !== null) this.doubt(idOf(former))
@@ -182,7 +179,17 @@ export class Host {
     const { tabs: now } = this.currentDocument
     if (former !== null && now[idOf(former)] && tab.name === '') this.successors.set(idOf(former), { id: peer, name: now[peer].name })
     // A tab that was host before its reload gets the role back. A copy of this very tab has the secret too, and must not get it.
-    if (claim !== null && hashOf(claim) === document.claim && !own.isOwn(document.claim)) this.handOver(peer)
+    if (claim !== null && hashOf(claim) === document.claim && !own.isOwn(document.claim)) this.handOver(peer, true)
+  }
+
+  /**
+   * Decides whether this room joins another one with its name. Any tab can claim to bring a room along, so only a new room gives way: if its host is
+   * alone, or to a locked room. If it is locked itself, that must be the room that its host had before a reload.
+   */
+  private givesWay(lockedBy: string | undefined): boolean {
+    const document = this.currentDocument
+    if (document.term > 0 || this.awakeS >= YOUNG_S) return false
+    return this.present === 1 || (lockedBy !== undefined && (!document.locked || isGivenUp(lockedBy, document)))
   }
 
   /**
@@ -231,49 +238,5 @@ export class Host {
     if (this.hasFoundLocked && this.awakeS === ABSENCE_S) this.options.onChange()
     for (const [id, sinceS] of this.awaySinceS)
       if (this.awakeS - sinceS >= PATIENCE_S) this.remove(id, `${this.currentDocument.tabs[id].name} is gone: its connection is lost.`)
-  }
-}
-
-/**
- * Lets a tab that was host become host again after a reload. The room's document contains the hash of a secret that only this tab knows. Sending the
- * secret proves this, and uses it up: the next hash is that of a new secret.
- */
-export class HostClaim {
-  private readonly key: string
-  private secret: string | null
-  private spent = false
-
-  /** Without a storage, the secret is lost with the page. */
-  constructor(
-    room: string,
-    private readonly storage?: TabStorage,
-  ) {
-    this.key = `tabswarm-host ${room}`
-    this.secret = storage?.getItem(this.key) ?? null
-  }
-
-  /** Returns the hash for the document. */
-  stake(): string {
-    if (this.secret === null || this.spent) {
-      this.secret = randomHex(16)
-      this.spent = false
-      this.storage?.setItem(this.key, this.secret)
-    }
-    return hashOf(this.secret)
-  }
-
-  /** Returns the secret for a host whose document has its hash. Works only once. */
-  spend(claim: string): string | null {
-    if (!this.canSpend(claim)) return null
-    this.spent = true
-    return this.secret
-  }
-
-  canSpend(claim: string): boolean {
-    return !this.spent && this.isOwn(claim)
-  }
-
-  isOwn(claim: string): boolean {
-    return this.secret !== null && hashOf(this.secret) === claim
   }
 }

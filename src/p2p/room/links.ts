@@ -68,6 +68,11 @@ export class Links {
     return this.sessions.has(peer)
   }
 
+  /** Returns whether a peer shows any sign of life: its channel is open, or will be. */
+  answers(peer: PeerId): boolean {
+    return this.has(peer) || [...this.opening].some((session) => session.peer === peer && session.isAnswered)
+  }
+
   get open(): PeerSession[] {
     return [...this.sessions.values()]
   }
@@ -118,11 +123,16 @@ export class Links {
     this.registration.release()
   }
 
-  /** Disconnects a peer for as long as this page lives, and reports why. */
-  ban(peer: PeerId, what: string): void {
-    if (this.banned.has(peer)) return
+  /** Disconnects a peer for as long as this page lives. */
+  shut(peer: PeerId): void {
     this.banned.add(peer)
     this.close(peer)
+  }
+
+  /** Like `shut`, and reports why. */
+  ban(peer: PeerId, what: string): void {
+    if (this.banned.has(peer)) return
+    this.shut(peer)
     this.options.onOffense(peer, what)
   }
 

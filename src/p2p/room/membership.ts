@@ -3,8 +3,9 @@
 import type { PeerId } from '../wire/types.ts'
 import { founded, isNewer, type RoomDocument, type RoomTab, withChanges, withHost, withoutTab } from './document.ts'
 import { FrontDesk } from './front-desk.ts'
-import { DISMISSED, Host, type HostClaim } from './host.ts'
+import { DISMISSED, Host } from './host.ts'
 import type { Links } from './links.ts'
+import { type HostClaim, KeptDecisions } from './lock.ts'
 import type { RoomMessage } from './messages.ts'
 import type { PeerSession } from './session.ts'
 import type { Signalling } from './signalling.ts'
@@ -37,6 +38,9 @@ export class Membership {
   phase: 'joining' | 'joined' | 'left' = 'joining'
   /** Null unless this page is host. */
   host: Host | null = null
+  readonly kept = new KeptDecisions()
+  /** True if this page has ever been host. Tabs then send to it until they have heard of the next one. */
+  private hasHosted = false
   private desk: FrontDesk
   private readonly succession: Succession
   /** Set until a host has received it. */
@@ -109,6 +113,7 @@ export class Membership {
   tick(): void {
     const { links, signalling, errors, onChange } = this.options
     this.desk.tick()
+    this.kept.tick((id) => links.has(id))
     for (const id of this.succession.tick()) links.ban(id, 'it has tried to speak for the host')
     if (this.phase !== 'joined') return
     links.closeStrangers((id) => this.document.tabs[id] !== undefined)
@@ -151,8 +156,10 @@ export class Membership {
   /** Asks the tab at the other end to become its host. */
   private joinThrough(session: PeerSession | undefined): void {
     this.joinedThrough = session
-    const { term, claim } = this.document
-    session?.send({
+    if (!session) return
+    this.succession.excused.add(session.peer)
+    const { term, claim, locked } = this.document
+    session.send({
       type: 'join',
       tab: this.tab,
       report: this.report,
@@ -161,6 +168,7 @@ export class Membership {
       claim: this.host ? null : this.options.claim.spend(claim),
       former: this.former,
       called: this.options.called,
+      lockedBy: this.host && locked ? claim : undefined,
     })
   }
 
@@ -204,9 +212,10 @@ export class Membership {
   // --- with a host ---
 
   /** Accepts the document of another host. */
-  private follow(document: RoomDocument): void {
+  private follow(heard: RoomDocument, from: PeerId): void {
     const { self, links, claim, errors, onChange } = this.options
-    if (!document.tabs[self]) return this.comeAnew('The host has dropped this tab from the room. Joining again.')
+    if (!heard.tabs[self]) return this.comeAnew('The host has dropped this tab from the room. Joining again.')
+    const document = this.kept.believe(heard, from)
     const before = this.phase === 'joined' ? this.document.host : null
     errors.delete('desk')
     errors.delete('removed')
@@ -233,9 +242,11 @@ export class Membership {
       maxTabs,
       onChange,
       onLoss,
-      onHandOver: (document) => this.follow(document),
+      onHandOver: (document) => this.follow(document, self),
       onOlder: (host) => this.moveTo(host),
     })
+    this.hasHosted = true
+    if (!host.standsIn) this.kept.forget()
     this.become('joined', document, host)
     this.desk.seek()
     onChange()
@@ -283,14 +294,12 @@ export class Membership {
     else if (message.type === 'join') this.onJoin(session, message)
     else if (this.isHost(session)) this.obey(session, message)
     else if (this.phase !== 'joined') return
-    else if (message.type === 'tab' || (this.host && message.type === 'app')) {
+    else if (message.type === 'tab' || (this.hasHosted && message.type === 'app')) {
       // A tab that is not in this host's room may have been in it until now.
       if (!this.host?.document.tabs[peer]) return
       if (message.type === 'tab') this.host.update(peer, message.tab, message.report)
       else this.options.onMessage(peer, message.body)
-    } else if (message.type === 'document' && !this.host && this.succession.believes(peer, this.documentCopy, message.document))
-      this.follow(message.document)
-    else this.succession.suspect(peer)
+    } else this.succession.suspect(peer)
   }
 
   /** Returns whether this page obeys messages from this channel. If its host is lost, it obeys the tab that it has asked instead. */
@@ -304,12 +313,12 @@ export class Membership {
     const follows = this.phase === 'joined' && !this.host
     switch (message.type) {
       case 'document':
-        if (session === this.desk.asked || !isNewer(this.documentCopy, message.document)) this.follow(message.document)
+        if (session === this.desk.asked || !isNewer(this.documentCopy, message.document)) this.follow(message.document, session.peer)
         break
       case 'changes': {
         if (!follows) break
         const document = withChanges(this.documentCopy, message.changes)
-        if (document) this.follow(document)
+        if (document) this.follow(document, session.peer)
         else this.comeAnew('The host has said something that makes no sense. Joining again.')
         break
       }
@@ -331,7 +340,12 @@ export class Membership {
     const { host, tabs, term } = this.document
     if (session === this.desk.asked) this.desk.settle()
     if (this.host) return this.host.admit(session, message)
-    if (this.phase !== 'joined') return
+    if (this.phase !== 'joined') {
+      // This page has just given up its room. A newcomer that was on its way here comes along.
+      const { asked } = this.desk
+      const isNewcomer = message.tabs === 1 && message.lockedBy === undefined
+      return asked?.isOpen && isNewcomer ? session.send({ type: 'moved', to: asked.peer }) : undefined
+    }
     if (!tabs[session.peer]) return session.send({ type: 'moved', to: host })
     this.succession.addFollower(session.peer, message.report)
     // The tab has missed a change of host.
@@ -357,10 +371,12 @@ export class Membership {
     if (this.phase !== 'joined' || !tab) return
     if (this.host) this.host.remove(peer, `${tab.name} is gone: it left the room.`)
     else if (peer === this.documentCopy.host) {
+      // Its id is free on the signalling server now, and anybody could take it.
+      this.options.links.shut(peer)
       this.succession.onGoodbye()
       this.followHost()
       this.options.onChange()
-    }
+    } else this.succession.onDown(peer)
   }
 }
 

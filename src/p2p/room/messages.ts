@@ -30,7 +30,7 @@ const roomMessage = z.discriminatedUnion('type', [
   /**
    * Asks to become one of the host's tabs. `term` is that of the document that the tab knows, and `tabs` the number of tabs that it brings along,
    * including itself. `claim` is the secret of a former host. `former` is the secret behind the id that the tab had before its page was lost, and
-   * `called` its name then, or empty.
+   * `called` its name then, or empty. A host whose own room is locked names the claim in its document as `lockedBy`.
    */
   z.object({
     type: z.literal('join'),
@@ -41,6 +41,7 @@ const roomMessage = z.discriminatedUnion('type', [
     claim: z.string().max(MAX_NAME_LENGTH).nullable(),
     former: z.string().max(MAX_NAME_LENGTH).nullable(),
     called: tabSchema.shape.name,
+    lockedBy: z.string().max(64).optional(),
   }),
   /** What the tab says about itself now. All tabs receive `tab`, but only the host receives `report`. */
   z.object({ type: z.literal('tab'), tab: tabSchema, report: z.unknown() }),

@@ -128,6 +128,12 @@ export class Forger {
   }
 }
 
+/** Returns a storage that a tab keeps over reloads. */
+export function storageOf(): TabStorage {
+  const kept = new Map<string, string>()
+  return { getItem: (key) => kept.get(key) ?? null, setItem: (key, value) => void kept.set(key, value) }
+}
+
 export const run = (ms: number) => vi.advanceTimersByTimeAsync(ms)
 export const ids = (state: RoomState) => state.tabs.map((member) => member.id)
 

@@ -21,9 +21,10 @@ import type { DataKind } from '../wire/chunks.ts'
 import { type LinkCounts, zeroLinkCounts } from '../wire/ledger.ts'
 import type { PeerId } from '../wire/types.ts'
 import { legible, MAX_NAME_LENGTH, MAX_TABS, type RoomDocument, type RoomTab } from './document.ts'
-import { type Host, HostClaim } from './host.ts'
+import type { Host } from './host.ts'
 import { newIdentity, type TabStorage } from './identity.ts'
 import { Links, MAX_DIALING } from './links.ts'
+import { HostClaim, type KeepPlan } from './lock.ts'
 import { Membership } from './membership.ts'
 import { encodeMessage } from './messages.ts'
 import { Failures, reasons, type Unreached } from './reach.ts'
@@ -224,6 +225,11 @@ export class Room {
   /** The handler receives any JSON and must check it. On the host it comes from a tab of the room, and elsewhere from the host. */
   onMessage(handler: (from: PeerId, body: unknown) => void): () => void {
     return added(this.listeners.message, handler)
+  }
+
+  /** Sets which parts of the plan a tab may change that only stands in as host. By default, none. */
+  keepPlanWith(keepPlan: KeepPlan): void {
+    this.membership.kept.keepPlan = keepPlan
   }
 
   /** Must be called every second from a worker's timer, because a page's own timers are throttled when it is hidden. */

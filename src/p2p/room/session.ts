@@ -109,9 +109,14 @@ export class PeerSession {
     this.link?.expire()
   }
 
+  /** True if the other side has learned of this channel through the signalling server, and accepts it. */
+  get isAnswered(): boolean {
+    return this.connection.isAnswered
+  }
+
   /** True if the other side has answered, but no packet has arrived yet. */
   get isCutOff(): boolean {
-    return this.state === 'opening' && this.link === null && this.connection.isAnswered
+    return this.state === 'opening' && this.link === null && this.isAnswered
   }
 
   /** Ends the session with a reason, unless it is open by now. */

@@ -1,6 +1,8 @@
 /* Browsers and a signalling server that exist only in memory, and break when a test wants that. */
 
+import { onTestFinished, vi } from 'vitest'
 import type { LinkChannel } from '../wire/link.ts'
+import { uniformFrom } from '../wire/messages.fixture.ts'
 import type { PeerId } from '../wire/types.ts'
 import { reasons } from './reach.ts'
 import type {
@@ -113,6 +115,20 @@ export class FakeNetwork {
   }
 }
 
+/** Returns a network on which everything takes 200 to 500 ms, like a school's crowded one. The seed also decides the tabs' ids and pauses. */
+export function slowNetwork(seed: number): FakeNetwork {
+  const uniform = uniformFrom(seed)
+  const spies = [
+    vi.spyOn(Math, 'random').mockImplementation(uniform),
+    vi.spyOn(crypto, 'getRandomValues').mockImplementation((array) => {
+      if (array instanceof Uint8Array) array.set(array.map(() => 256 * uniform()))
+      return array
+    }),
+  ]
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
+  return new FakeNetwork(() => 200 + Math.floor(300 * uniform()))
+}
+
 class FakeRegistration implements Registration {
   closed = false
   connections = new Set<FakeConnection>()
@@ -177,7 +193,7 @@ class FakeConnection implements Connection {
   private readonly bytes: ChannelBytes = { sent: 0, received: 0 }
   private handlers: ConnectionHandlers | null = null
   private other: FakeConnection | null = null
-  private inbox: ((() => void) | null)[] = []
+  private readonly inbox: { atMs: number; action(): void }[] = []
 
   constructor(
     readonly peer: PeerId,
@@ -219,19 +235,23 @@ class FakeConnection implements Connection {
     })
   }
 
-  /** Delivers in order, each after a delay. */
+  /** Delivers in order. As on a real network, many messages are on their way at once, so their delays do not add up. */
   arrive(action: () => void): void {
     if (this.registration.page.silent) return
-    this.inbox.push(action)
+    this.inbox.push({ atMs: performance.now() + this.registration.network.delayMs(), action })
     if (this.inbox.length === 1) this.deliver()
   }
 
+  /** One timer serves the whole channel, because fake time is slow with thousands of them. */
   private deliver(): void {
-    this.registration.network.later(() => {
-      this.inbox[0]?.()
-      this.inbox.shift()
-      if (this.inbox.length > 0) this.deliver()
-    })
+    const { inbox } = this
+    setTimeout(() => {
+      do {
+        inbox[0].action()
+        inbox.shift()
+      } while (inbox[0]?.atMs <= performance.now())
+      if (inbox.length > 0) this.deliver()
+    }, inbox[0].atMs - performance.now())
   }
 
   /** Called when a page is gone without a goodbye. Both ends notice it after a while. */

@@ -1,0 +1,153 @@
+/* A locked room on a slow network, while the tab that has locked it reloads or is gone. */
+
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import type { RoomDocument } from './document.ts'
+import type { TabStorage } from './identity.ts'
+import type { Membership } from './membership.ts'
+import type { Room } from './room.ts'
+import { expectTogether, RoomWorld, run, storageOf } from './room-world.fixture.ts'
+import { slowNetwork } from './signalling.fixture.ts'
+
+let world: RoomWorld
+let storage: TabStorage
+beforeEach(() => {
+  vi.useFakeTimers()
+})
+afterEach(() => {
+  world.end()
+  vi.useRealTimers()
+})
+
+const SEEDS = [1, 2, 3]
+const plan = { lesson: 'Momentum' }
+
+/** Returns the pupils of a locked room in their order of admission. The teacher is the first page of the world. */
+async function pupilsOf(count: number, seed: number): Promise<Room[]> {
+  world = new RoomWorld(slowNetwork(seed))
+  storage = storageOf()
+  const teacher = world.join({ storage })
+  for (let i = 0; i < count; i++) {
+    await run(2_000)
+    world.join()
+  }
+  await run(4_000)
+  teacher.setLocked(true)
+  teacher.decide(plan)
+  await run(1_000)
+  return world.rooms.slice(1)
+}
+
+/** What a changed page can reach. */
+const insideOf = (room: Room) => Reflect.get(room, 'membership') as Membership
+
+function expectKept(rooms: Room[]): void {
+  for (const room of rooms) expect(room.getState()).toMatchObject({ phase: 'joined', locked: true, plan })
+}
+
+describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
+  it('are not cut off for what is on its way to the stand-in when the teacher is back', async () => {
+    const pupils = await pupilsOf(3, seed)
+    const talking = setInterval(() => pupils.forEach((room) => room.send(room.getState().hostId ?? '', 'metrics')), 250)
+    world.rooms[0].leave()
+    await run(2_000)
+    const again = world.join({ storage })
+    await run(20_000)
+    clearInterval(talking)
+    expect(world.offenses.flat()).toEqual([])
+    expectTogether([...pupils, again], again)
+  })
+
+  it.each([1, 3])('keep their room if the teacher and a latecomer are at the front desk first; pupils: %i', async (count) => {
+    for (const teacherIsFirst of [true, false]) {
+      const pupils = await pupilsOf(count, seed)
+      world.close(0)
+      const first = world.join(teacherIsFirst ? { storage } : {})
+      await run(600)
+      if (teacherIsFirst) first.setLocked(true)
+      const second = world.join(teacherIsFirst ? {} : { storage })
+      await run(30_000)
+      const again = teacherIsFirst ? first : second
+      expectTogether([...pupils, first, second], again)
+      expectKept([...pupils, first, second])
+      world.end()
+    }
+  })
+
+  it.each(['leave', 'close', 'vanish'] as const)('find a host if the next in line goes with the teacher (%s)', async (how) => {
+    const [, ...others] = await pupilsOf(4, seed)
+    for (const index of [0, 1]) how === 'leave' ? world.rooms[index].leave() : world[how](index)
+    await run(28_000)
+    for (const room of others) expect(room.getState().hostId).toBe(others[0].selfId)
+    expectKept(others)
+    expect(world.offenses.flat()).toEqual([])
+  })
+
+  it('follow the teacher again after a reload, and the tab that the teacher makes host', async () => {
+    const pupils = await pupilsOf(3, seed)
+    world.rooms[0].leave()
+    await run(3_000)
+    const again = world.join({ storage })
+    await run(12_000)
+    again.decide({ lesson: 'Tracking' })
+    await run(1_000)
+    for (const room of pupils) expect(room.getState().plan).toEqual({ lesson: 'Tracking' })
+    again.handOver(pupils[2].selfId)
+    await run(5_000)
+    pupils[2].setLocked(false)
+    await run(1_000)
+    for (const room of [again, ...pupils]) expect(room.getState().locked).toBe(false)
+  })
+})
+
+describe.each(SEEDS)('a changed page (seed %i)', (seed) => {
+  const seized = { locked: false, claim: 'f'.repeat(64), plan: { lesson: 'Mischief' } }
+
+  it('is not followed if it is not next in line', async () => {
+    const [next, other, changed] = await pupilsOf(3, seed)
+    changed.reachOut(true)
+    await run(4_000)
+    const before = insideOf(changed).document
+    const document: RoomDocument = { ...before, ...seized, term: before.term + 1, host: changed.selfId }
+    world.close(0)
+    await run(600)
+    for (const session of Reflect.get(changed, 'channels').open) session.send({ type: 'document', document })
+    await run(8_000)
+    for (const room of [next, other]) expect(room.getState().hostId).toBe(next.selfId)
+    expectKept([next, other])
+  })
+
+  it('that stands in changes neither the lock, nor the plan, nor who gets the room back', async () => {
+    const [changed, ...others] = await pupilsOf(3, seed)
+    world.rooms[0].leave()
+    await run(5_000)
+    insideOf(changed).host?.change(seized)
+    await run(1_000)
+    expectKept(others)
+    changed.leave()
+    await run(5_000)
+    expect(others[0].getState().standsIn).toBe(true)
+    const again = world.join({ storage })
+    await run(12_000)
+    expectTogether([...others, again], again)
+    expectKept([...others, again])
+  })
+})
+
+it('a stand-in with too many connections passes on no more rights than it has', async () => {
+  const [first, second] = await pupilsOf(2, 1)
+  world.rooms[0].leave()
+  await run(5_000)
+  world.pages[1].isWorn = true
+  await run(3_000)
+  expect(second.getState()).toMatchObject({ hostId: second.selfId, standsIn: true })
+  expect(first.getState().hostId).toBe(second.selfId)
+})
+
+it('all follow the stand-in once the teacher has stayed away for five minutes', async () => {
+  const [first, second] = await pupilsOf(2, 1)
+  world.rooms[0].leave()
+  await run(301_000)
+  first.setLocked(false)
+  await run(1_000)
+  expect(second.getState().locked).toBe(false)
+})
