@@ -1,7 +1,7 @@
 /* A page's way through its room: it looks for the room, joins, follows the host, and becomes host itself when it is next in line. */
 
 import type { PeerId } from '../wire/types.ts'
-import { founded, isNewer, type RoomDocument, type RoomTab, withChanges, withHost, withoutTab } from './document.ts'
+import { founded, isNewer, type RoomDocument, type RoomTab, withChanges, withHost, withoutTab, withTab } from './document.ts'
 import { FrontDesk } from './front-desk.ts'
 import { DISMISSED, Host } from './host.ts'
 import type { Links } from './links.ts'
@@ -231,8 +231,10 @@ export class Membership {
     onChange()
   }
 
-  private beHost(document: RoomDocument): void {
+  private beHost(found: RoomDocument): void {
     const { self, links, claim, maxTabs, onChange, onLoss } = this.options
+    // What this page has said last may not have reached the former host.
+    const document = withTab(found, self, this.tab)
     const { reports, unreachable } = this.succession
     this.succession.onHost(null, self)
     const host = new Host(document, new Map([...reports, [self, this.report]]), unreachable, {

@@ -28,6 +28,7 @@ import { HostClaim, type KeepPlan } from './lock.ts'
 import { Membership } from './membership.ts'
 import { encodeMessage } from './messages.ts'
 import { Failures, reasons, type Unreached } from './reach.ts'
+import type { RoomState } from './room-state.ts'
 import { type PeerSession, type RoomKey, roomKey } from './session.ts'
 import type { Measurement, Signalling, SignallingState } from './signalling.ts'
 import { Signpost } from './signpost.ts'
@@ -49,47 +50,6 @@ export interface RoomOptions {
   maxTabs?: number
   /** Number of partners dialed at a time, which should be lower if very many tabs share a processor. */
   maxDialing?: number
-}
-
-/** One tab as this page sees it. */
-export interface TabInRoom {
-  id: PeerId
-  name: string
-  /** Place in the order of admission. */
-  rank: number
-  self: boolean
-  host: boolean
-  /** `connecting` means that the host has lost the channel to this tab and waits for it. */
-  link: 'connecting' | 'open'
-  /** True if the tab's page is in the background. */
-  hidden: boolean
-  /** What the tab says about itself to the layers above. */
-  about: unknown
-}
-
-/** An immutable snapshot of the room. Every change creates a new one. */
-export interface RoomState {
-  /** While `joining`, this page is looking for the room, and `tabs` contains only this page. */
-  phase: 'joining' | 'joined' | 'left'
-  /** True if the host has removed this page from the room. After a reload it may join again. */
-  dismissed: boolean
-  selfId: PeerId
-  /** In order of admission. */
-  tabs: TabInRoom[]
-  /** Null while joining and after leaving. */
-  hostId: PeerId | null
-  /** The previous host; null if there was none. */
-  formerHostId: PeerId | null
-  /** True if only the host may start runs. */
-  locked: boolean
-  /** True if this page is host only until the tab is back that has locked the room. It may then do no more than the others. */
-  standsIn: boolean
-  /** Decisions of the host for the layers above. */
-  plan: unknown
-  /** Without the signalling server, nobody new can join. Open links stay. */
-  signalling: 'connecting' | 'connected' | 'lost'
-  /** Whole sentences for the user. They disappear when they are no longer true. */
-  errors: string[]
 }
 
 /** An open link, for the dashboard. */
