@@ -147,8 +147,9 @@ export class Actions {
 
   /** Makes this tab's worker misbehave on purpose, such as train slowly or lose messages, until the next call. */
   misbehave = (trouble: Trouble): void => {
-    useLab.setState({ trouble })
+    // The worker hears of it first: in a locked room the store's listener takes it back at once, and must have the last word.
     this.worker.post({ type: 'trouble', trouble })
+    useLab.setState({ trouble })
   }
 
   /** Adds a class to those that the room's model learns, or renames the one with this key. */

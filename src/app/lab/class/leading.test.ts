@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest'
-import { roomWith } from '../../base/state.fixture.ts'
-import { lockFor, newCode, rememberLock } from './leading.ts'
+import { noTrouble } from '../../../cluster/index.ts'
+import { memberOf, roomWith } from '../../base/state.fixture.ts'
+import { Actions } from '../actions.ts'
+import { useLab } from '../store.ts'
+import { keepClass, lockFor, newCode, rememberLock } from './leading.ts'
 
 it('codes of classes have three syllables, and differ', () => {
   const codes = Array.from({ length: 50 }, () => newCode())
@@ -25,4 +28,13 @@ it('a lesson locks the room until it ends, unless somebody has locked or unlocke
     rememberLock(locked, taught)
     expect(lockFor(null, { ...taught, locked }), 'changed in between').toBeNull()
   }
+})
+
+it('the worker of a pupil in a locked room is left without trouble', () => {
+  const posted: unknown[] = []
+  const actions = new Actions({} as never, {} as never, { post: (command) => void posted.push(command) }, async () => null)
+  useLab.setState({ room: { ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]), locked: true } })
+  keepClass(actions)
+  actions.misbehave({ ...noTrouble, slowMs: 500 })
+  expect(posted.at(-1)).toEqual({ type: 'trouble', trouble: noTrouble })
 })
