@@ -14,9 +14,14 @@ import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf 
 /** A worker that shows no progress in preparing for this long is given up. More than eight workers may share a processor, so they get more time. */
 const silenceLimitMs = (workers: number) => 60_000 + 5_000 * Math.max(0, workers - 8)
 
+/** A worker is overdue after 10 s at the earliest. If it has shown progress within this time, it cannot be. */
+const LIVELY_MS = 8_000
+
 /** What the host knows about a run under way. */
 export interface HostKnowledge {
   status: RunStatus
+  /** The host's own tab. */
+  self: PeerId
   /** Ids of the tabs in the room. */
   present: ReadonlySet<PeerId>
   /** Returns the reason why a tab is gone, as a sentence. */
@@ -34,7 +39,14 @@ export interface HostKnowledge {
 /** A decision of the host about its run, as changes of the status. The functions here are pure: they use no room and no worker. */
 export type Decision = Partial<RunStatus>
 
-const furthest = ({ status, stepOf }: HostKnowledge) => Math.max(0, ...status.roster.members.map(stepOf))
+/**
+ * How far the run is: the host's own step or the median of all, which no other worker can raise alone. Those that are further say so when they are
+ * told to pause.
+ */
+function progressOf({ status, self, stepOf }: HostKnowledge): number {
+  const steps = status.roster.members.map(stepOf).sort((a, b) => a - b)
+  return Math.max(stepOf(self), steps[Math.floor((steps.length - 1) / 2)])
+}
 
 /** Returns the decision that a user asks for. Null if nothing would change; a sentence if it is not possible. */
 export function steer(
@@ -47,11 +59,11 @@ export function steer(
   if (phase === 'preparing') return 'The run is still being prepared. Wait until it runs.'
   switch (ask) {
     case 'pause':
-      return until === null ? { until: roundUp(config, furthest(known) + 1), message: '' } : null
+      return until === null ? { until: roundUp(config, progressOf(known) + 1), message: '' } : null
     case 'resume':
       return { phase: 'running', until: null, saving: false, message: '' }
     case 'stepRound':
-      return { phase: 'running', until: roundUp(config, Math.max(furthest(known), until ?? 0) + 1), saving: false, message: '' }
+      return { phase: 'running', until: roundUp(config, Math.max(progressOf(known), until ?? 0) + 1), saving: false, message: '' }
     default:
       return ask satisfies never
   }
@@ -104,10 +116,14 @@ const asSentence = (text: string) => (/[.!?]$/.test(text) ? text : `${text}.`)
 
 /** Removes the workers that hold up the run, so that the others do not wait forever. They may return. */
 function withoutTheSilent(known: HostKnowledge): Decision | null {
-  const { status, reportOf } = known
+  const { status, reportOf, silenceOf } = known
+  const { number, members } = status.roster
+  const lively = members.filter((id) => silenceOf(id) < LIVELY_MS || status.phase === 'paused')
   const silent = silentMembers(status.roster, reportOf)
   if (!silent) return null
-  const { number, members } = status.roster
+  // The word of a single worker does not count against what the host sees itself.
+  const accusers = members.map((id) => reportOf(id)?.stalled).filter((stall) => stall?.roster === number && stall.overdue)
+  if (accusers.length === 1 && silent.some((id) => lively.includes(id))) return null
   if (silent.length === 0 || silent.length === members.length)
     return { roster: { number: number + 1, members }, message: 'Messages were lost: all begin their round again.' }
   const names = silent.map((id) => nameOf(status, id)).join(', ')

@@ -3,9 +3,9 @@
  * in small parts, so that nobody's training has to wait.
  */
 
-import { inOrder, type MetricEvent, metricEvent, readMetricEvent } from '../../engine/index.ts'
-import { inParts, isNewTo, type PeerId, type Room } from '../../p2p/index.ts'
-import { stepOf } from './metrics-relay.ts'
+import { inOrder, type MetricEvent } from '../../engine/index.ts'
+import { inParts, type PeerId, type Room } from '../../p2p/index.ts'
+import { readEvents } from './metrics-relay.ts'
 import { planOf, type RunMessage } from './plan.ts'
 
 /** Training continues in the meantime, so each flush sends only one small part to each of a few tabs. */
@@ -74,15 +74,12 @@ export class HistoryCourier {
   /** Handles a part. Returns false for one that no tab would send. */
   receive(from: PeerId, { run, fields, rows, last }: HistoryPart): boolean {
     const wanted = this.wanted
+    const status = planOf(this.room.getState()).run
     // A part of an earlier answer may arrive late.
-    if (!wanted || wanted.from !== from || wanted.run !== run) return true
-    const known = rows
-      .map((row) => Object.fromEntries(fields.map((field, i) => [field, row[i]])))
-      .filter((event) => !isNewTo(metricEvent, event))
-    const events = known.map(readMetricEvent).filter((event) => event !== null)
-    const { workers, config } = planOf(this.room.getState()).run ?? { workers: [], config: { steps: 0 } }
-    const fits = (event: MetricEvent) => event.rank < workers.length && stepOf(event) <= config.steps
-    if (events.length < known.length || !events.every(fits) || wanted.events.length > MOST_EVENTS) return false
+    if (!status || !wanted || wanted.from !== from || wanted.run !== run) return true
+    const sent = rows.map((row) => Object.fromEntries(fields.map((field, i) => [field, row[i]])))
+    const events = readEvents(status, sent)
+    if (!events || wanted.events.length > MOST_EVENTS) return false
     wanted.events.push(...events)
     wanted.heardAtMs = performance.now()
     if (!last) return true

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import type { MetricEvent } from '../../engine/index.ts'
 import type { Room } from '../../p2p/index.ts'
 import type { Forger } from '../../p2p/room/room-world.fixture.ts'
-import { stepEvent } from '../events.fixture.ts'
-import { facts, freshWorld, type Page, phases } from './coordinator-world.fixture.ts'
-import { nothingSaid } from './plan.ts'
+import { evaluationEvent, stepEvent } from '../events.fixture.ts'
+import { config, facts, freshWorld, type Page, phases } from './coordinator-world.fixture.ts'
+import { nothingSaid, planOf } from './plan.ts'
 
 type Message = Parameters<Forger['say']>[1]
 
@@ -194,4 +195,95 @@ it('a worker that reports a pause beyond the end is left behind', async () => {
   await forger.say(pages[0].room, { type: 'tab', tab, report })
   await world.settle()
   expect(pages[0].state).toMatchObject({ phase: 'running', message: 'Mallory: it reports what cannot be. The run goes on with 3 workers.' })
+})
+
+describe('a changed worker on a slow network', () => {
+  /** Starts a long run. The last worker is the changed one. */
+  async function underWay(workers: number): Promise<{ pages: Page[]; changed: Page }> {
+    const pages = await world.slowRoom(workers, 1)
+    await pages[0].coordinator.start({ ...config, steps: 1_000 })
+    await world.settle(1_000)
+    await world.allReady(pages)
+    await world.settle(8_000)
+    expect(new Set(phases(pages))).toEqual(new Set(['running']))
+    return { pages, changed: pages[workers - 1] }
+  }
+
+  async function trainFor(seconds: number, pages: Page[]): Promise<void> {
+    for (let s = 0; s < seconds; s++) {
+      for (const page of pages) page.train(1)
+      await world.settle(1_000)
+    }
+  }
+
+  const blame = ({ coordinator, run }: Page, { id }: Page, again = false) =>
+    coordinator.onWorker({ type: 'stalled', run, stall: { roster: 1, peers: [id], overdue: true, again } })
+
+  it.each([2, 4])('that reports the last step does not put off a pause; workers: %i', async (workers) => {
+    const { pages, changed } = await underWay(workers)
+    changed.metric(stepEvent(changed.rank, 1_000))
+    await trainFor(2, pages)
+    await pages[0].coordinator.pause()
+    expect(pages[0].limit).toBe(4)
+  })
+
+  it('that reports the last step does not freeze the charts of a large run', async () => {
+    const { pages, changed } = await underWay(9)
+    changed.metric(stepEvent(changed.rank, 1_000))
+    await world.settle(2_000)
+    await trainFor(4, pages)
+    expect(pages[1].heard).toContain('step 0')
+  })
+
+  it.each([false, true])('cannot have a worker removed that trains, or that has paused; again: %s', async (again) => {
+    const { pages, changed } = await underWay(3)
+    const [host, blamed] = pages
+    await trainFor(2, pages)
+    blame(changed, blamed, again)
+    await trainFor(12, pages)
+    await host.coordinator.pause()
+    await world.settle(600)
+    for (const page of pages) page.trainToLimit()
+    await world.settle(30_000)
+    expect(host.state.phase).toBe('paused')
+    await host.coordinator.resume()
+    await trainFor(3, pages)
+    expect(host.state.roster).toEqual({ number: 1, members: expect.arrayContaining([blamed.id]) })
+  })
+
+  it('is removed on the word of a single worker if the host hears nothing of it either', async () => {
+    const { pages, changed } = await underWay(3)
+    await trainFor(2, pages)
+    await world.settle(10_000)
+    blame(pages[1], changed)
+    await world.settle(600)
+    expect(pages[0].state.roster?.members).toHaveLength(2)
+    expect(pages[0].state.roster?.members).not.toContain(changed.id)
+  })
+
+  it('fills no memory with more classes than the run has', async () => {
+    const { pages, changed } = await underWay(3)
+    const heard: MetricEvent[] = []
+    for (const { coordinator } of pages.slice(0, 2)) coordinator.onMetrics((events) => heard.push(...events))
+    const many = new Array<number>(1_000).fill(0.5)
+    changed.metric(evaluationEvent(changed.rank, 4, { classAccuracy: many, averagedClassAccuracy: many }))
+    await world.settle(2_000)
+    const ten = { classAccuracy: many.slice(0, 10), averagedClassAccuracy: many.slice(0, 10) }
+    expect(heard).toMatchObject([ten, ten])
+  })
+
+  it('that stands in as host keeps the run going, but shows no lesson and starts no other run', async () => {
+    const { pages } = await underWay(3)
+    const [teacher] = pages
+    teacher.room.setLocked(true)
+    await world.settle(1_000)
+    await world.leave(teacher)
+    await world.settle(4_000)
+    const [standIn, other] = pages[1].room.isHost ? [pages[1], pages[2]] : [pages[2], pages[1]]
+    expect(other.state).toMatchObject({ phase: 'running', roster: { number: 2 } })
+    const plan = planOf(standIn.room.getState())
+    standIn.room.decide({ ...plan, lesson: { id: 'mischief', code: null, step: 0, trial: 0 }, run: { ...plan.run, run: 'another-run' } })
+    await world.settle(1_000)
+    expect(other.state).toMatchObject({ lesson: null, phase: 'idle' })
+  })
 })

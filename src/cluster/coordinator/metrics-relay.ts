@@ -4,9 +4,9 @@
  * grow with the class.
  */
 
-import { type MetricEvent, metricEvent, readMetricEvent, type StepEvent } from '../../engine/index.ts'
+import { imagesOf, type MetricEvent, metricEvent, readMetricEvent, type StepEvent } from '../../engine/index.ts'
 import { inParts, isNewTo, type PeerId, type Room } from '../../p2p/index.ts'
-import { planOf, type RunMessage } from './plan.ts'
+import { planOf, type RunMessage, type RunStatus } from './plan.ts'
 import { workerOf } from './workers.ts'
 
 const EVENTS_PER_MESSAGE = 500
@@ -23,10 +23,9 @@ export class MetricsRelay {
   private outbox: MetricEvent[] = []
   /** Number of gradient steps done, by worker. */
   private steps = new Map<number, number>()
-  /** On the host: the steps that are passed on. `heldBack` has the last step of each worker that was not passed on. */
-  private chosen = new Set<number>()
+  /** On the host: whether each step is passed on. `heldBack` has the last step of each worker that was not passed on. */
+  private chosen = new Map<number, boolean>()
   private choseAtMs = Number.NEGATIVE_INFINITY
-  private furthest = 0
   private heldBack = new Map<number, StepEvent>()
   /** The last step event of each worker. */
   private latest = new Map<number, StepEvent>()
@@ -53,7 +52,6 @@ export class MetricsRelay {
     this.steps.clear()
     this.chosen.clear()
     this.choseAtMs = Number.NEGATIVE_INFINITY
-    this.furthest = 0
     this.heldBack.clear()
     this.latest.clear()
   }
@@ -91,14 +89,11 @@ export class MetricsRelay {
     if (run?.run !== id) return
     const own = workerOf(run, this.room.selfId)
     const sender = workerOf(run, from)
-    const known = events.filter((event) => !isNewTo(metricEvent, event))
-    const read = known.map(readMetricEvent).filter((event) => event !== null)
+    const read = readEvents(run, events)
     // A tab may report only its own worker; the host passes on the reports of all.
     const isTheirs = (event: MetricEvent) => !this.room.isHost || event.rank === sender
     const isMoving = performance.now() - this.movedAtMs < MOVING_MS
-    const fits = (event: MetricEvent) =>
-      event.rank < run.workers.length && stepOf(event) <= run.config.steps && (isTheirs(event) || isMoving)
-    if (read.length < known.length || !read.every(fits)) return this.room.accuse(from, 'it sent metrics that cannot be')
+    if (!read || !(isMoving || read.every(isTheirs))) return this.room.accuse(from, 'it sent metrics that cannot be')
     const news = read.filter(isTheirs)
     this.count(news)
     this.tell(news.filter((event) => event.rank !== own || this.hearsFromHost(event)))
@@ -164,16 +159,33 @@ export class MetricsRelay {
   private isChosen(step: number): boolean {
     const workers = this.workers
     if (workers <= SMALL_RUN) return true
-    if (step > this.furthest) {
-      this.furthest = step
+    let chosen = this.chosen.get(step)
+    if (chosen === undefined) {
       const nowMs = performance.now()
-      if (nowMs - this.choseAtMs >= workers * PAUSE_MS_PER_WORKER) {
-        this.choseAtMs = nowMs
-        this.chosen.add(step)
-      }
+      chosen = nowMs - this.choseAtMs >= workers * PAUSE_MS_PER_WORKER
+      if (chosen) this.choseAtMs = nowMs
+      this.chosen.set(step, chosen)
     }
-    return this.chosen.has(step)
+    return chosen
   }
+}
+
+/** Returns the events that another tab has sent, without kinds that only newer versions know. Null if one of them cannot be of this run. */
+export function readEvents({ workers, config }: RunStatus, sent: readonly unknown[]): MetricEvent[] | null {
+  const known = sent.filter((event) => !isNewTo(metricEvent, event))
+  const events = known.map(readMetricEvent).filter((event) => event !== null)
+  if (events.length < known.length || events.some((event) => event.rank >= workers.length || stepOf(event) > config.steps)) return null
+  // Classes that the run does not have are cut off, not refused: a host of an older version passes them on in good faith.
+  const classes = imagesOf(config).classNames.length
+  return events.map((event) =>
+    event.type === 'evaluation'
+      ? {
+          ...event,
+          classAccuracy: event.classAccuracy.slice(0, classes),
+          averagedClassAccuracy: event.averagedClassAccuracy?.slice(0, classes) ?? null,
+        }
+      : event,
+  )
 }
 
 /** An evaluation has two numbers for each class, so it is not enough to limit the number of events. */
@@ -181,4 +193,4 @@ const messagesOf = (run: string, events: MetricEvent[]): RunMessage[] =>
   inParts(events, { mostItems: EVENTS_PER_MESSAGE }).map((part) => ({ type: 'metrics', run, events: part }))
 
 /** Returns the number of gradient steps that the worker had done at this event. */
-export const stepOf = (event: MetricEvent): number => (event.type === 'finished' ? event.steps : event.step)
+const stepOf = (event: MetricEvent): number => (event.type === 'finished' ? event.steps : event.step)

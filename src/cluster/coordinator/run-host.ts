@@ -11,7 +11,7 @@ import { type Candidate, workerOf } from './workers.ts'
  * every page may become host.
  */
 export class RunHost {
-  /** What was last heard from the workers during preparation, and when it changed. */
+  /** What was last heard of the workers' progress, and when it changed. */
   private heard = new Map<PeerId, { what: unknown; atMs: number }>()
   private losses = new Map<PeerId, string>()
   private deciding = false
@@ -120,6 +120,7 @@ export class RunHost {
     const nowMs = performance.now()
     return {
       status,
+      self: this.room.selfId,
       present: new Set(tabs.map(({ id }) => id)),
       candidates: this.candidates(status),
       lossOf: (id) => this.losses.get(id) ?? `${status.workers[workerOf(status, id)]?.name ?? 'A tab'} is gone.`,
@@ -132,7 +133,11 @@ export class RunHost {
       },
       stepOf: (id) => this.metrics.stepOf(workerOf(status, id)),
       silenceOf: (id) => {
-        const what = readAbout(tabs.find((member) => member.id === id)?.about)
+        // After a pause, the time begins anew.
+        const what =
+          status.phase === 'preparing'
+            ? readAbout(tabs.find((member) => member.id === id)?.about)
+            : `${status.phase} ${this.metrics.stepOf(workerOf(status, id))}`
         const heard = this.heard.get(id)
         if (heard?.what === what) return nowMs - heard.atMs
         this.heard.set(id, { what, atMs: nowMs })
