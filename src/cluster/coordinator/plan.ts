@@ -120,6 +120,8 @@ const about = z.object({
   headless: z.boolean(),
   /** Number of the run that the tab simulates while the room shares those of an assignment. Older tabs do not have it. */
   row: count.nullable().default(null),
+  /** Whether the tab has the model of this finished run. Undefined for older tabs, which never say so. */
+  model: z.object({ run: z.string().max(64), has: z.boolean() }).nullish(),
 })
 
 const report = z.object({
@@ -193,6 +195,7 @@ export const nothingSaid: About = {
   largePicturesSeconds: null,
   headless: false,
   row: null,
+  model: null,
 }
 
 export const isActive = ({ phase }: RunStatus): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'

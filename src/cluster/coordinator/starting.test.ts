@@ -38,6 +38,7 @@ describe('starting', () => {
         passages: null,
         largePicturesSeconds: null,
         row: null,
+        model: null,
         headless: false,
       })),
     )

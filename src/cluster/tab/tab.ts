@@ -15,7 +15,7 @@ export interface TrainingPort {
   openSwitchboard?(): MessagePort | null
   /** Returns the pictures or passages of text that this tab's worker brings to a run with own data. */
   ownPictures?(config: RunConfig): LabeledImages | undefined
-  /** Called with the model that others have trained with their own pictures or texts. */
+  /** Called once with the model that others have trained with their own pictures or texts, also if this tab has come after the run. */
   onModel?(trained: TrainedModel): void
 }
 
@@ -48,9 +48,7 @@ export class Tab {
       },
       options.storage,
     )
-    this.models = new ModelCourier(this.room, this.coordinator, (trained) => {
-      if (isOwnData(this.coordinator.getState().run?.config.dataset)) onModel(trained)
-    })
+    this.models = new ModelCourier(this.room, this.coordinator, onModel)
     this.room.onData('frame', (from, message) => {
       if (this.coordinator.isWorker(from)) post({ type: 'frame', from, message }, [message])
     })
