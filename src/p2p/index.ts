@@ -3,6 +3,7 @@ export { type DirectLink, DirectLinks, type SwitchboardHello, type SwitchboardLi
 export { ICE_EXPECTED, parseIceServer, renewIceServers } from './connection/ice.ts'
 export { type LabSettings, readSettings, SETTINGS_FILE } from './connection/lab-settings.ts'
 export { mendedLink, withoutTail } from './connection/mended-link.ts'
+export * from './connection/visitors.ts'
 export { Exchange, type ExchangeOptions } from './exchange/exchange.ts'
 export { gatherPartners, gatherSteps } from './exchange/gather.ts'
 export type { Stall } from './exchange/patience.ts'

@@ -20,6 +20,8 @@ export const memberOf = (id: string, rank: number, more: Partial<ShownTab> = {})
   largePicturesSeconds: null,
   headless: false,
   row: null,
+  browser: 'this',
+  isOccupied: false,
   ...more,
 })
 
@@ -27,6 +29,7 @@ export const roomWith = (tabs: ShownTab[]): ShownRoom => ({
   phase: 'open',
   name: 'lobby',
   secret: '',
+  isHome: true,
   message: '',
   locked: false,
   latecomers: true,

@@ -27,6 +27,10 @@ export interface ShownTab extends Omit<TabInRoom, 'about'> {
   headless: boolean
   /** which run of that assignment it simulates now */
   row: number | null
+  /** whether it is in this browser or in another one; null if it has none, or has not said so yet */
+  browser: 'this' | 'other' | null
+  /** its user is doing something else, so runs that others start leave it out */
+  isOccupied: boolean
 }
 
 /** Bytes between this tab and another one since their channel opened, as counted here. */
@@ -56,6 +60,8 @@ export interface ShownRoom {
   phase: RoomPhase
   name: string
   secret: string
+  /** the plain address leads this browser here */
+  isHome: boolean
   /** why the room is not open, or what happened last */
   message: string
   locked: boolean
@@ -104,6 +110,8 @@ export interface Notice extends LogEntry {
 /** Whether there is a run that has not ended. */
 export const isActive = (run: ShownRun | null): run is ShownRun =>
   run !== null && (run.phase === 'preparing' || run.phase === 'running' || run.phase === 'paused')
+
+export const isHost = ({ tabs }: Pick<ShownRoom, 'tabs'>): boolean => tabs.some(({ self, host }) => self && host)
 
 /** Whether this tab is in a room that another one has locked. Then only the other one can change what all tabs see and train. */
 export const isSteered = ({ locked, tabs }: Pick<ShownRoom, 'locked' | 'tabs'>): boolean =>

@@ -16,8 +16,8 @@ import { addToLog, type ScreenName, useLab, type ViewName } from './store.ts'
 const set = useLab.setState
 
 export const showScreen = (screen: ScreenName): void => set({ screen })
-/** Shows the dashboard in place of the first screen. Whoever is teaching goes on with that. */
-export const leaveFront = (): void => set(({ screen }) => (screen === 'front' ? { screen: 'dashboard' } : {}))
+/** Shows the dashboard in place of a screen on which nothing has begun yet. Whoever is teaching goes on with that. */
+export const leaveFront = (): void => set(({ screen }) => (screen === 'teach' ? {} : { screen: 'dashboard' }))
 export const showView = (view: ViewName): void => set({ view })
 export const showComposer = (composing: boolean): void => set({ composing })
 export const showAllControls = (allControls: boolean): void => set({ allControls })
@@ -42,10 +42,7 @@ export function takeSettings({ config, simulated }: Pick<KeptRun, 'config' | 'si
 }
 
 /** Tells the user what has just been done, with a button that takes it back. */
-export function offerUndo(text: string, undo: () => void): void {
-  addToLog('info', text)
-  set({ notice: { atMs: Date.now(), level: 'info', text, way: { label: pageTexts.undo, go: undo } } })
-}
+export const offerUndo = (text: string, go: () => void): void => addToLog('info', text, { label: pageTexts.undo, go })
 
 /** Changes fields of a store, says so, and offers to bring back what they held. */
 export function changeWithUndo<State extends object>(store: StoreApi<State>, changes: Partial<State>, told: string): void {

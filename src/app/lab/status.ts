@@ -21,6 +21,7 @@ export function statusOf({ rank, tab, lost, coming, simulated }: Participant, ru
     if (tab.preparing) return plain(stageText(tab.preparing.stage))
     if (coming) return plain(pageTexts.status.coming)
     if (tab.busy) return plain(pageTexts.status.busy)
+    if (rank === null && tab.isOccupied) return plain(pageTexts.status.occupied)
     if (rank === null && tab.sitsOut) return plain(pageTexts.status.sitsOut)
   }
   if (!run || (rank === null && run.simulation)) return plain(pageTexts.status.here)

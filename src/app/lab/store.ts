@@ -2,6 +2,7 @@ import { create, type StateCreator } from 'zustand'
 import { noTrouble, type Trouble } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../form/index.ts'
+import type { Company } from '../../p2p/index.ts'
 import type { LinkBytes, LogEntry, Meeting, Notice, ReachView, ShownRoom, ShownRun } from '../base/state.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
@@ -10,8 +11,8 @@ import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
 import type { Replay } from '../record/past-runs/recording.ts'
 import type { LessonPlace } from './lessons/place.ts'
 
-/** What fills the page: the first screen, the dashboard, or “Teach it together”. */
-export type ScreenName = 'front' | 'dashboard' | 'teach'
+/** What fills the page: the first screen, the dashboard, “Teach it together”, or the place where a class gathers. */
+export type ScreenName = 'front' | 'dashboard' | 'teach' | 'class'
 
 /** The views in the middle of the dashboard, in the order of their tabs. That of an assignment is there while one is open. */
 export const viewNames = ['assignment', 'charts', 'predictions', 'workers', 'class', 'runs', 'method'] as const
@@ -47,6 +48,8 @@ export interface LabState {
   coresInUse: number | null
   /** how other tabs and devices can reach this room */
   meeting: Meeting
+  /** other people on this server, whose room this tab could join */
+  company: Company | null
   /** how this tab's worker misbehaves on purpose */
   trouble: Trouble
   /** null outside of lessons */
@@ -102,6 +105,7 @@ const initialState = (): LabState => ({
     phase: 'connecting',
     name: '',
     secret: '',
+    isHome: true,
     message: '',
     locked: false,
     latecomers: true,
@@ -136,6 +140,7 @@ const initialState = (): LabState => ({
   cores: 0,
   coresInUse: null,
   meeting: { through: null, address: undefined },
+  company: null,
   trouble: noTrouble,
   lesson: null,
   allControls: false,
@@ -160,8 +165,11 @@ useLab.subscribe(({ draft, run }, before) => {
   if (draft !== before.draft && run?.id === before.run?.id) useLab.setState({ changedDuring: run?.id ?? null })
 })
 
-/** @param way what the user can do about a warning or an error with a button */
+/** @param way what the user can do about it with a button. With one, plain news appears as a notice too */
 export function addToLog(level: LogEntry['level'], text: string, way?: Notice['way']): void {
   const entry = { atMs: Date.now(), level, text }
-  useLab.setState(({ log, notice }) => ({ log: [...log, entry].slice(-LOG_LIMIT), notice: level === 'info' ? notice : { ...entry, way } }))
+  useLab.setState(({ log, notice }) => ({
+    log: [...log, entry].slice(-LOG_LIMIT),
+    notice: level === 'info' && !way ? notice : { ...entry, way },
+  }))
 }

@@ -116,7 +116,7 @@ export function separateBadFields(draft: Draft): { good: Draft; bad: Draft } {
   return { good, bad: Object.fromEntries(Object.entries(draft).filter(([path]) => !(path in good))) }
 }
 
-/** Returns an address that restores this state. It contains only what differs from the defaults, and the connection parameters of `base`. */
+/** Returns an address that restores this state. It contains only what differs from the defaults, and the connection parameters of `base`. Without a room, it leads everybody home. */
 export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' | 'lesson' | 'room' | 'secret'>): URL {
   const url = new URL(base)
   const fragment = new URLSearchParams()
@@ -127,7 +127,8 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
   const { config } = checkDraft(state.draft)
   if (settings.length > 0) url.searchParams.set(VERSION, String(config ? versionOfNew(config) : CONFIG_VERSION))
   for (const name of connectionParameters) for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
-  if (state.room !== DEFAULT_ROOM) fragment.set('room', state.room)
+  // A secret alone means the lobby.
+  if (state.room !== '' && !(state.room === DEFAULT_ROOM && state.secret)) fragment.set('room', state.room)
   if (state.secret) fragment.set('secret', state.secret)
   url.hash = fragment.toString()
   return url

@@ -11,6 +11,7 @@ import { type ControlName, controlNames, type Lesson, LessonError, parseLesson }
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { setDraft, showComposer } from '../lab/page-actions.ts'
+import { unlessHome } from '../lab/room/home.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
 import { runTexts } from '../lab/run/texts.ts'
@@ -255,8 +256,7 @@ function Share({ composition }: { composition: Composition }) {
     )
   const code = encodeLesson(lessonOf(composition))
   const place = { lesson, step: 0, code }
-  const link = () =>
-    writeUrl(new URL(location.href), { draft: {}, simulated: lesson.simulated, lesson: place, room: room.name, secret: room.secret }).href
+  const link = () => writeUrl(new URL(location.href), { draft: {}, simulated: lesson.simulated, lesson: place, ...unlessHome(room) }).href
   return (
     <Group gap={6}>
       <CopyButton value={link()}>

@@ -1,9 +1,11 @@
 import type { ShownLesson } from '../../cluster/index.ts'
 import { messageOf } from '../../engine/index.ts'
+import { isHost } from '../base/state.ts'
 import { isForAll, placeOf, shownLessonOf } from '../lab/lessons/place.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { chooseTrial, chosenTrial, enterStep, leaveLesson } from '../lab/lessons/visit.ts'
 import { setSimulated, showScreen } from '../lab/page-actions.ts'
+import { keepsTo } from '../lab/room/home.ts'
 import { addToLog, type LabState, useLab } from '../lab/store.ts'
 
 /**
@@ -13,8 +15,8 @@ import { addToLog, type LabState, useLab } from '../lab/store.ts'
 export function keepClassLesson(showLesson: (shown: ShownLesson | null) => void): () => void {
   return useLab.subscribe((state, before) => {
     const { room, lesson } = state
-    if (room.tabs.some(({ self, host }) => self && host)) lead(showLesson, state, before)
-    else if (room.lesson !== before.room.lesson) follow(room.lesson, before)
+    if (isHost(room)) lead(showLesson, state, before)
+    else if (room.lesson !== before.room.lesson && !keepsTo(state)) follow(room.lesson, before)
     // A lesson for all trains the room's tabs.
     if (isForAll(lesson, room) && !isForAll(before.lesson, before.room)) setSimulated(false)
   })

@@ -62,7 +62,7 @@ export const fewNames = (names: readonly string[]): string =>
 
 /** Tabs that would become workers if a run started now, by rank. */
 export const freeTabs = (room: ShownRoom): ShownTab[] =>
-  room.tabs.filter(({ busy, sitsOut }) => !busy && !sitsOut).sort((a, b) => a.place - b.place)
+  room.tabs.filter(({ busy, sitsOut, isOccupied }) => !busy && !sitsOut && !isOccupied).sort((a, b) => a.place - b.place)
 
 /** The rank of this tab's own worker in the run on screen, or in the next one while there is none; null without one. */
 export function ownRank({ room, run, simulated }: { room: ShownRoom; run: ShownRun | null; simulated: boolean }): number | null {

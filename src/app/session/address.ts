@@ -1,7 +1,7 @@
 import type { Draft } from '../../form/index.ts'
 import type { LessonPlace } from '../lab/lessons/place.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
-import { type LabState, useLab } from '../lab/store.ts'
+import { type LabState, type ScreenName, useLab } from '../lab/store.ts'
 import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
 
 /** Time between a change and the new address, because browsers limit how often a page may change its address. */
@@ -9,19 +9,21 @@ const WRITE_AFTER_MS = 300
 /** Changes of the same setting within this time are undone together, such as the digits of a number. */
 const SAME_CHANGE_MS = 3_000
 
-type Settings = Pick<LabState, 'draft' | 'simulated' | 'lesson'>
+type Settings = Pick<LabState, 'draft' | 'simulated' | 'lesson' | 'screen'>
 
-/** What the browser keeps with an entry of its history: fields with invalid values, which the address leaves out. */
+/** What the browser keeps with an entry of its history, because the address leaves it out. */
 interface EntryState {
+  /** fields with invalid values */
   typed: Draft
+  screen?: ScreenName
 }
 
 /** Invalid values that were in the form before the page was reloaded. They stay in it, so that the user can correct them. */
 export const typedBefore = (): Draft => (history.state as EntryState | null)?.typed ?? {}
 
 /**
- * Keeps the page's address equal to the form. The browser's Back button takes back the last change of the settings; in a lesson, it leads to the
- * previous step. Returns a function that stops it.
+ * Keeps the page's address equal to the form. The browser's Back button takes back the last change of the settings, or leads to the previous
+ * screen or step of a lesson. Returns a function that stops it.
  */
 export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>): () => void {
   let timer: ReturnType<typeof setTimeout> | undefined
@@ -32,37 +34,44 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     due = null
   }
   let written: Settings = useLab.getState()
+  let lastUrl = location.href
   let last = { change: '', atMs: 0 }
-  const stop = useLab.subscribe(({ draft, simulated, lesson }, before) => {
-    if (draft === before.draft && simulated === before.simulated && lesson === before.lesson) return
-    // Changes that are not written yet belong to the previous step.
-    if (placeOf(lesson) !== placeOf(before.lesson)) write()
+  const stop = useLab.subscribe(({ draft, simulated, lesson, screen }, before) => {
+    if (draft === before.draft && simulated === before.simulated && lesson === before.lesson && screen === before.screen) return
+    // Changes that are not written yet belong to the previous step or screen.
+    if (placeOf(lesson) !== placeOf(before.lesson) || screen !== before.screen) write()
     clearTimeout(timer)
     due = () => {
-      const now = { draft, simulated, lesson }
+      const now = { draft, simulated, lesson, screen }
       const { good, bad } = separateBadFields(draft)
       const url = writeUrl(new URL(location.href), { ...now, draft: good, room, secret })
-      const state: EntryState = { typed: bad }
+      const state: EntryState = { typed: bad, screen }
       const change = changeBetween(written, now)
       const isSame = change === last.change && Date.now() - last.atMs < SAME_CHANGE_MS
       // Other tabs also change the form, when they start a run or lead a lesson. Going back should not undo what they did.
       const isOwn = navigator.userActivation?.isActive ?? true
-      const isStep = placeOf(lesson) !== placeOf(written.lesson)
+      const isStep = placeOf(lesson) !== placeOf(written.lesson) || screen !== written.screen
       const isNew = isStep || (!lesson && change !== '' && !isSame && url.href !== location.href)
       if (isNew && isOwn) history.pushState(state, '', url)
       else history.replaceState(state, '', url)
       last = { change, atMs: Date.now() }
+      lastUrl = url.href
       written = now
     }
-    timer = setTimeout(write, WRITE_AFTER_MS)
+    // Back must lead to the previous screen from the moment that another one is there.
+    timer = setTimeout(write, screen === before.screen ? WRITE_AFTER_MS : 0)
   })
   const goBack = () => {
     due = null
     const { draft, simulated, lesson } = parseUrl(new URL(location.href))
-    written = { draft: { ...draft, ...typedBefore() }, simulated, lesson }
+    const screen = (history.state as EntryState | null)?.screen ?? 'dashboard'
+    // If only the screen differs, the form stays as it is, also where nobody has chosen its settings.
+    const isSamePlace = location.href === lastUrl && screen !== written.screen
+    written = isSamePlace ? { ...written, screen } : { draft: { ...draft, ...typedBefore() }, simulated, lesson, screen }
     last = { change: '', atMs: 0 }
-    if (lesson) enterStep(lesson)
-    useLab.setState(written)
+    lastUrl = location.href
+    if (lesson && !isSamePlace) enterStep(lesson)
+    useLab.setState(isSamePlace ? { screen } : written)
   }
   window.addEventListener('popstate', goBack)
   return () => {
@@ -80,11 +89,11 @@ function changeBetween(a: Settings, b: Settings): string {
   return [...paths, ...(a.simulated === b.simulated ? [] : ['simulated'])].join(' ')
 }
 
-/** Adds the room's secret to the page's address, so that others can join with a copy of it. */
-export function writeSecret(address: URL, secret: string): void {
+/** Adds a room to the page's address, which stays as it is otherwise. */
+export function writeRoom(address: URL, { room, secret }: Pick<UrlState, 'room' | 'secret'>): void {
   const url = new URL(address)
   const fragment = new URLSearchParams(url.hash.slice(1))
-  fragment.set('secret', secret)
+  fragment.set(secret ? 'secret' : 'room', secret || room)
   url.hash = fragment.toString()
   history.replaceState(history.state, '', url)
 }

@@ -64,9 +64,10 @@ export async function greet(address: URL): Promise<void> {
   if (isLaterVisit) return
   // A browser that stores nothing would show the first screen at each visit.
   if (keepsData()) showScreen('front')
-  const stop = useLab.subscribe(({ screen, room, run }) => {
-    // The screen should show who is really there.
-    if (screen === 'front' && room.tabs.length > 1 && !isActive(run)) leaveFront()
+  const stop = useLab.subscribe(({ screen, room, run }, before) => {
+    // The screen should show who is really there. But a stranger who comes later changes nothing.
+    const hasCompany = room.tabs.some((tab) => !tab.self && (before.room.phase === 'connecting' || tab.browser === 'this'))
+    if (screen === 'front' && hasCompany && !isActive(run)) leaveFront()
     if (screen === 'front') return
     stop()
     if (room.tabs.length > 1) return

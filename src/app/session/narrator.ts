@@ -2,14 +2,14 @@ import { formatDuration } from '../base/format.ts'
 import { isActive, type ShownRun } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { addToLog, type LabState, useLab } from '../lab/store.ts'
+import { addToLog, type LabState, type ScreenName, useLab } from '../lab/store.ts'
 
 /** Logs what happens in the room and in its runs. Returns a function that stops it. */
 export function narrate(): () => void {
   let heard: Heard | null = null
   return useLab.subscribe((now, before) => {
     if (now.nowMs !== before.nowMs) heard = tellStandstill(now, heard)
-    if (now.room !== before.room) tellRoom(now.room, before.room)
+    if (now.room !== before.room) tellRoom(now.room, before.room, now.screen)
     if (now.run !== before.run) tellRun(now.run, before.run)
   })
 }
@@ -35,10 +35,12 @@ function tellStandstill({ run, nowMs }: Pick<LabState, 'run' | 'nowMs'>, heard: 
   return { run: run.id, atMs: nowMs, hidden: document.hidden }
 }
 
-function tellRoom(now: LabState['room'], before: LabState['room']): void {
+function tellRoom(now: LabState['room'], before: LabState['room'], screen: ScreenName): void {
+  // Trouble with signalling is no concern of somebody on the first screen, who has not asked anybody to come.
+  const level = screen === 'front' && now.isHome && now.tabs.length <= 1 ? 'info' : 'warning'
   if (now.phase !== before.phase)
-    addToLog(now.phase === 'offline' ? 'warning' : 'info', `Room ${now.name}: ${headerTexts.roomPhase[now.phase]}.`)
-  if (now.message && now.message !== before.message) addToLog('warning', now.message)
+    addToLog(now.phase === 'offline' ? level : 'info', `Room ${now.name}: ${headerTexts.roomPhase[now.phase]}.`)
+  if (now.message && now.message !== before.message) addToLog(level, now.message)
   if (now.locked !== before.locked) addToLog('info', now.locked ? 'The host has locked the room.' : 'The room is unlocked.')
   if (before.phase !== 'open' || now.phase === 'removed') return
   const host = now.tabs.find((tab) => tab.host)

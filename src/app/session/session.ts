@@ -1,6 +1,15 @@
 import { Tab, type WorkerEvent } from '../../cluster/index.ts'
 import { isTextModel, type TrainedModel } from '../../engine/index.ts'
-import { aloneSignalling, connectionOf, isAnybodyIn, mendedLink, peerjsSignalling, type Room, renewIceServers } from '../../p2p/index.ts'
+import {
+  aloneSignalling,
+  connectionOf,
+  isAnybodyIn,
+  isSomebodysHome,
+  mendedLink,
+  peerjsSignalling,
+  type Room,
+  renewIceServers,
+} from '../../p2p/index.ts'
 import { endTransactionsWithPage } from '../base/database.ts'
 import { isActive } from '../base/state.ts'
 import { keepsData, storageProblem, tabStorage, watchFullStorage } from '../base/storage.ts'
@@ -15,7 +24,7 @@ import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
 import { keepRuns } from '../lab/past-runs/keep-runs.ts'
 import { takeInsight } from '../lab/predictions/insight-store.ts'
 import { keepConnections } from '../lab/room/connections.ts'
-import { privateRoom } from '../lab/room/invitation.ts'
+import { keepAnnounced, keepApart, roomOf } from '../lab/room/home.ts'
 import { canReachOthers, keepRoomOnScreen, showLinks } from '../lab/room/room-on-screen.ts'
 import { watchDatasets } from '../lab/run/data-sets.ts'
 import { keepRunOnScreen } from '../lab/run/run-on-screen.ts'
@@ -27,7 +36,7 @@ import { keepClassLesson } from '../lessons/follow-class.ts'
 import { keepSharedRows } from '../lessons/hand-in/share-rows.ts'
 import { keepTeaching, takeShared } from '../own-data/teach/teaching.ts'
 import { keepTextSamples } from '../own-data/write/text-samples.ts'
-import { keepAddress, typedBefore, writeSecret } from './address.ts'
+import { keepAddress, typedBefore, writeRoom } from './address.ts'
 import { greet } from './first-visit.ts'
 import { narrate } from './narrator.ts'
 import { keepTitle } from './page-title.ts'
@@ -44,7 +53,7 @@ export async function startSession(): Promise<Session> {
   const address = mendedLink(new URL(location.href))
   // So that a copy of the address is whole again.
   if (address.href !== location.href) history.replaceState(history.state, '', address)
-  const { name, secret, ofServer, options, iceServers } = await findRoom(address)
+  const { place, inAddress, isAnnounced, ofServer, options, iceServers } = await findRoom(address)
   endTransactionsWithPage()
   narrate()
   if (!keepsData()) addToLog('warning', pageTexts.keepsNothing)
@@ -53,7 +62,7 @@ export async function startSession(): Promise<Session> {
   watchInterrupted()
   keepScreenOn()
   keepTextSamples()
-  keepAddress({ room: name, secret })
+  keepAddress(inAddress)
   watchDatasets(address)
   await greet(address)
 
@@ -62,7 +71,9 @@ export async function startSession(): Promise<Session> {
   const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard, ownPictures: ownImagesFor, onModel: takeModel })
   const { room, coordinator } = tab
   const simulation = new SimulatedRun({ worker, datasetsUrl, setBusy: (busy) => coordinator.setBusy(busy) })
-  keepRoomOnScreen(tab, { name, secret })
+  keepApart(tab)
+  if (isAnnounced) keepAnnounced(address, tab)
+  keepRoomOnScreen(tab, place)
   keepRunOnScreen(coordinator, simulation, () => showLinks(tab))
   keepTitle()
   if (canReachOthers) keepConnections(room, iceServers)
@@ -83,8 +94,11 @@ async function findRoom(address: URL) {
   const settings = await loadSettings(address)
   const { server, own, iceServers, problems } = connectionOf(address, settings)
   const { draft, simulated, lesson, ...requested } = parseUrl(address)
-  const { room: name, secret } = privateRoom(requested, own)
-  if (secret !== requested.secret) writeSecret(address, secret)
+  const { room: name, secret, isHome } = roomOf(address, requested, own)
+  const place = { name, secret, isHome }
+  // A copy of the plain address invites nobody. Browsers that store nothing find their home again only by the address.
+  const inAddress = { room: isHome && own && keepsData() ? '' : name, secret }
+  if (isHome && inAddress.room) writeRoom(address, inAddress)
   const meeting = { through: own ? null : server.host, address: settings.address, command: settings.command }
   if (lesson) enterStep(lesson)
   useLab.setState({
@@ -93,7 +107,7 @@ async function findRoom(address: URL) {
     meeting,
     urlProblems: [...requested.problems, ...problems],
   })
-  useLab.setState(({ room }) => ({ room: { ...room, name, secret } }))
+  useLab.setState(({ room }) => ({ room: { ...room, ...place } }))
   // The server tells its secret to all of its pages, so links do not need it.
   const ofServer = (own && settings.secret) || ''
   const options = {
@@ -103,7 +117,8 @@ async function findRoom(address: URL) {
     signalling: canReachOthers ? peerjsSignalling({ ...server, key: 'peerjs' }, iceServers) : aloneSignalling,
     storage: tabStorage,
   }
-  return { name, secret, ofServer, options, iceServers }
+  const isAnnounced = canReachOthers && ofServer !== '' && secret === '' && isSomebodysHome(name)
+  return { place, inAddress, isAnnounced, ofServer, options, iceServers }
 }
 
 /** Starts the worker that trains for the room and for simulations in this tab. Its events about the room's runs go to the tab. */

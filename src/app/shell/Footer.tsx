@@ -1,4 +1,5 @@
 import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
+import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
 import { showComposer } from '../lab/page-actions.ts'
 import './footer.css'
@@ -8,7 +9,6 @@ import { useEffect, useState } from 'react'
 import { writeOnnx, writeSafetensors } from '../../cluster/index.ts'
 import { isText, type TrainedModel } from '../../engine/index.ts'
 import { download } from '../base/download.ts'
-import { isActive, type ShownRun } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { type Exportable, ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
 import { lessonTexts } from '../lab/lessons/texts.ts'
@@ -47,7 +47,7 @@ function Sentence() {
   const topic = useLab((state) => `${state.run?.id} ${sentence({ ...state, metrics: noMetrics })}`)
   const text = useSteady(now, topic)
   return (
-    <Box component="p" flex={1} miw={0} role="status">
+    <Box component="p" className="sentence" flex={1} miw={0} role="status">
       {text}
     </Box>
   )
@@ -107,8 +107,8 @@ function ExportButton() {
   const run = useLab((state) => state.run)
   const nothing = useLab(({ metrics }) => metrics.isEmpty)
   const { saveRun } = useActions()
-  const isHost = useLab(({ room }) => room.tabs.some(({ self, host }) => self && host))
-  const saveable = isActive(run) && run.phase !== 'preparing' && (run.simulation !== null || isHost)
+  const hosts = useLab(({ room }) => isHost(room))
+  const saveable = isActive(run) && run.phase !== 'preparing' && (run.simulation !== null || hosts)
   return (
     <Menu position="top-end">
       <Menu.Target>

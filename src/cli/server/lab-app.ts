@@ -10,6 +10,7 @@ import { ownDatasetsFolder } from '../paths.ts'
 import { DatasetBoard } from './dataset-board.ts'
 import { securityHeaders } from './headers.ts'
 import { mountPeerServer } from './peer-server.ts'
+import { visitorRoutes } from './visitors.ts'
 
 export interface LabApp {
   app: Express
@@ -45,6 +46,7 @@ export function createLabApp(server: Server, { datasets, built, settings = () =>
   const closePeerServer = mountPeerServer(app, server, (request) => refusalOf(request, allow))
   // Takes precedence over the file of this name in the build, which is for static hosts.
   app.get(`/${SETTINGS_FILE}`, (request, response) => void response.set('Cache-Control', 'no-store').json(settings(request)))
+  app.use(visitorRoutes())
   app.use(datasetRoutes(datasets, board))
   if (sweep !== undefined)
     app.get(`/${FOLLOWED_SWEEP}`, (_request, response) =>

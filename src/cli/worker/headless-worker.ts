@@ -1,6 +1,6 @@
 import { Tab, type WorkerCommand, type WorkerEvent } from '../../cluster/index.ts'
 import type { LearningClients } from '../../engine/index.ts'
-import { peerjsSignalling, type TabStorage } from '../../p2p/index.ts'
+import { ANNOUNCE_EVERY_MS, announce, peerjsSignalling, type TabStorage } from '../../p2p/index.ts'
 import type { JoinedRoom } from './invitation.ts'
 
 /** How long this worker stays host before it hands the role to a page. The previous host may only be reloading its page. */
@@ -26,8 +26,11 @@ export class HeadlessWorker {
   /** the averaged model of the last evaluation, if this worker keeps it */
   model: Float32Array | null = null
   private hostSinceMs: number | null = null
+  private announcedAtMs = Number.NEGATIVE_INFINITY
+  private readonly invitation: JoinedRoom
 
   constructor({ invitation, name, storage, maxDialing, post }: HeadlessWorkerOptions) {
+    this.invitation = invitation
     const { room, secret, server, iceServers, datasetsUrl } = invitation
     // Only browsers limit how many connections a page can open in its life, so signalling never wears out here.
     const signalling = { ...peerjsSignalling(server, iceServers), isWorn: false }
@@ -46,6 +49,7 @@ export class HeadlessWorker {
         return
       case 'tick':
         this.makeRoomForPeople()
+        this.tellNewcomers()
         break
       case 'ready':
         this.progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
@@ -57,6 +61,14 @@ export class HeadlessWorker {
         break
     }
     this.tab.onWorker(event)
+  }
+
+  /** A link without a room leads to the lobby. People who open that address on other computers are told that workers wait there. */
+  private tellNewcomers(): void {
+    const { announcedAt, room } = this.invitation
+    if (!announcedAt || performance.now() - this.announcedAtMs < ANNOUNCE_EVERY_MS) return
+    this.announcedAtMs = performance.now()
+    void announce(announcedAt, { tab: this.tab.room.selfId, browser: null, room, doing: 'waiting' })
   }
 
   /** Hands the role of host to a page, because only people at a screen can lock the room and remove tabs. */

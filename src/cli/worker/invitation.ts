@@ -23,6 +23,8 @@ export interface JoinedRoom {
   /** Relays that only browsers can use, if they are the only ones. */
   lostRelays: string[]
   datasetsUrl: string
+  /** The pages whose server tells newcomers of this room; absent if it does not. */
+  announcedAt?: string
 }
 
 /**
@@ -53,6 +55,7 @@ export async function readInvitation(link: string, tell: (sentence: string) => v
     server: { ...server, key: 'peerjs' },
     ...usableServers(iceServers, tell),
     datasetsUrl: new URL('datasets/', page).href,
+    ...(own && secret === '' && room === DEFAULT_ROOM && { announcedAt: page.href }),
   }
 }
 

@@ -122,6 +122,10 @@ const about = z.object({
   row: count.nullable().default(null),
   /** Whether the tab has the model of this finished run. Undefined for older tabs, which never say so. */
   model: z.object({ run: z.string().max(64), has: z.boolean() }).nullish(),
+  /** The same for all tabs of a browser. Null without one, and for older tabs. */
+  browser: z.string().max(80).nullable().default(null),
+  /** Its user is doing something else while strangers are in the room: teaching pictures, or something that concerns nobody else. */
+  keepsTo: z.enum(['pictures', 'itself']).nullable().default(null),
 })
 
 const report = z.object({
@@ -196,7 +200,13 @@ export const nothingSaid: About = {
   headless: false,
   row: null,
   model: null,
+  browser: null,
+  keepsTo: null,
 }
+
+/** Whether a tab stays out of runs with this data set that others start. */
+export const keepsOut = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
+  keepsTo === 'itself' || (keepsTo === 'pictures' && dataset !== 'own')
 
 export const isActive = ({ phase }: RunStatus): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
 

@@ -2,7 +2,7 @@ import { FEWEST_PASSAGES, FEWEST_PICTURES } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
 import { type Decision, firstStatus, type HostKnowledge, nextDecision, steer } from './decisions.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
-import { isActive, planOf, type RunAsk, type RunStatus, readAbout, readReport } from './plan.ts'
+import { isActive, keepsOut, planOf, type RunAsk, type RunStatus, readAbout, readReport } from './plan.ts'
 import { withClass } from './taught-classes.ts'
 import { type Candidate, workerOf } from './workers.ts'
 
@@ -39,7 +39,7 @@ export class RunHost {
       return `The room is locked: only ${who} can ${changesClasses ? 'change the classes' : 'start, pause or stop runs'}.`
     }
     if (changesClasses) return this.changeClasses(ask)
-    if (ask.type === 'start') return this.start(ask.config)
+    if (ask.type === 'start') return this.start(ask.config, null, from)
     if (!run || !isActive(run)) return 'There is no run to steer. Start one first.'
     const decision = steer(this.knowledge(run), ask.type, nameOf(from))
     if (typeof decision === 'string') return decision
@@ -48,14 +48,17 @@ export class RunHost {
   }
 
   /** Starts a run, or returns the reason why not. `saved` is the number of saved workers to continue; null for a run from the beginning. */
-  start(config: unknown, saved: number | null = null): string | null {
+  start(config: unknown, saved: number | null = null, askedBy = this.room.selfId): string | null {
     const state = this.room.getState()
     const { run, assignment } = planOf(state)
     if (run && isActive(run)) return 'A run is under way. Stop it first.'
     const self = state.tabs.find((member) => member.self)
     if (readAbout(self?.about).busy)
       return `${self?.name}, the host of this room, is busy with simulated workers. Stop them there, or wait until they are done.`
-    const free = state.tabs.filter(({ link, about }) => link === 'open' && !readAbout(about).busy && mayTrain(about, config))
+    const willing = state.tabs.filter(({ id, about }) => id === askedBy || !keepsOut(readAbout(about), datasetOf(config)))
+    if (self && !willing.includes(self))
+      return `${self.name}, the host of this room, is doing something else. Choose “Simulated here”, or leave the room.`
+    const free = willing.filter(({ link, about }) => link === 'open' && !readAbout(about).busy && mayTrain(about, config))
     if (free.length === 0 && self && !mayTrain(self.about, config)) return nobodyBrings(config)
     const status = firstStatus(config, free, assignment, saved)
     if (typeof status === 'string') return status
@@ -110,6 +113,7 @@ export class RunHost {
       const { backend, busy, before } = readAbout(about)
       if (link !== 'open' || !backend || busy || assignment.sitOut.includes(id) || !mayTrain(about, config)) return []
       const worker = before?.run === run ? before.worker : null
+      if (worker === null && keepsOut(readAbout(about), config.dataset)) return []
       // Wait until the page that was this worker before has been removed from the room.
       return worker !== null && isAway(workers[worker]?.id) ? [] : [{ id, name, worker }]
     })

@@ -64,6 +64,7 @@ export const pageTexts = {
     recorded: 'recorded',
     next: 'joins the next run',
     sitsOut: 'sits out',
+    occupied: 'doing something else',
     busy: 'running its own simulated workers',
   },
   waitingFor: (name: string) => `waiting for ${name}`,

@@ -1,4 +1,5 @@
 import { setDraft, setSimulated } from '../../lab/page-actions.ts'
+import { unlessHome } from '../../lab/room/home.ts'
 import { isGreeting } from '../../lab/run/first-settings.ts'
 import './add-worker.css'
 import { Button, SimpleGrid, Stack } from '@mantine/core'
@@ -69,11 +70,12 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
 /** Whether a copied link is about simulated workers. Before the first run of a newcomer, who has chosen nothing, it invites others to join. */
 const showsSimulation = ({ simulated, draft, run }: LabState) => simulated && (run !== null || !isGreeting(draft))
 
-/** A link to this room with the form's settings. Its run uses the room's tabs unless it is simulated. */
+/** A link with the form's settings: to this room and its tabs, or to simulated workers, for which nobody has to come here. */
 export function useRoomLink(simulated: boolean): string {
-  const { name: room, secret } = useLab((state) => state.room)
+  const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
-  return writeUrl(new URL(location.href), { draft, simulated, lesson: null, room, secret }).href
+  const place = simulated ? unlessHome(room) : { room: room.name, secret: room.secret }
+  return writeUrl(new URL(location.href), { draft, simulated, lesson: null, ...place }).href
 }
 
 function SimulateButton() {

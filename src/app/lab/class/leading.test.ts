@@ -3,13 +3,7 @@ import { noTrouble } from '../../../cluster/index.ts'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
 import { Actions } from '../actions.ts'
 import { useLab } from '../store.ts'
-import { keepClass, lockFor, newCode, rememberLock } from './leading.ts'
-
-it('codes of classes have three syllables, and differ', () => {
-  const codes = Array.from({ length: 50 }, () => newCode())
-  for (const code of codes) expect(code).toMatch(/^([b-df-hj-np-tv-z][aeiou]){3}$/)
-  expect(new Set(codes).size).toBeGreaterThan(45)
-})
+import { keepClass, lockFor, rememberLock } from './leading.ts'
 
 it('a lesson locks the room until it ends, unless somebody has locked or unlocked it', () => {
   const lesson = { id: 'x', code: null, step: 0, trial: 0 }

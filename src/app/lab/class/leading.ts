@@ -1,11 +1,11 @@
 import { noTrouble, type ShownLesson, type Trouble } from '../../../cluster/index.ts'
-import { type ConfigIssue, secretStream } from '../../../engine/index.ts'
-import { DEFAULT_ROOM, mendedLink, readRoomPlace } from '../../../p2p/index.ts'
+import type { ConfigIssue } from '../../../engine/index.ts'
+import { isCode, isSomebodysHome, mendedLink, readRoomPlace } from '../../../p2p/index.ts'
 import { isSteered, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
 import { showView } from '../page-actions.ts'
+import { enterLink, enterRoom, newCode } from '../room/home.ts'
 import { useLab } from '../store.ts'
-import { writeUrl } from '../url-state.ts'
 import { classTexts } from './texts.ts'
 
 /** Storage key of the class that this tab has locked. If it reloads while nobody else is there, the room begins anew, and is locked again. */
@@ -13,33 +13,11 @@ const CLASS_KEY = 'tabswarm-class'
 /** Storage key of the room that is locked only until a lesson ends. */
 const LESSON_KEY = 'tabswarm-lesson-lock'
 
-const consonants = 'bdfgklmnprstvz'
-const vowels = 'aeiou'
-const SYLLABLES = 3
-const isCode = new RegExp(`^([${consonants}][${vowels}]){${SYLLABLES}}$`)
-
-/** A name for a room that is easy to say, hear and type, such as “vulito”. There are 343,000. */
-export function newCode({ uniform } = secretStream()): string {
-  const any = (letters: string) => letters[Math.floor(uniform() * letters.length)]
-  return Array.from({ length: SYLLABLES }, () => any(consonants) + any(vowels)).join('')
-}
-
 /** Opens a room of its own for a class. No forgotten tab can be the host there, and only this tab can change anything. */
 export function openClass(): void {
-  const code = newCode()
+  const code = newCode('class')
   tabStorage.setItem(CLASS_KEY, code)
   enterRoom(code)
-}
-
-/** Loads the page anew, in the room with this name. */
-function enterRoom(room: string): void {
-  enterLink(writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room, secret: '' }))
-}
-
-function enterLink(link: URL): void {
-  if (link.origin !== location.origin) return location.assign(link)
-  history.replaceState(null, '', link)
-  location.reload()
 }
 
 /** Whether anybody is in a room; null if that cannot be found out. Without a secret, the room is one of this server. */
@@ -55,7 +33,7 @@ export async function joinClass(typed: string, isAnybodyIn: IsAnybodyIn): Promis
   const link = found && URL.canParse(found) ? mendedLink(new URL(found)) : null
   const problems: ConfigIssue[] = []
   const { room, secret } = readRoomPlace(new URLSearchParams(link ? link.hash.slice(1) : { room: codeIn(typed) }), problems)
-  if (problems.length > 0 || (link && room === DEFAULT_ROOM)) return classTexts.noCode
+  if (problems.length > 0 || (link && !/[#&](room|secret)=/.test(link.hash))) return classTexts.noCode
   // Only its own server knows who is in a room.
   const isHere = !link || link.origin === location.origin
   if (isHere && (await isAnybodyIn(room, secret)) === false) return classTexts.nobodyIn(room)
@@ -67,7 +45,7 @@ export async function joinClass(typed: string, isAnybodyIn: IsAnybodyIn): Promis
 /** The code as it was made, or the name of a room as it was typed. */
 function codeIn(typed: string): string {
   const code = typed.toLowerCase().replace(/[\s-]/g, '').replaceAll('0', 'o')
-  return isCode.test(code) ? code : typed.trim()
+  return isCode(code, 'class') || isCode(code, 'home') ? code : typed.trim()
 }
 
 interface ClassActions {
@@ -98,7 +76,7 @@ const unnamed = /^Tab \d+$/
 /** Called when the user of this tab locks or unlocks the room: from now on, the lock has nothing to do with a lesson. */
 export function rememberLock(locked: boolean, { name }: ShownRoom): void {
   tabStorage.removeItem(LESSON_KEY)
-  if (locked && name !== DEFAULT_ROOM) tabStorage.setItem(CLASS_KEY, name)
+  if (locked && !isSomebodysHome(name)) tabStorage.setItem(CLASS_KEY, name)
   else tabStorage.removeItem(CLASS_KEY)
 }
 

@@ -5,7 +5,7 @@ import { allLessons } from './library/index.ts'
 import { draftsAt } from './place.ts'
 
 const base = new URL('http://localhost:8080/')
-const room = { room: 'lobby', secret: '' }
+const room = { room: '', secret: '' }
 
 it('opens a lesson at a step, with the configuration of the step', () => {
   const { lesson, draft, simulated, problems } = parseUrl(new URL('?lesson=what-non-iid-data-does&step=2', base))

@@ -1,7 +1,7 @@
 import type { ShownLesson } from '../../../cluster/index.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { type Draft, draftOf } from '../../../form/index.ts'
-import { isSteered } from '../../base/state.ts'
+import { isHost, isSteered } from '../../base/state.ts'
 import type { LabState } from '../store.ts'
 import { decodeLesson } from './code.ts'
 import { findLesson } from './library/index.ts'
@@ -28,8 +28,6 @@ export const isForAll = (place: LessonPlace | null, { lesson }: LabState['room']
   place !== null &&
   lesson !== null &&
   (place.code === null ? lesson.code === null && lesson.id === place.lesson.id : lesson.code === place.code)
-
-const isHost = ({ tabs }: LabState['room']) => tabs.some(({ self, host }) => self && host)
 
 /** Whether this tab only follows the lesson that its host shows. If the host unlocks the room, others can use its buttons too. */
 export const followsLesson = ({ lesson, room }: Pick<LabState, 'lesson' | 'room'>): boolean => isForAll(lesson, room) && isSteered(room)

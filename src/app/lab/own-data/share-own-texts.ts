@@ -5,6 +5,7 @@ import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
 import { changeWithUndo, setSimulated } from '../page-actions.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { takeInsight, useInsight } from '../predictions/insight-store.ts'
+import { keepsTo } from '../room/home.ts'
 import { ownTextSettings } from '../run/first-settings.ts'
 import { type LabState, useLab } from '../store.ts'
 import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
@@ -68,7 +69,7 @@ const collects = ({ draft }: LabState) => draft.dataset === ownTextSettings.data
 function follow(state: LabState, before: ShownRoom | null): void {
   const { locked } = state.room
   const collector = collectorIn(state.room, locked)
-  if (collector && !(before && collectorIn(before, locked)) && !collects(state) && isFree(state)) joinIn(collector.name)
+  if (collector && !(before && collectorIn(before, locked)) && !collects(state) && isFree(state) && !keepsTo(state)) joinIn(collector.name)
   // Whoever was alone has simulated workers. From now on, the others bring texts too.
   else if (collects(state) && before?.tabs.length === 1 && state.room.tabs.length > 1 && !isActive(state.run)) setSimulated(false)
 }

@@ -16,7 +16,7 @@ export function openReplay(kept: KeptRun, metrics: MetricsStore, insight: Record
   if (isActive(run)) throw new Error(pastRunTexts.replay.busy)
   const cursor = new ReplayCursor(new Recording(metrics))
   useLab.setState({
-    screen: screen === 'front' ? 'dashboard' : screen,
+    screen: screen === 'teach' ? screen : 'dashboard',
     run: replayedRun(kept),
     metrics: cursor.metrics,
     metricsVersion: metricsVersion + 1,

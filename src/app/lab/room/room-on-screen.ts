@@ -9,7 +9,7 @@ const SHOW_EVERY_MS = 50
 export const canReachOthers = typeof RTCPeerConnection === 'function'
 
 /** Keeps the state of the room in the store up to date. */
-export function keepRoomOnScreen({ room, coordinator }: Tab, place: { name: string; secret: string }): void {
+export function keepRoomOnScreen({ room, coordinator }: Tab, place: Parameters<typeof roomView>[2]): void {
   const showNow = () => {
     const view = roomView(room.getState(), coordinator.getState(), place)
     useLab.setState(({ room: before }) => ({ room: keepEqual(before, view) }))

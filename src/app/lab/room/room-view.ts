@@ -5,7 +5,7 @@ import type { LinkBytes, ShownRoom, ShownTab } from '../../base/state.ts'
 type RoomSnapshot = ReturnType<Room['getState']>
 
 /** The room as the dashboard shows it. */
-export function roomView(room: RoomSnapshot, runs: CoordinatorState, place: { name: string; secret: string }): ShownRoom {
+export function roomView(room: RoomSnapshot, runs: CoordinatorState, place: Pick<ShownRoom, 'name' | 'secret' | 'isHome'>): ShownRoom {
   const { run, assignment, latecomers, classes, lesson, sharedRows, tabs: abouts } = runs
   const coming = new Set(run?.workers.filter((worker) => worker.coming).map(({ id }) => id))
   const places = byPlace(room.tabs, assignment).map(({ id }) => id)
@@ -19,6 +19,8 @@ export function roomView(room: RoomSnapshot, runs: CoordinatorState, place: { na
       largePicturesSeconds = null,
       headless = false,
       row = null,
+      browser = null,
+      keepsTo = null,
     } = abouts.get(tab.id) ?? {}
     return {
       ...tab,
@@ -31,6 +33,8 @@ export function roomView(room: RoomSnapshot, runs: CoordinatorState, place: { na
       largePicturesSeconds,
       headless,
       row,
+      browser: browser === null ? null : tab.self || browser === abouts.get(room.selfId)?.browser ? 'this' : 'other',
+      isOccupied: keepsTo !== null && !tab.self,
       preparing: run?.phase === 'preparing' || coming.has(tab.id) ? preparing : null,
       place: places.indexOf(tab.id),
       sitsOut: assignment.sitOut.includes(tab.id),

@@ -1,4 +1,5 @@
 import type { RefusedEvent } from '../../../engine/index.ts'
+import type { Company } from '../../../p2p/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 export const swarmTexts = {
@@ -58,6 +59,16 @@ export const swarmTexts = {
     lockHint: 'Locked: only the host can control runs',
     onlyHostLocks: 'Only the host can lock the room',
     rename: 'Name of this tab',
+    leave: 'Leave room',
+  },
+  company: {
+    offer({ people, isTraining }: Company) {
+      if (people === 0) return 'Workers without a browser are waiting here. Join them?'
+      const who = ['One person is', 'Two people are', 'Three people are'][people - 1] ?? `${people} people are`
+      return `${who} ${isTraining ? 'training ' : ''}here. Join them?`
+    },
+    join: 'Join them',
+    gone: 'They have left, or are doing something else now.',
   },
   add: {
     title: 'Add a worker',

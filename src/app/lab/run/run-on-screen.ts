@@ -1,4 +1,4 @@
-import type { RunCoordinator, RunState } from '../../../cluster/index.ts'
+import { keepsOut, type RunCoordinator, type RunState } from '../../../cluster/index.ts'
 import { isText, type MetricEvent, type RefusedEvent, type RunConfig } from '../../../engine/index.ts'
 import { draftOf } from '../../../form/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
@@ -6,6 +6,7 @@ import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { takeInsight } from '../predictions/insight-store.ts'
+import { keepsTo } from '../room/home.ts'
 import { keepEqual } from '../room/room-view.ts'
 import { swarmTexts } from '../room/texts.ts'
 import { addToLog, useLab } from '../store.ts'
@@ -40,8 +41,11 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
       onPhase()
     }
   }
+  /** the last run of the room, if a stranger has started it while this tab was doing something else */
+  let ignored: string | null = null
+  const showsRoom = () => !simulated.getState() && ignored === null
   simulated.listen({
-    onState: (state) => show(state ?? runOfRoom(coordinator)),
+    onState: (state) => show(state ?? (ignored === null ? runOfRoom(coordinator) : null)),
     onMetrics: takeMetrics,
     onInsight: takeInsight,
   })
@@ -50,15 +54,19 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
     const isTraining: boolean = isActive(run)
     const begins = isTraining && run?.id !== lastOfRoom
     lastOfRoom = run?.id ?? null
+    const state = useLab.getState()
+    if (!run || run.workers.some(({ id }) => state.room.tabs.some((tab) => tab.self && tab.id === id))) ignored = null
+    else if (begins) ignored = keepsOut({ keepsTo: keepsTo(state) }, run.config.dataset) ? run.id : null
+    if (ignored !== null) return
     // In a locked room, the host's run takes this tab along, whatever it was doing.
     if (begins || (isTraining && participates)) simulated.forget(participates || undefined)
-    if (!simulated.getState()) show(runOfRoom(coordinator))
+    if (showsRoom()) show(runOfRoom(coordinator))
   })
   coordinator.onMetrics((events) => {
-    if (!simulated.getState()) takeMetrics(events)
+    if (showsRoom()) takeMetrics(events)
   })
   coordinator.onHistory((events) => {
-    if (!simulated.getState()) takeHistory(events)
+    if (showsRoom()) takeHistory(events)
   })
 }
 

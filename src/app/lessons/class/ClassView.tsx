@@ -1,4 +1,4 @@
-import { isSteered, type ShownRun, type ShownTab } from '../../base/state.ts'
+import { isHost, isSteered, type ShownRun, type ShownTab } from '../../base/state.ts'
 import { useActions } from '../../lab/actions.ts'
 import './class.css'
 import { Button, Checkbox, Group, Modal, Stack, Tooltip } from '@mantine/core'
@@ -35,7 +35,7 @@ export function ClassView() {
   const [assigning, setAssigning] = useState(false)
   const [pendingOrder, setPendingOrder] = useState<{ id: string; order: TileOrder } | null>(null)
   if (room.phase === 'removed') return <Outside />
-  const host = room.tabs.some(({ self, host }) => self && host)
+  const host = isHost(room)
   const steered = isSteered(room) && !allowed
   const tiles = tilesOf(room, run, metrics)
   const shards = run?.simulation ? [] : (run?.shards ?? [])

@@ -50,8 +50,12 @@ export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): vo
 
 async function takePart(shared: { id: string; code: string | null }, actions: Actions): Promise<void> {
   const place = placeOf({ ...shared, step: 0, trial: 0 })
-  const { lesson, run, screen, room } = useLab.getState()
-  const isElsewhere = isActive(run) || screen === 'teach' || (lesson !== null && lesson.lesson.id !== place?.lesson.id)
+  const { lesson, run, screen, room, replay } = useLab.getState()
+  const isElsewhere =
+    isActive(run) ||
+    screen === 'teach' ||
+    (!lesson && replay?.unasked === false) ||
+    (lesson !== null && lesson.lesson.id !== place?.lesson.id)
   // Whoever is busy with something else is left alone, and so is a tab that sits out.
   if (!place || isElsewhere || room.tabs.some(({ self, sitsOut }) => self && sitsOut)) return
   if (!lesson) openLesson(place.lesson, place.code)

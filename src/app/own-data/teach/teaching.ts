@@ -1,12 +1,14 @@
 import { type RunCoordinator, type Tab, type TaughtClass, trainedIn } from '../../../cluster/index.ts'
 import { messageOf, type RunConfig, type TrainedModel } from '../../../engine/index.ts'
-import { isActive, isSteered, type ShownRun } from '../../base/state.ts'
+import { DEFAULT_ROOM } from '../../../p2p/index.ts'
+import { isActive, isSteered, type ShownRoom, type ShownRun } from '../../base/state.ts'
 import { friendsIn } from '../../lab/own-data/friends.ts'
 import { addPictures, countsOf, ownPicturesFor, useOwnPictures } from '../../lab/own-data/own-pictures.ts'
 import { TabShelf } from '../../lab/own-data/tab-shelf.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { leaveFront, showScreen } from '../../lab/page-actions.ts'
 import { ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
+import { keepsTo } from '../../lab/room/home.ts'
 import type { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { addToLog, type LabState, useLab } from '../../lab/store.ts'
 import { inThread } from '../../lab/threads/job-thread.ts'
@@ -33,7 +35,9 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
 
   const kept = await keptPictures().catch(() => undefined)
   for (const { key, bytes } of kept?.pictures ?? []) addPictures(key, [bytes])
-  if (kept?.room === useLab.getState().room.name) {
+  // Earlier releases led every browser to the lobby.
+  const isHere = ({ name, isHome }: ShownRoom) => kept?.room === name || (isHome && kept?.room === DEFAULT_ROOM)
+  if (kept && isHere(useLab.getState().room)) {
     if (kept.models) bringBackModels(kept.models)
     // Somebody who has never trained would otherwise see the first screen instead of what they have drawn.
     if (kept.classes.length > 0) leaveFront()
@@ -70,7 +74,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     const { room } = state
     if (!hasEntered && room.phase === 'open') {
       hasEntered = true
-      if (kept?.room === room.name && room.classes.length === 0 && room.tabs.length === 1) bringBack(coordinator, kept)
+      if (kept && isHere(room) && room.classes.length === 0 && room.tabs.length === 1) bringBack(coordinator, kept)
     }
     if (room.classes === before) return
     reportSoon()
@@ -83,7 +87,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
       )
     }
     // When somebody begins to teach, the other tabs of the room open “Teach it together” too.
-    if (before.length === 0 && room.classes.length > 0 && isFree(state)) {
+    if (before.length === 0 && room.classes.length > 0 && isFree(state) && !keepsTo(state)) {
       showScreen('teach')
       addToLog('info', teachTexts.begun(room.classes.map(({ name }) => name)))
     }

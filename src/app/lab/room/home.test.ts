@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest'
+import { memberOf, roomWith } from '../../base/state.fixture.ts'
+import { findLesson } from '../lessons/library/index.ts'
+import { useLab } from '../store.ts'
+import { parseUrl } from '../url-state.ts'
+import { keepsTo, newCode, roomOf } from './home.ts'
+
+const browser = () => {
+  const kept = new Map<string, string>()
+  return { getItem: (key: string) => kept.get(key) ?? null, setItem: (key: string, value: string) => void kept.set(key, value) }
+}
+
+const open = (link: string, storage = browser(), own = true) => roomOf(new URL(link), parseUrl(new URL(link)), own, storage)
+
+it('codes of classes have three syllables, and differ', () => {
+  const codes = Array.from({ length: 50 }, () => newCode('class'))
+  for (const code of codes) expect(code).toMatch(/^([b-df-hj-np-tv-z][aeiou]){3}$/)
+  expect(new Set(codes).size).toBeGreaterThan(45)
+})
+
+it('leads each browser to a room of its own, and everything on the server’s computer to the lobby', () => {
+  const ada = browser()
+  const home = open('https://lab.example/', ada)
+  expect(home).toEqual({ room: expect.stringMatching(/^[a-z]{8}$/), secret: '', isHome: true })
+  expect(open('https://lab.example/?steps=5', ada)).toEqual(home)
+  expect(open(`https://lab.example/#room=${home.room}`, ada)).toEqual(home)
+  expect(open(`https://lab.example/#room=${home.room}`)).toEqual({ ...home, isHome: false })
+  expect(open('https://lab.example/').room).not.toBe(home.room)
+  expect(open('http://127.0.0.1:5173/')).toEqual({ room: 'lobby', secret: '', isHome: true })
+  expect(open('https://lab.example/#room=lobby')).toEqual({ room: 'lobby', secret: '', isHome: false })
+})
+
+it('gives the lobby of a PeerServer that others use too a secret, the same for all tabs of a browser', () => {
+  const ada = browser()
+  const home = open('https://pages.example/', ada, false)
+  expect(home).toEqual({ room: 'lobby', secret: expect.stringMatching(/^[0-9a-f]{16}$/), isHome: true })
+  expect(open('https://pages.example/#room=lobby', ada, false)).toEqual(home)
+  expect(open('https://pages.example/', browser(), false).secret).not.toBe(home.secret)
+})
+
+it.each([true, false])('leaves alone what the address names (own PeerServer: %s)', (own) => {
+  expect(open('https://lab.example/#room=class-7', browser(), own)).toEqual({ room: 'class-7', secret: '', isHome: false })
+  expect(open('https://lab.example/#secret=s', browser(), own)).toEqual({ room: 'lobby', secret: 's', isHome: false })
+})
+
+it('keeps a tab that teaches or is in a lesson from strangers, but not from its own browser or its teacher', () => {
+  const room = roomWith([memberOf('a', 0), memberOf('b', 1, { browser: 'other' })])
+  const state = { ...useLab.getInitialState(), room }
+  const lesson = findLesson('assignment-what-federated-learning-costs')
+  const atWork = { ...state, lesson: lesson ? { lesson, step: 0, code: null } : null }
+  expect([keepsTo(state), keepsTo({ ...state, screen: 'teach' }), keepsTo(atWork)]).toEqual([null, 'pictures', 'itself'])
+  expect(keepsTo({ ...atWork, room: roomWith([memberOf('a', 0), memberOf('b', 1)]) })).toBeNull()
+  expect(keepsTo({ ...atWork, room: { ...room, name: 'tedavo' } })).toBeNull()
+})

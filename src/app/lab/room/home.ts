@@ -1,0 +1,124 @@
+/*
+ * The room that the plain address leads to. Each browser has its own, so that its tabs meet by themselves and nobody's page changes when somebody else
+ * opens the address. Others come in with a link or a code, or with a click when the server tells them who is there.
+ */
+
+import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
+import type { Tab } from '../../../cluster/index.ts'
+import { secretStream } from '../../../engine/index.ts'
+import {
+  ANNOUNCE_EVERY_MS,
+  announce,
+  codeLetters,
+  codeSyllables,
+  DEFAULT_ROOM,
+  isSomebodysHome,
+  type Presence,
+} from '../../../p2p/index.ts'
+import { isActive, type ShownRoom } from '../../base/state.ts'
+import { browserStorage, type SmallStorage } from '../../base/storage.ts'
+import { isForAll } from '../lessons/place.ts'
+import { addToLog, type LabState, useLab } from '../store.ts'
+import { type UrlState, writeUrl } from '../url-state.ts'
+import { LOOPBACK } from './invitation.ts'
+import { keepEqual } from './room-view.ts'
+import { swarmTexts } from './texts.ts'
+
+const keys = { home: 'tabswarm-home', secret: 'tabswarm-room-secret', browser: 'tabswarm-browser' }
+
+type RoomPlace = Pick<UrlState, 'room' | 'secret'>
+
+/** A name for a room that is easy to say, hear and type, such as “vulito”. */
+export function newCode(of: keyof typeof codeSyllables, { uniform } = secretStream()): string {
+  const any = (letters: string) => letters[Math.floor(uniform() * letters.length)]
+  return Array.from({ length: codeSyllables[of] }, () => any(codeLetters.consonants) + any(codeLetters.vowels)).join('')
+}
+
+type Kept = Omit<SmallStorage, 'removeItem'>
+
+function keptOrMade(storage: Kept, key: string, make = () => bytesToHex(randomBytes(8))): string {
+  if (!storage.getItem(key)) storage.setItem(key, make())
+  return storage.getItem(key) ?? ''
+}
+
+/**
+ * The room that an address leads to. Everything on the server's own computer shares the lobby, so that scripts with several browsers form a cluster.
+ * On a PeerServer that other sites use too, a code could be guessed, so there a home is the lobby with a secret.
+ * @param own whether the PeerServer is that of these pages
+ */
+export function roomOf(address: URL, asked: RoomPlace, own: boolean, storage: Kept = browserStorage): RoomPlace & { isHome: boolean } {
+  const home = own
+    ? { room: LOOPBACK.test(address.hostname) ? DEFAULT_ROOM : keptOrMade(storage, keys.home, () => newCode('home')), secret: '' }
+    : { room: DEFAULT_ROOM, secret: keptOrMade(storage, keys.secret) }
+  const namesLobby = own && /[?#&]room=lobby(&|#|$)/.test(address.href)
+  const { room, secret } = asked.room === DEFAULT_ROOM && asked.secret === '' && !namesLobby ? home : asked
+  return { room, secret, isHome: room === home.room && secret === home.secret }
+}
+
+/** What a link says about the room if it invites nobody, as one to a lesson or to simulated workers does: nothing about a home. */
+export const unlessHome = ({ name, secret, isHome }: ShownRoom): RoomPlace => (isHome ? { room: '', secret: '' } : { room: name, secret })
+
+/** Loads the page anew, in the room with this name, or at home if it is empty. */
+export function enterRoom(room: string): void {
+  enterLink(writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room, secret: '' }))
+}
+
+export function enterLink(link: URL): void {
+  if (link.origin !== location.origin) return location.assign(link)
+  history.replaceState(null, '', link)
+  location.reload()
+}
+
+/** What a person is doing that a stranger must not interrupt. */
+function occupationOf({ screen, lesson, room, replay, composing, view }: LabState): 'pictures' | 'itself' | null {
+  if (screen === 'teach') return 'pictures'
+  const isInLesson = lesson?.lesson.simulated && !isForAll(lesson, room)
+  return isInLesson || composing || view === 'assignment' || (replay && !replay.unasked) ? 'itself' : null
+}
+
+/** What this tab keeps to while strangers are in its room. Whoever has entered a class, or a room with a name, has chosen to be taken along. */
+export const keepsTo = (state: LabState): ReturnType<typeof occupationOf> =>
+  isSomebodysHome(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other') ? occupationOf(state) : null
+
+/** Tells the room which browser this tab is in, and when it keeps out of what others start. */
+export function keepApart({ coordinator }: Tab): void {
+  coordinator.say({ browser: keptOrMade(browserStorage, keys.browser) })
+  let told: ReturnType<typeof keepsTo> = null
+  useLab.subscribe(() => {
+    const now = keepsTo(useLab.getState())
+    if (now === told) return
+    told = now
+    coordinator.say({ keepsTo: now })
+  })
+}
+
+function doingOf(state: LabState): Presence['doing'] {
+  const { screen, room, draft, run, lesson } = state
+  if (screen === 'front' || room.locked || lesson || room.classes.length > 0 || draft.dataset === 'own-texts' || occupationOf(state))
+    return 'wants no company'
+  return isActive(run) ? 'training' : 'waiting'
+}
+
+/** Tells the server what this tab is doing. A newcomer is told once who else is there; later the page does not change by itself. */
+export function keepAnnounced(address: URL, { room }: Tab): void {
+  const browser = keptOrMade(browserStorage, keys.browser)
+  const say = (doing: Presence['doing']) => announce(address, { tab: room.selfId, browser, room: useLab.getState().room.name, doing })
+  const refresh = async () => {
+    const company = await say(doingOf(useLab.getState()))
+    useLab.setState((state) => ({ company: keepEqual(state.company, company) }))
+    return company
+  }
+  const join = async () => {
+    const company = await refresh()
+    if (company) enterRoom(company.room)
+    else addToLog('warning', swarmTexts.company.gone)
+  }
+  void refresh().then((company) => {
+    const state = useLab.getState()
+    if (!company || !state.room.isHome || state.lesson || state.room.tabs.length > 1) return
+    addToLog('info', swarmTexts.company.offer(company), { label: swarmTexts.company.join, go: () => void join() })
+  })
+  setInterval(refresh, ANNOUNCE_EVERY_MS)
+  useLab.subscribe((state, before) => doingOf(state) !== doingOf(before) && void refresh())
+  window.addEventListener('pagehide', () => void say('leaving'))
+}
