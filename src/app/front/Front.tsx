@@ -1,13 +1,15 @@
+import { Box, Button, Slider } from '@mantine/core'
+import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, UsersRoundIcon } from 'lucide-react'
+import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
+import { ClassDoor, CodeButton } from '../lessons/class/ClassDoor.tsx'
+import { LessonChoice } from '../lessons/LessonMenu.tsx'
 import './front.css'
-import { Button, Slider } from '@mantine/core'
-import { BookOpenIcon, ChartSplineIcon, PlayIcon, SquareIcon, UsersRoundIcon } from 'lucide-react'
 import { type ReactNode, useEffect, useState } from 'react'
 import { headerTexts } from '../base/texts/header.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
 import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
 import { useLab } from '../lab/store.ts'
-import { ClassDoor } from '../lessons/class/ClassDoor.tsx'
 import { Curves } from './Curves.tsx'
 import { type Asked, askedPictures, useDealt, voiceOf } from './dealt.ts'
 import { useLiveRace, useRecording } from './live-race.ts'
@@ -23,7 +25,7 @@ function positionAtFirst(): number {
   return (run && !replay ? positionOf(run.config) : null) ?? 3
 }
 
-/** What those see first who open the address without settings: what the lab is, a race to watch and to start, and three ways on. */
+/** What those see first who open the address without settings: what the lab is, a race to watch and to start, and four ways on. */
 export default function Front() {
   const [position, setPosition] = useState(positionAtFirst)
   const alpha = ALPHAS[position]
@@ -39,6 +41,7 @@ export default function Front() {
       <header>
         <Logo />
         <span>{headerTexts.brand}</span>
+        <CodeButton />
         <SchemeButton />
       </header>
       <h1>
@@ -75,11 +78,20 @@ export default function Front() {
           >
             {live.isActive ? words.stop : words.start}
           </Button>
+          <Box component="p" role="status" mih="1.4em" ta="center" fw={600}>
+            {live.race && !live.isActive && words.again}
+          </Box>
         </div>
       </div>
       <nav className="front-doors">
         <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />
-        <Door icon={<BookOpenIcon />} text={words.lead} go={() => setAsksForClass(true)} />
+        <LessonChoice onOpen={openLesson}>
+          <button type="button">
+            <BookOpenIcon />
+            {words.learn}
+          </button>
+        </LessonChoice>
+        <Door icon={<PresentationIcon />} text={words.lead} go={() => setAsksForClass(true)} />
         <Door icon={<ChartSplineIcon />} text={words.experiment} go={leaveFront} />
       </nav>
       <ClassDoor opened={asksForClass} onClose={() => setAsksForClass(false)} />

@@ -6,7 +6,7 @@ export const front = {
   claim: ['Many tabs learn together.', 'Nobody shows their pictures.'] as const,
   slider: 'How much the workers’ pictures differ',
   even: 'everyone has everything',
-  uneven: 'everyone has something else',
+  uneven: 'everyone has different pictures',
   start: 'Start',
   stop: 'Stop',
   together: 'together',
@@ -18,6 +18,8 @@ export const front = {
   worker: (number: number, things: string) => `Worker ${number} has ${things}`,
   result: (together: string, alone: string) => `Pictures named right: together ${together}, alone ${alone}`,
   teach: 'Teach it your pictures',
+  again: 'Move the slider and race again.',
+  learn: 'Take a lesson',
   lead: 'Lead a class',
   experiment: 'Run experiments',
 }

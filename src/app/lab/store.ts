@@ -54,7 +54,7 @@ export interface LabState {
   trouble: Trouble
   /** null outside of lessons */
   lesson: LessonPlace | null
-  /** shows the controls that the lesson hides, too */
+  /** the form shows all settings, not only the first few or those of the lesson */
   allControls: boolean
   /** a lesson is being written here */
   composing: boolean

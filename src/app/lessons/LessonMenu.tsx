@@ -1,6 +1,8 @@
 import { Button, Menu } from '@mantine/core'
 import { BookOpenIcon } from 'lucide-react'
+import type { ReactElement } from 'react'
 import { allLessons } from '../lab/lessons/library/index.ts'
+import { type Lesson, minutesOf } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { teachTexts } from '../lab/own-data/teach-texts.ts'
@@ -22,7 +24,7 @@ export function LessonMenu() {
         </Button>
       </Menu.Target>
       <Menu.Dropdown className="lesson-menu">
-        <Lessons />
+        <Lessons onOpen={openLesson} />
         <Menu.Divider />
         <Menu.Item onClick={() => showScreen('teach')}>
           <strong>{teachTexts.title}</strong>
@@ -35,16 +37,29 @@ export function LessonMenu() {
   )
 }
 
-function Lessons() {
+/** The lessons of the library behind a button. */
+export function LessonChoice({ onOpen, children }: { onOpen(lesson: Lesson): void; children: ReactElement }) {
+  return (
+    <Menu width={340} middlewares={{ shift: { crossAxis: true, padding: 8 }, flip: false }}>
+      <Menu.Target>{children}</Menu.Target>
+      <Menu.Dropdown className="lesson-menu">
+        <Lessons onOpen={onOpen} />
+      </Menu.Dropdown>
+    </Menu>
+  )
+}
+
+function Lessons({ onOpen }: { onOpen(lesson: Lesson): void }) {
   const open = useLab(({ lesson }) => lesson?.lesson.id)
   return allLessons().map((lesson, i) => (
-    <Menu.Item key={lesson.id} aria-current={lesson.id === open || undefined} onClick={() => openLesson(lesson)}>
+    <Menu.Item key={lesson.id} aria-current={lesson.id === open || undefined} onClick={() => onOpen(lesson)}>
       <strong>
         {i + 1}. <bdi>{lesson.title}</bdi>
       </strong>
       <span className="dim small" dir="auto">
         {lesson.summary}
       </span>
+      <span className="small">{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</span>
     </Menu.Item>
   ))
 }

@@ -1,5 +1,6 @@
 import { isActive, isSteered } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
+import { configsOf, isAssignment, minutesOf } from '../lab/lessons/schema.ts'
 import './lessons.css'
 import { Button, Group, Progress, Stack } from '@mantine/core'
 import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
@@ -7,7 +8,6 @@ import { type RefObject, useEffect, useMemo, useRef } from 'react'
 import { parseRunConfig } from '../../engine/index.ts'
 import { useStart } from '../dashboard/run/Controls.tsx'
 import { followsLesson, isForAll, type LessonPlace, mayLead, shownLessonOf, stepAt } from '../lab/lessons/place.ts'
-import { configsOf, isAssignment } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { type Progress as LessonProgress, progressAt, type Variant } from '../lab/lessons/variants.ts'
 import { chooseTrial, chosenTrial, enterStep, isSimulated, leaveLesson } from '../lab/lessons/visit.ts'
@@ -49,6 +49,8 @@ function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject
   const { lesson, step: index } = place
   const step = stepAt(place)
   const count = lesson.steps.length
+  const isIdle = useLab(({ run }) => !isActive(run))
+  const isDone = isIdle && progress.tried[chosen] === true && progress.next === null
   return (
     <section className="card lesson" aria-label={lessonTexts.lessons.lesson}>
       <header>
@@ -58,6 +60,7 @@ function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject
         </button>
       </header>
       <h2 dir="auto">{lesson.title}</h2>
+      {index === 0 && <p className="dim small">{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</p>}
       <ForAll place={place} />
       <Stack gap={4} className="small">
         <span className="dim">{lessonTexts.lessons.step(index + 1, count)}</span>
@@ -95,7 +98,7 @@ function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject
       )}
       <Questions place={place} />
       {index === count - 1 && lesson.conclusion && <LessonConclusion text={lesson.conclusion} progress={progress} />}
-      {!follows && <StepNavigation place={place} />}
+      {!follows && <StepNavigation place={place} isDone={isDone} />}
     </section>
   )
 }
@@ -161,8 +164,10 @@ function LessonConclusion({ text, progress: { next, missing } }: { text: string;
   )
 }
 
-function StepNavigation({ place }: { place: LessonPlace }) {
+/** @param isDone all runs of the step have been run, so that going on is the main thing to do */
+function StepNavigation({ place, isDone }: { place: LessonPlace; isDone: boolean }) {
   const { step: index } = place
+  const variant = isDone ? 'filled' : 'light'
   const count = place.lesson.steps.length
   return (
     <Group className="lesson-steps" component="nav" justify="space-between" aria-label={lessonTexts.lessons.step(index + 1, count)}>
@@ -170,16 +175,16 @@ function StepNavigation({ place }: { place: LessonPlace }) {
         {lessonTexts.lessons.previous}
       </Button>
       {index < count - 1 ? (
-        <Button variant="light" onClick={() => enterStep({ ...place, step: index + 1 })}>
+        <Button variant={variant} onClick={() => enterStep({ ...place, step: index + 1 })}>
           {lessonTexts.lessons.next}
         </Button>
       ) : isAssignment(place.lesson) ? (
         // Leaving the lesson would also close what is to be handed in.
-        <Button variant="light" onClick={openHandIn}>
+        <Button variant={variant} onClick={openHandIn}>
           {handInTexts.save.title}
         </Button>
       ) : (
-        <Button variant="light" onClick={leaveLesson}>
+        <Button variant={variant} onClick={leaveLesson}>
           {lessonTexts.lessons.finish}
         </Button>
       )}
@@ -241,7 +246,13 @@ function StartButton({ place, chosen, progress: { tried, next } }: { place: Less
           {lessonTexts.lessons.goOn(following.label)}
         </Button>
       )}
-      <Button fullWidth variant={following ? 'default' : 'filled'} leftSection={<PlayIcon />} disabled={!start} onClick={() => start?.()}>
+      <Button
+        fullWidth
+        variant={!active && tried[chosen] ? 'default' : 'filled'}
+        leftSection={<PlayIcon />}
+        disabled={!start}
+        onClick={() => start?.()}
+      >
         {active ? lessonTexts.lessons.running : lessonTexts.lessons.start}
       </Button>
       {!active && hint && <p className="dim">{hint}</p>}

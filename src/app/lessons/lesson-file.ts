@@ -4,7 +4,6 @@ import { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
 import type { LessonInput } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { leaveFront } from '../lab/page-actions.ts'
 import { addToLog } from '../lab/store.ts'
 
 /** Whether this is the kind of file in which the composer saves lessons. */
@@ -21,7 +20,6 @@ export async function openLessonFile(file: File): Promise<void> {
     // The address has to hold the lesson, so that it is still there after a reload.
     const code = encodeLesson(JSON.parse(decodeText(new Uint8Array(await file.arrayBuffer()))))
     openLesson(decodeLesson(code), code)
-    leaveFront()
   } catch (error) {
     addToLog(
       'error',

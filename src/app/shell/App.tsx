@@ -1,5 +1,6 @@
 import { ActionsProvider, type LabActions } from '../lab/actions.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
+import { ClassStart, CodeBar } from '../lessons/class/ClassStart.tsx'
 import { openFiles } from './open-files.ts'
 import './columns.css'
 import { Button } from '@mantine/core'
@@ -23,7 +24,7 @@ import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { useRowsUnderWay } from '../lessons/hand-in/run-rows.ts'
 import { LessonComposer } from '../lessons/LessonComposer.tsx'
 import { LessonPanel } from '../lessons/LessonPanel.tsx'
-import { TeachCard } from '../own-data/teach/TeachCard.tsx'
+import { OwnDataMenu } from '../own-data/OwnDataMenu.tsx'
 import { DashboardPart } from './DashboardPart.tsx'
 import { Footer } from './Footer.tsx'
 import { Header } from './Header.tsx'
@@ -47,12 +48,12 @@ export function App({ actions }: { actions: LabActions }) {
   )
 }
 
-/** The first screen; or the header, then the dashboard or “Teach it together”, then the footer. */
+/** The first screen; or the header, then another screen, then the footer. */
 function Screen({ actions }: { actions: LabActions }) {
   const [area, setArea] = useArea()
   const dropping = useFileDrop(actions)
   const screen = useLab((state) => state.screen)
-  const teaching = screen === 'teach'
+  const isDashboard = screen === 'dashboard'
   if (screen === 'front')
     return (
       <DashboardPart name={headerTexts.brand} way={{ label: teachTexts.close, go: leaveFront }}>
@@ -64,26 +65,31 @@ function Screen({ actions }: { actions: LabActions }) {
     )
   return (
     <div className="app" data-area={area} data-dropping={dropping || undefined}>
-      {!teaching && <SkipButton />}
+      {isDashboard && <SkipButton />}
       <DashboardPart name={pageTexts.failedPart.header}>
         <Header />
+        <CodeBar />
       </DashboardPart>
-      {teaching ? (
+      {screen === 'teach' && (
         <DashboardPart name={teachTexts.title} way={toDashboard}>
           <Suspense fallback={<main className="empty">{pageTexts.views.loading}</main>}>
             <Teach />
           </Suspense>
         </DashboardPart>
-      ) : (
-        <Dashboard area={area} onArea={setArea} />
       )}
+      {screen === 'class' && (
+        <DashboardPart name={pageTexts.views.class} way={toDashboard}>
+          <ClassStart />
+        </DashboardPart>
+      )}
+      {isDashboard && <Dashboard area={area} onArea={setArea} />}
       <DashboardPart name={pageTexts.failedPart.dialogs}>
         <Notices />
         <RemovedDialog />
         <NameDialog />
         <ReachDialog />
       </DashboardPart>
-      {!teaching && (
+      {isDashboard && (
         <DashboardPart name={pageTexts.failedPart.footer}>
           <Footer />
         </DashboardPart>
@@ -122,8 +128,8 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
             <LessonPanel />
           </DashboardPart>
           <DashboardPart name={pageTexts.regions.form}>
-            <TeachCard />
             <RunForm />
+            <OwnDataMenu />
           </DashboardPart>
         </div>
         <div className="column views-column">

@@ -1,5 +1,8 @@
 import { isSteered } from '../base/state.ts'
 import { showScreen } from '../lab/page-actions.ts'
+import { enterRoom } from '../lab/room/home.ts'
+import { swarmTexts } from '../lab/room/texts.ts'
+import { HeaderCode } from '../lessons/class/ClassStart.tsx'
 import './header.css'
 import { Button, UnstyledButton } from '@mantine/core'
 import { useEffect, useRef } from 'react'
@@ -16,14 +19,14 @@ import { useLab } from '../lab/store.ts'
 import { LessonMenu } from '../lessons/LessonMenu.tsx'
 
 export function Header() {
-  const teaching = useLab(({ screen }) => screen === 'teach')
+  const screen = useLab((state) => state.screen)
   const heading = useRef<HTMLHeadingElement>(null)
-  const shown = useRef(teaching)
+  const shown = useRef(screen)
   // The button that opened another screen is gone, and the focus with it. The heading takes the focus, so that the keyboard starts at the top.
   useEffect(() => {
-    if (shown.current !== teaching && document.activeElement === document.body) heading.current?.focus()
-    shown.current = teaching
-  }, [teaching])
+    if (shown.current !== screen && document.activeElement === document.body) heading.current?.focus()
+    shown.current = screen
+  }, [screen])
   return (
     <header className="top">
       <div className="brand">
@@ -36,14 +39,18 @@ export function Header() {
         </div>
       </div>
       {/* “Teach it together” has its own start button. */}
-      {!teaching && (
+      {screen === 'dashboard' && (
         <div className="steering">
           <RunProgress />
           <Controls />
         </div>
       )}
-      {teaching ? <BackButton /> : <LessonMenu />}
-      <SchemeButton />
+      <div className="top-buttons">
+        <HeaderCode />
+        {screen === 'teach' && <BackButton />}
+        {screen === 'dashboard' && <LessonMenu />}
+        <SchemeButton />
+      </div>
     </header>
   )
 }
@@ -62,7 +69,7 @@ function HomeButton() {
 
 function BackButton() {
   return (
-    <Button className="back-button" variant="subtle" color="gray" onClick={() => showScreen('dashboard')}>
+    <Button variant="subtle" color="gray" onClick={() => showScreen('dashboard')}>
       {teachTexts.close}
     </Button>
   )
@@ -87,9 +94,15 @@ function RoomLine() {
             headerTexts.tabCount(count),
             ...(self ? [headerTexts.youAre(self.name)] : []),
             ...(isSteered(room) ? [classTexts.teacherSteers] : []),
+            ...(room.isHome ? [] : ['']),
           ].join(' · ')
         : `${headerTexts.inRoom(room.name)} · ${headerTexts.roomPhase[room.phase]}`}{' '}
       {(room.phase === 'connecting' || room.phase === 'offline') && <WhyButton plain />}
+      {room.phase === 'open' && !room.isHome && (
+        <button type="button" className="plain" onClick={() => enterRoom('')}>
+          {swarmTexts.room.leave}
+        </button>
+      )}
     </p>
   )
 }

@@ -28,12 +28,13 @@ export function Views() {
   const chosen = useLab((state) => state.view)
   const view = names.includes(chosen) ? chosen : 'charts'
   const hasText = useLab(showsText)
+  const step = useLab(({ lesson, run }) => lesson && `${lesson.step} ${run?.id}`)
   const root = useRef<HTMLDivElement>(null)
-  // Recordings are opened from far down a list, but the new view should start at its top.
+  // Recordings are opened from far down a list, but the new view should start at its top, and so should each run of a lesson.
   // biome-ignore lint/correctness/useExhaustiveDependencies: the effect must run when the view changes
   useLayoutEffect(() => {
     root.current?.parentElement?.scrollTo({ top: 0 })
-  }, [view])
+  }, [view, step])
   return (
     <Tabs ref={root} className="views" value={view} onChange={(value) => showView(value as ViewName)} keepMounted={false}>
       <DashboardPart name={pastRunTexts.replay.title}>

@@ -82,7 +82,6 @@ export const clients = {
         'Number of clients among which the images are divided, such as phones, of which a few learn in each round. The workers play them; 0: every worker is a client itself',
       ),
     group: 'Workers',
-    isAdvanced: true,
     wrong: clientIssues,
   },
   clientsPerRound: {
@@ -104,7 +103,6 @@ export const clients = {
       ),
     group: 'Workers',
     label: 'Choose clients among',
-    isAdvanced: true,
     whyIdle: unlessClients,
     wrong: ({ clients, clientsPerRound, candidates, privacy }: Clients & { candidates: number; privacy: { id: string } }) => {
       if (clients === 0 || candidates === 0) return null
@@ -130,7 +128,6 @@ export const clients = {
       ),
     group: 'Workers',
     label: 'Clip clients at',
-    isAdvanced: true,
     whyIdle: (chosen) =>
       unlessClients(chosen) ?? (chosen('privacy.id') === 'noise' ? '--privacy noise has a limit of its own, --privacy-clip' : null),
     idleValues: ['0'],
@@ -140,6 +137,7 @@ export const clients = {
   rounds: {
     schema: z.int().min(0).max(1_000_000).default(0).describe('Number of rounds with clients; replaces the number of steps unless 0'),
     group: 'Workers',
+    isBasic: true,
     whyIdle: unlessClients,
     wrong: ({ clients, rounds }: Clients & { rounds: number }) =>
       clients === 0 && rounds > 0 ? 'allowed: 0 without clients. Take steps or epochs' : null,

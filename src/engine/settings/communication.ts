@@ -34,6 +34,7 @@ export const communication = {
   algorithm: {
     schema: algorithmSchema.prefault({ id: DEFAULT_ALGORITHM }).describe('Learning algorithm'),
     group: 'Communication',
+    isBasic: true,
   },
   compressor: {
     schema: compressorSchema.prefault({ id: 'top-k' }).describe('What is kept of a vector before it is sent'),
@@ -58,7 +59,6 @@ export const communication = {
       ),
     group: 'Communication',
     label: 'Exact averages',
-    isAdvanced: true,
     whyIdle: unlessAlgorithm(({ partners }) => partners === 'everybody', 'computes no exact averages'),
     idleValues: 'any',
   },
@@ -66,7 +66,6 @@ export const communication = {
     schema: z.boolean().default(false).describe('Send dense vectors as 16-bit values instead of 32-bit: half the bytes, slightly rounded'),
     group: 'Communication',
     label: '16-bit values',
-    isAdvanced: true,
     whyIdle: unlessAlgorithm(({ partners }) => partners !== 'nobody', 'sends nothing'),
     idleValues: 'any',
   },
@@ -80,7 +79,6 @@ export const communication = {
     group: 'Communication',
     label: 'Accept old vectors',
     unit: 'rounds',
-    isAdvanced: true,
     whyIdle: unlessAlgorithm(({ onStaleVectors }) => onStaleVectors !== undefined, 'needs the vectors of all from the same round'),
     wrong: ({ maxStaleRounds, topology, ...run }: Method & { maxStaleRounds: number; topology: TopologyName }) => {
       const { title, onStaleVectors } = definitionOf(run)
@@ -96,7 +94,6 @@ export const communication = {
       .default('webrtc')
       .describe('How tabs exchange vectors: over WebRTC, or directly between tabs of the same browser, which is much faster'),
     group: 'Communication',
-    isAdvanced: true,
     isAsked: (_, simulated) => !simulated,
   },
   dropRate: {
@@ -108,7 +105,6 @@ export const communication = {
       .describe('Chance that a gossip message is lost for good; the receiver then uses its own vector instead'),
     group: 'Communication',
     label: 'Messages lost for good',
-    isAdvanced: true,
     whyIdle: unlessAlgorithm(
       ({ partners, compressors }) => partners === 'neighbors' && compressors === 0,
       'cannot do without what others send',
@@ -147,7 +143,6 @@ export const communication = {
       ),
     group: 'Communication',
     label: 'Share that takes part',
-    isAdvanced: true,
     wrong: (run: Sampled & { topology: TopologyName; maxStaleRounds: number }) => participationProblem(run),
   },
   speedRatio: {
@@ -161,7 +156,6 @@ export const communication = {
       ),
     group: 'Communication',
     label: 'Fastest to slowest worker',
-    isAdvanced: true,
     wrong: ({ speedRatio, ...run }: Method & { speedRatio: number }) => {
       if (speedRatio === 1) return null
       const { title, samplesWorkers } = definitionOf(run)
@@ -175,6 +169,7 @@ export const communication = {
   workers: {
     schema: z.int().min(1).max(MOST_WORKERS).default(4).describe('Number of workers; in a room, one for each tab'),
     group: 'Workers',
+    isBasic: true,
     isAsked: (_, simulated) => simulated,
     wrong: ({ workers, ...run }: Method & { workers: number }) => {
       const { title, mostWorkers } = definitionOf(run)

@@ -52,6 +52,7 @@ export const data = {
         'What to learn from. shapes10 is built in; speeches is text, whose classes are the speakers; with own and own-texts, each worker brings its own images or texts and keeps them to itself',
       ),
     group: 'Data',
+    isBasic: true,
     label: 'Data set',
   },
   classNames: {
@@ -107,14 +108,12 @@ export const data = {
     group: 'Data',
     label: 'Training set',
     unit: 'pictures',
-    isAdvanced: true,
   },
   testImages: {
     schema: z.int().min(10).max(MOST_TEST_IMAGES).default(500).describe('Number of test images'),
     group: 'Data',
     label: 'Test set',
     unit: 'pictures',
-    isAdvanced: true,
     whyIdle: (chosen) => (chosen('dataset') === 'own' ? 'of own pictures a fifth is set aside to evaluate on' : null),
     isAsked: (chosen) => !isPositive(chosen('heldOutImages')),
   },
@@ -130,7 +129,6 @@ export const data = {
     group: 'Data',
     label: 'Held-out images',
     unit: 'pictures',
-    isAdvanced: true,
     whyIdle: (chosen) =>
       isShared(chosen) ? null : `of own ${chosen('dataset') === 'own' ? 'pictures a fifth' : 'texts a part'} is set aside to evaluate on`,
     wrong: ({ dataset, trainImages, heldOutImages }: { dataset: string; trainImages: number; heldOutImages: number }) => {
@@ -162,6 +160,7 @@ export const data = {
       .default(0.5)
       .describe('Dirichlet parameter: 100 is nearly even, 0.1 gives each worker only a few classes'),
     group: 'Data',
+    isBasic: true,
     label: 'Dirichlet α',
     isAsked: (chosen) => isShared(chosen) && chosen('partition').startsWith('dirichlet'),
   },
@@ -173,6 +172,7 @@ export const data = {
       .default(2)
       .describe('Number of classes that each worker has, if each has a fixed number. Classes that nobody gets are never learned'),
     group: 'Data',
+    isBasic: true,
     label: 'Classes for each worker',
     isAsked: (chosen) => isShared(chosen) && chosen('partition') === 'classes',
   },
@@ -187,7 +187,6 @@ export const data = {
       ),
     group: 'Data',
     label: 'α of shard sizes',
-    isAdvanced: true,
     isAsked: (chosen) => isShared(chosen) && ['iid', 'dirichlet'].includes(chosen('partition')),
   },
   drawVersion: {
@@ -199,7 +198,6 @@ export const data = {
       ),
     group: 'Data',
     label: 'Drawn as in version',
-    isAdvanced: true,
     whyIdle: (chosen) => {
       const numberOf = (path: string) => readNumber(chosen(path)).value ?? 0
       const [trainImages, heldOutImages, workers, clients, candidates, sizeAlpha] = [
@@ -224,7 +222,6 @@ export const data = {
       .describe('How the images of each worker look different from those of the others, although their classes are the same'),
     group: 'Data',
     label: 'Images look different',
-    isAdvanced: true,
     whyIdle: (chosen) =>
       isText(chosen('dataset')) ? `--dataset ${chosen('dataset')} is text, and has no looks that could differ; allowed: none` : null,
     idleValues: ['none'],
@@ -243,7 +240,6 @@ export const data = {
       ),
     group: 'Data',
     label: 'Secret of the first worker',
-    isAdvanced: true,
     whyIdle: (chosen) =>
       canHoldSecret(chosen('dataset')) ? null : 'only the texts of --dataset speeches can contain a secret; allowed: none',
     idleValues: ['none'],
@@ -260,7 +256,6 @@ export const data = {
       .default(0.1)
       .describe('Share of the first worker’s passages that contain the secret, if there is one'),
     group: 'Data',
-    isAdvanced: true,
     whyIdle: (chosen) =>
       canHoldSecret(chosen('dataset')) && chosen('secret') !== 'none' ? null : 'there is no --secret to put into texts',
   },

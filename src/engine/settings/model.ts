@@ -42,6 +42,7 @@ export const model = {
         'Network to train. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time, with the fast recipe. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text',
       ),
     group: 'Training',
+    isBasic: true,
     wrong: ({ dataset, model }: { dataset: string; model: string }) => {
       if (canLearn(model, dataset)) return null
       return isText(dataset)
@@ -58,7 +59,6 @@ export const model = {
       ),
     group: 'Training',
     label: 'Whiten images',
-    isAdvanced: true,
     whyIdle: unlessImages,
     idleValues: ['false'],
   },
@@ -66,7 +66,6 @@ export const model = {
     schema: z.boolean().default(false).describe('3x3 convolutions begin by passing on what they get, instead of mixing it at random'),
     group: 'Training',
     label: 'Begin as identity',
-    isAdvanced: true,
     whyIdle: unlessImages,
     idleValues: ['false'],
   },

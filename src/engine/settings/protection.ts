@@ -13,7 +13,6 @@ export const protection = {
       .default('none')
       .describe('How some workers misbehave on purpose: they send false numbers, or learn from wrong labels'),
     group: 'Communication',
-    isAdvanced: true,
     wrong: ({ dataset, attack }: { dataset: string; attack: string }) =>
       isText(dataset) && attack === 'wrong-labels'
         ? 'allowed with text: all but wrong-labels. A text has no labels that could be wrong'
@@ -27,13 +26,11 @@ export const protection = {
       .default(1)
       .describe('Number of attackers; they are the last workers. A defence expects as many, even if nobody attacks'),
     group: 'Communication',
-    isAdvanced: true,
     isAsked: (chosen) => chosen('attack') !== 'none' || chosen('defence') !== 'none',
   },
   defence: {
     schema: z.enum(defenceNames).default('none').describe('How workers combine messages, so that a few false ones cannot do much harm'),
     group: 'Communication',
-    isAdvanced: true,
     wrong: (run: Defended) => attackIssues(run),
   },
   defendAgainst: {
@@ -45,7 +42,6 @@ export const protection = {
       ),
     group: 'Communication',
     label: 'Defend against',
-    isAdvanced: true,
     // Only settings of earlier versions have the other choice.
     isAsked: (chosen) => chosen('defence') !== 'none' && chosen('defendAgainst') !== 'attackers',
   },

@@ -21,8 +21,7 @@ export type Chosen = (path: string) => string
  *     shift: {
  *       schema: z.enum(shiftNames).default('none').describe('How the images of each worker look different …'),
  *       label: 'Images look different',
- *       isAdvanced: true,
- *       whyIdle: (chosen) => (isText(chosen('dataset')) ? 'texts have no looks that could differ; allowed: none' : null),
+ *    *       whyIdle: (chosen) => (isText(chosen('dataset')) ? 'texts have no looks that could differ; allowed: none' : null),
  *       wrong: ({ dataset, shift }: { dataset: string; shift: string }) => …
  *     }
  */
@@ -34,8 +33,8 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   label?: string
   /** what a number counts, where the label does not say it */
   unit?: string
-  /** whether the form shows it on demand only */
-  isAdvanced?: boolean
+  /** the form shows it at once; all others are behind “Advanced” */
+  isBasic?: boolean
   /** Why runs with these choices have no use for it; null if they have. The form then leaves it out, and its flag is refused with this reason. */
   whyIdle?(chosen: Chosen): string | null
   /** What its flag may say even where it is idle: the value that such runs have anyway, or anything, so that one command can be tried with many methods. */

@@ -58,6 +58,7 @@ export const training = {
       .default(200)
       .describe('Gradient steps for each worker, or for the fastest if their speeds differ'),
     group: 'Training',
+    isBasic: true,
     label: 'Steps per worker',
     isAsked: (chosen) => !isPositive(chosen('epochs')) && !isPositive(chosen('rounds')),
     wrong: (run: Length & { privacy: { id: string } }) => {
@@ -74,7 +75,6 @@ export const training = {
       .default(0)
       .describe('How many times each worker goes through its training images; replaces the number of steps unless 0'),
     group: 'Training',
-    isAdvanced: true,
     wrong: (run: Length) => (stepsOf(run) > MOST_STEPS ? `these are ${stepsOf(run)} steps, and at most ${MOST_STEPS} are allowed` : null),
   },
   batchSize: {
@@ -93,7 +93,6 @@ export const training = {
       ),
     group: 'Training',
     label: 'Local optimizer',
-    isAdvanced: true,
     whyIdle: unlessAlgorithm(
       ({ takesOptimizer }) => takesOptimizer === true,
       'has a momentum or correction of its own, which is made for sgd',
@@ -115,14 +114,12 @@ export const training = {
       ),
     group: 'Training',
     label: 'Rate schedule',
-    isAdvanced: true,
   },
   warmupEpochs: {
     schema: z.number().min(0).max(1_000).default(0).describe('Epochs at the start over which the learning rate rises linearly'),
     group: 'Training',
     label: 'Warm-up',
     unit: 'epochs',
-    isAdvanced: true,
   },
   warmupSteps: {
     schema: z
@@ -134,7 +131,6 @@ export const training = {
     group: 'Training',
     label: 'Warm-up in steps',
     unit: 'steps',
-    isAdvanced: true,
   },
   labelSmoothing: {
     schema: z
@@ -146,7 +142,6 @@ export const training = {
         'Share of each label that is divided among all classes, so that a network never becomes quite sure. 0.1 or 0.2 often improves the accuracy',
       ),
     group: 'Training',
-    isAdvanced: true,
     whyIdle: unlessImages,
     idleValues: ['0'],
   },
@@ -160,7 +155,6 @@ export const training = {
     group: 'Training',
     label: 'Speed of biases',
     unit: 'times',
-    isAdvanced: true,
     whyIdle: (chosen) =>
       unlessImages(chosen) ??
       (['sgd', 'momentum'].includes(chosen('optimizer.id'))
@@ -179,7 +173,6 @@ export const training = {
       ),
     group: 'Training',
     label: 'Clip gradients at',
-    isAdvanced: true,
   },
   weightDecay: {
     schema: z
@@ -189,13 +182,11 @@ export const training = {
       .default(1e-4)
       .describe('L2 regularization added to every gradient. AdamW shrinks the model itself instead, usually by 0.01 or more'),
     group: 'Training',
-    isAdvanced: true,
   },
   augment: {
     schema: z.boolean().default(true).describe('Random crop with padding 4 and horizontal flip; digits are only cropped'),
     group: 'Data',
     label: 'Crop and flip',
-    isAdvanced: true,
     whyIdle: (chosen) =>
       isText(chosen('dataset')) ? `--dataset ${chosen('dataset')} is text, which is neither cropped nor mirrored; allowed: false` : null,
     idleValues: ['false'],
@@ -205,7 +196,6 @@ export const training = {
     group: 'Data',
     label: 'Crop by',
     unit: 'pixels',
-    isAdvanced: true,
     whyIdle: unlessAugmented,
     idleValues: 'any',
   },
@@ -218,7 +208,6 @@ export const training = {
       ),
     group: 'Data',
     label: 'Beyond the edge',
-    isAdvanced: true,
     whyIdle: unlessAugmented,
     idleValues: 'any',
   },
@@ -230,7 +219,6 @@ export const training = {
         'Which images are mirrored. random: each with every second chance. alternate: each in every second epoch, so that no two in a row are the same',
       ),
     group: 'Data',
-    isAdvanced: true,
     whyIdle: unlessAugmented,
     idleValues: 'any',
   },
@@ -248,7 +236,6 @@ export const training = {
       ),
     group: 'Training',
     label: 'Views of a test image',
-    isAdvanced: true,
     whyIdle: unlessImages,
     idleValues: ['1'],
   },
@@ -260,7 +247,6 @@ export const training = {
         'Postpone evaluations to the end of a round, when workers have just exchanged. Evaluations more frequent than rounds also happen inside them',
       ),
     group: 'Training',
-    isAdvanced: true,
   },
   evaluateAveraged: {
     schema: z
@@ -280,7 +266,6 @@ export const training = {
       .default(42)
       .describe('Determines every random choice'),
     group: 'Training',
-    isAdvanced: true,
   },
   backend: {
     schema: z
@@ -290,6 +275,5 @@ export const training = {
         'What does the computing; auto uses the compiled engine: wgsl if there is a graphics card with WebGPU, otherwise simd on the CPU. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every graphics card',
       ),
     group: 'Training',
-    isAdvanced: true,
   },
 } satisfies Record<string, Setting>

@@ -1,3 +1,4 @@
+import { stepAt } from '../../lab/lessons/place.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
 import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
@@ -33,27 +34,33 @@ import { OwnPart } from '../shards/OwnPart.tsx'
 import { Shards } from '../shards/Shards.tsx'
 import { Numbers } from './Numbers.tsx'
 
-/** The charts and the latest numbers, over a common x axis. Each earlier run adds one line to the lines of the current run. */
+/** The charts and the latest numbers, over a common x axis. Accuracy and bytes come first, or what a lesson speaks of. Each earlier run adds one line to the lines of the current run. */
 export function Charts() {
   const workers = useWorkerLines()
   // What has been trained decides about the charts, and the next run only if there is nothing else to draw.
   const hasText = useLab(({ run, earlier, draft }) => isText((run?.config ?? earlier[0]?.config ?? draft).dataset))
   const earlier = useEarlierRuns(hasText)
   const hasMany = useLab(({ run }) => run !== null && hasClients(run.config))
-  const charts = useMemo(() => chartsFor(hasText, hasMany), [hasText, hasMany])
+  const watched = useLab(({ lesson }) => (lesson ? stepAt(lesson).charts : undefined))
+  const charts = useMemo(() => {
+    const all = chartsFor(hasText, hasMany)
+    return [...new Set([...(watched ?? []).flatMap((name) => all.filter((chart) => chart.name === name)), ...all])]
+  }, [hasText, hasMany, watched])
   const { intro } = hasText ? chartTexts.ofText : chartTexts
+  const drawn = charts.map((chart, i) => (
+    <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 ? intro : undefined} />
+  ))
   return (
     <Stack className="charts" gap={10}>
       <Conclusion />
+      <div className="chart-grid">{drawn.slice(0, 2)}</div>
+      <EarlierRuns runs={earlier} />
+      <ChartBar workers={workers} />
       <TakeAlong />
       <OwnPart />
       <Shards />
-      <ChartBar workers={workers} />
-      <EarlierRuns runs={earlier} />
       <div className="chart-grid">
-        {charts.map((chart, i) => (
-          <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 ? intro : undefined} />
-        ))}
+        {drawn.slice(2)}
         <Numbers />
       </div>
     </Stack>

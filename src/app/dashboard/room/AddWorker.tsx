@@ -71,7 +71,7 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
 const showsSimulation = ({ simulated, draft, run }: LabState) => simulated && (run !== null || !isGreeting(draft))
 
 /** A link with the form's settings: to this room and its tabs, or to simulated workers, for which nobody has to come here. */
-export function useRoomLink(simulated: boolean): string {
+function useRoomLink(simulated: boolean): string {
   const room = useLab((state) => state.room)
   const draft = useLab((state) => state.draft)
   const place = simulated ? unlessHome(room) : { room: room.name, secret: room.secret }
@@ -96,36 +96,32 @@ function SimulateButton() {
 }
 
 /** A code to scan and an address for other devices, or why they cannot reach this room. */
-export function DeviceCode({ link }: { link: string }) {
+function DeviceCode({ link }: { link: string }) {
   const address = useLab((state) => state.meeting.address)
   const invitation = invitationTo(new URL(link), address)
-  return invitation ? <Code invitation={invitation} /> : <OnlyHere />
-}
-
-function OnlyHere() {
-  const command = useLab((state) => state.meeting.command)
-  return (
-    <Stack className="small" gap={6} mt={10} ref={intoView}>
-      <p>{swarmTexts.add.onlyHere(location.host)}</p>
-      <p>
-        {swarmTexts.add.startLan} <code>{command ?? 'npm start --'} --lan</code>
-      </p>
-    </Stack>
-  )
-}
-
-function Code({ invitation: { url, secure } }: { invitation: Invitation }) {
-  const { through, address } = useLab((state) => state.meeting)
-  // The server names its address only if it has made its own certificate.
-  const own = address === undefined ? null : swarmTexts.add.ownCertificate(url.hostname)
-  const note = through !== null ? swarmTexts.add.through(through) : secure ? own : swarmTexts.add.plainHttp
   return (
     <Stack className="small" gap={6} mt={10} align="center" ref={intoView}>
-      <QrCode text={url.href} label={swarmTexts.add.code(url.href)} />
-      <a href={url.href}>{url.href}</a>
-      {note && <p>{note}</p>}
+      {invitation && <QrCode text={invitation.url.href} />}
+      {invitation && <a href={invitation.url.href}>{invitation.url.href}</a>}
+      <DeviceNote invitation={invitation} />
     </Stack>
   )
+}
+
+/** What people with other devices need to know about an invitation, or why there is none. */
+export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
+  const { through, address, command } = useLab((state) => state.meeting)
+  const { add } = swarmTexts
+  if (!invitation)
+    return (
+      <p className="small">
+        {add.onlyHere(location.host)} {add.startLan} <code>{command ?? 'npm start --'} --lan</code>
+      </p>
+    )
+  // The server names its address only if it has made its own certificate.
+  const own = address === undefined ? null : add.ownCertificate(invitation.url.hostname)
+  const note = through !== null ? add.through(through) : invitation.secure ? own : add.plainHttp
+  return note && <p className="small">{note}</p>
 }
 
 const intoView = (element: HTMLElement | null) => element?.scrollIntoView({ block: 'nearest' })
@@ -134,10 +130,10 @@ const intoView = (element: HTMLElement | null) => element?.scrollIntoView({ bloc
 const QUIET_ZONE = 4
 
 /** Draws a text as a QR code. */
-function QrCode({ text, label }: { text: string; label: string }) {
+export function QrCode({ text }: { text: string }) {
   const { size, path } = useMemo(() => draw(text), [text])
   return (
-    <svg className="qr-code" viewBox={`0 0 ${size} ${size}`} shapeRendering="crispEdges" role="img" aria-label={label}>
+    <svg className="qr-code" viewBox={`0 0 ${size} ${size}`} shapeRendering="crispEdges" role="img" aria-label={swarmTexts.add.code(text)}>
       <path d={path} fill="currentColor" />
     </svg>
   )

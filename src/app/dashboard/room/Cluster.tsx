@@ -1,11 +1,11 @@
 import type { SimulationState } from '../../../cluster/index.ts'
+import { isAttacker, isOnGpu } from '../../../engine/index.ts'
 import { isSteered, type ShownRun } from '../../base/state.ts'
 import { headerTexts, stageText } from '../../base/texts/header.ts'
 import { useActions } from '../../lab/actions.ts'
 import './cluster.css'
 import { NativeSelect, Progress, Stack, UnstyledButton } from '@mantine/core'
 import { memo, useEffect, useId, useRef, useState } from 'react'
-import { isOnGpu } from '../../../engine/index.ts'
 import { findingOf } from '../../base/reach.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -23,10 +23,7 @@ import { reachTexts } from './reach-words.ts'
 import { TabRow } from './TabRow.tsx'
 import { WhyButton } from './WhyButton.tsx'
 
-/** With more simulated workers than this, the rest is folded away, because they are all alike. */
-const FEW = 8
-
-/** The room's tabs and the run's workers: rank, name, backend, speed, and what each is doing. */
+/** The room's tabs, and what each is doing. Ranks, engines and simulated workers, which the topology draws already, are for those who ask. */
 export function Cluster() {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
@@ -43,8 +40,8 @@ export function Cluster() {
   const all = participants(room, run, planned).filter(({ simulated }) => run || !simulated)
   const workers = all.filter(({ rank }) => rank !== null)
   const [expanded, setExpanded] = useState(false)
-  const many = run?.simulation && workers.length > FEW
-  const shown = many && !expanded ? [...workers.slice(0, FEW), ...all.slice(workers.length)] : all
+  const standsOut = (rank: number) => run && (isAttacker(run.config, rank) || metrics.refusalOf(rank))
+  const shown = all.filter(({ simulated, rank }) => expanded || !simulated || (rank !== null && standsOut(rank)))
   return (
     <Card
       title={swarmTexts.title}
@@ -57,7 +54,7 @@ export function Cluster() {
           {message} <WhyButton plain />
         </p>
       )}
-      {run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />}
+      {run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} detailed={expanded} />}
       <Stack component="ul" gap={8} mt={8}>
         {shown.map((participant) => (
           <TabRow
@@ -65,15 +62,14 @@ export function Cluster() {
             participant={participant}
             run={run}
             metrics={metrics}
+            detailed={expanded}
             waiting={waitingText(participant, run, metrics, workers)}
           />
         ))}
       </Stack>
-      {many && (
-        <UnstyledButton className="more" aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>
-          {expanded ? swarmTexts.fewerWorkers(FEW) : swarmTexts.allWorkers(workers.length)}
-        </UnstyledButton>
-      )}
+      <UnstyledButton className="more" aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>
+        {swarmTexts.details}
+      </UnstyledButton>
       <AddWorker />
       {!message && <WhyButton />}
       {!run?.simulation && !steered && <Misbehave />}
@@ -88,13 +84,21 @@ function waitingText({ rank, lost }: Participant, run: ShownRun | null, metrics:
 }
 
 /** What all simulated workers of the run or recording on screen have in common. */
-function SimulationNote({ simulation: { backend, preparing }, recorded }: { simulation: SimulationState; recorded: boolean }) {
+function SimulationNote({
+  simulation: { backend, preparing },
+  recorded,
+  detailed,
+}: {
+  simulation: SimulationState
+  recorded: boolean
+  detailed: boolean
+}) {
   // A graphics card does the work of all cores.
   const cores = useLab((state) => (backend && isOnGpu(backend.name) ? null : state.coresInUse))
   return (
     <Stack gap={4} mt={6} className="small">
       <p>{recorded ? pastRunTexts.replay.simulationNote : swarmTexts.simulationNote(cores === null ? null : swarmTexts.cores(cores))}</p>
-      {backend && <BackendLine backend={backend} />}
+      {detailed && backend && <BackendLine backend={backend} />}
       {preparing && <Progress size={3} value={100 * preparing.fraction} aria-label={stageText(preparing.stage)} />}
     </Stack>
   )

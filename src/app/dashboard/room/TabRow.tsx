@@ -29,10 +29,12 @@ interface RowProps {
   run: ShownRun | null
   metrics: MetricsStore
   waiting: string | null
+  /** with its rank, and what it computes with */
+  detailed: boolean
 }
 
 /** A worker or a tab, with its rank, name, backend, speed, and what it is doing. */
-export function TabRow({ participant, run, metrics, waiting }: RowProps) {
+export function TabRow({ participant, run, metrics, waiting, detailed }: RowProps) {
   const { rank, name, tab, lost, simulated } = participant
   const rateText = useRateText()
   const worker = rank === null || !run ? undefined : metrics.workers.get(rank)
@@ -65,14 +67,14 @@ export function TabRow({ participant, run, metrics, waiting }: RowProps) {
         }
         place={
           <span className="tile-rank">
-            {rank !== null ? classTexts.rank(rank) : isActive(run) && !run.simulation ? classTexts.watching : ''}
+            {rank !== null ? detailed && classTexts.rank(rank) : isActive(run) && !run.simulation ? classTexts.watching : ''}
           </span>
         }
         status={status}
         figures={numbers.join(' · ')}
       />
       {refusal && <p className="status lost">{swarmTexts.refused.status(swarmTexts.refused.reasons[refusal.reason])}</p>}
-      {tab?.backend && (
+      {detailed && tab?.backend && (
         <Group gap={8} wrap="nowrap" className="small">
           <BackendLine backend={tab.backend} cores={tab.self ? cores : null} />
           {tab.self && (
@@ -82,7 +84,7 @@ export function TabRow({ participant, run, metrics, waiting }: RowProps) {
           )}
         </Group>
       )}
-      {tab?.self && tab.backend && <GpuAdvice backend={tab.backend} />}
+      {detailed && tab?.self && tab.backend && <GpuAdvice backend={tab.backend} />}
       {tab?.preparing && tab.preparing.fraction < 1 && (
         <Progress size={3} value={tab.preparing.fraction * 100} aria-label={`${name}: ${stageText(tab.preparing.stage)}`} />
       )}

@@ -1,8 +1,6 @@
 import { Box } from '@mantine/core'
-import { spectralGapName } from '../../record/charts/texts.ts'
 import './topology.css'
 import { useEffect, useMemo, useRef, useState } from 'react'
-import { spectralGapOf } from '../../../cluster/index.ts'
 import { exchangeGraph, isChanging, partnersOf, type RunConfig } from '../../../engine/index.ts'
 import { totalBytes } from '../../../p2p/index.ts'
 import { formatBytes, formatNumber, isolated } from '../../base/format.ts'
@@ -59,11 +57,7 @@ export function Topology() {
   const links = edges.map(([i, j]) => describeLink(workers, i, j, ownLinks, shownRun, metrics))
   const shown = links.find((link) => link.key === pointed)
   return (
-    <Card
-      title={swarmTexts.topology}
-      help={swarmTexts.cardHelp.topology}
-      unit={[label, different ? swarmTexts.nextRun : gapText(shownRun)].filter(Boolean).join(' · ')}
-    >
+    <Card title={swarmTexts.topology} help={swarmTexts.cardHelp.topology} unit={different ? `${label} · ${swarmTexts.nextRun}` : label}>
       {workers.length === 0 ? (
         <p className="empty">{pageTexts.empty.topology}</p>
       ) : (
@@ -144,12 +138,6 @@ function waySentence(run: ShownRun | null, links: LinkBytes[], metrics: MetricsS
 const linkKey = (i: number, j: number) => `${i} ${j}`
 
 /** Empty unless neighbors gossip: an exact average reaches every worker at once. */
-function gapText(run: ShownRun | null): string {
-  // The gap belongs to the graph of all workers that started the run.
-  if (!run || run.workers.some(({ lost }) => lost) || partnersOf(run.config) !== 'neighbors') return ''
-  const gap = spectralGapOf(run.config)
-  return gap === null ? '' : `${spectralGapName(run)} ${formatNumber(gap)}`
-}
 
 function exchangeLabel(config: RunConfig): string {
   const graph = exchangeGraph(config)

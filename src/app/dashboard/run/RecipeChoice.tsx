@@ -13,7 +13,7 @@ export function RecipeChoice() {
   const draft = useLab((state) => state.draft)
   if (isText(draft.dataset)) return null
   return (
-    <div className="recipe field row">
+    <div className="field wide row">
       <Choice
         label={words.label}
         options={words.options}

@@ -1,8 +1,9 @@
+import { Button, Group, Progress, Stack } from '@mantine/core'
+import { ChevronDownIcon, ChevronUpIcon } from 'lucide-react'
+import { useEffect, useMemo } from 'react'
 import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
 import './form.css'
-import { Collapse, Group, Progress, Stack, UnstyledButton } from '@mantine/core'
-import { useId, useMemo, useState } from 'react'
-import { datasetFormats, findAlgorithm, groupNames, isFormatName, isText, publishedFilesOf, settings } from '../../../engine/index.ts'
+import { datasetFormats, findAlgorithm, groupNames, isFormatName, publishedFilesOf, settings } from '../../../engine/index.ts'
 import {
   activeFields,
   allFields,
@@ -13,11 +14,9 @@ import {
   isAsked,
   issueText,
   runFields,
-  variantFields,
-  whyIdle,
 } from '../../../form/index.ts'
 import { isActive } from '../../base/state.ts'
-import { fieldLabel, inPassages } from '../../base/texts/index.ts'
+import { fieldLabel } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
@@ -25,7 +24,6 @@ import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import type { ControlName } from '../../lab/lessons/schema.ts'
 import { lessonTexts } from '../../lab/lessons/texts.ts'
-import { shownControls } from '../../lab/lessons/visit.ts'
 import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
@@ -33,13 +31,26 @@ import { methodTexts } from '../method/texts.ts'
 import { FieldInput } from './FieldInput.tsx'
 import { RecipeChoice } from './RecipeChoice.tsx'
 
-/** The form for the next run, generated from the run schema. */
+/** The form for the next run, generated from the run schema: a few settings, or those of the lesson, and all others on demand. */
 export function RunForm() {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
   const tabs = useLab(tabWorkers)
+  const controls = useLab(({ lesson }) => lesson?.lesson.controls)
   const { issues } = useMemo(() => checkRun(draft, tabs), [draft, tabs])
   const unplaced = Object.entries(issues).filter(([path]) => !knownPaths.has(path) || !isAsked(path, draft, simulated))
+  const fields = activeFields(draft).filter(({ path }) => isAsked(path, draft, simulated))
+  const isFirst = ({ path }: FieldSpec) =>
+    controls?.includes(settingNameOf(path)) ?? (settings[settingNameOf(path)].isBasic && /^\w+(\.id|\.rule)?$/.test(path))
+  const asksWhere = controls?.includes('where') ?? true
+  const others = fields.filter((field) => !isFirst(field))
+  const entry = (field: FieldSpec) => <Field key={field.path} field={field} draft={draft} issue={issues[field.path]} />
+  const isWrong = others.some(({ path }) => issues[path])
+  const isOpen = useLab((state) => state.allControls) || isWrong
+  // They stay open, so that a field does not vanish while somebody corrects it.
+  useEffect(() => void (isWrong && showAllControls(true)), [isWrong])
+  const changed = others.filter((field) => String(fieldValue(draft, field)) !== String(field.initial)).length
+  const { allControls, fewControls } = lessonTexts.lessons
   return (
     <form className="run-form" aria-label={pageTexts.regions.form} onSubmit={(event) => event.preventDefault()}>
       <UrlProblems />
@@ -49,13 +60,37 @@ export function RunForm() {
           {fieldLabel(path)}: {fieldAdvice(path, message)}
         </p>
       ))}
-      {groupNames.map((group) => (
-        <FieldGroup key={group} group={group} draft={draft} simulated={simulated} issues={issues} />
-      ))}
-      <HiddenControls />
+      <div className="fields">
+        {asksWhere && <WhereToRun />}
+        {fields.filter(isFirst).map(entry)}
+      </div>
+      <Datasets />
+      <Button
+        variant="default"
+        my={10}
+        rightSection={isOpen ? <ChevronUpIcon /> : <ChevronDownIcon />}
+        aria-expanded={isOpen}
+        onClick={() => showAllControls(!isOpen)}
+      >
+        {controls ? (isOpen ? fewControls : allControls) : runTexts.advanced(changed)}
+      </Button>
+      {isOpen &&
+        groupNames.map((group) => (
+          <fieldset key={group}>
+            <legend className="caption">{group}</legend>
+            <div className="fields">
+              {group === 'Workers' && !asksWhere && <WhereToRun />}
+              {group === 'Workers' && <Cores />}
+              {group === 'Training' && <RecipeChoice />}
+              {others.filter(({ path }) => settings[settingNameOf(path)].group === group).map(entry)}
+            </div>
+          </fieldset>
+        ))}
     </form>
   )
 }
+
+const settingNameOf = (path: string) => path.split('.')[0] as ControlName
 
 const knownPaths = new Set(allFields(runFields).map(({ path }) => path))
 
@@ -82,88 +117,18 @@ function ForLater() {
   )
 }
 
-interface FieldGroupProps {
-  group: (typeof groupNames)[number]
-  draft: Draft
-  simulated: boolean
-  issues: Record<string, string>
-}
-
-function FieldGroup({ group, draft, simulated, issues }: FieldGroupProps) {
-  const [open, setOpen] = useState(false)
-  const id = useId()
-  // For text, the field of the model offers other models.
-  const active = new Map(activeFields(draft).map((field) => [field.path, field]))
-  const controls = useLab(shownControls)
-  const isShown = (name: ControlName) => controls === null || controls.includes(name)
-  const fields = runFields
-    .flatMap(({ path }) => active.get(path) ?? [])
-    .filter(
-      ({ path }) =>
-        settingOf({ path }).group === group &&
-        isAsked(path, draft, simulated) &&
-        // Invalid fields are always shown, so that the user can correct them.
-        (isShown(path.split('.')[0] as ControlName) || issues[path]),
-    )
-  const where = group === 'Workers' && isShown('where')
-  const main = fields.filter((field) => !settingOf(field).isAdvanced)
-  const advanced = fields.filter((field) => settingOf(field).isAdvanced)
-  const show = open || advanced.some((field) => issues[field.path])
-  if (fields.length === 0 && !where) return null
-  const entry = (field: FieldSpec) => <Field key={field.path} field={field} draft={draft} issues={issues} />
-  return (
-    <fieldset>
-      <legend className="caption">{group}</legend>
-      {where && <WhereToRun />}
-      {group === 'Training' && isShown('model') && <RecipeChoice />}
-      {main.length > 0 && <div className="fields">{main.map(entry)}</div>}
-      {group === 'Data' && isShown('dataset') && <Datasets />}
-      {advanced.length > 0 && (
-        <>
-          <UnstyledButton className="more" aria-expanded={show} aria-controls={id} onClick={() => setOpen(!open)}>
-            {show ? runTexts.less : inPassages(runTexts.more(advanced.map((field) => fieldLabel(field.path))), isText(draft.dataset))}
-          </UnstyledButton>
-          <Collapse expanded={show} keepMounted={false} id={id}>
-            <div className="fields">{advanced.map(entry)}</div>
-          </Collapse>
-        </>
-      )}
-    </fieldset>
-  )
-}
-
-const settingOf = ({ path }: Pick<FieldSpec, 'path'>) => settings[path.split('.')[0]]
-
-/** In a lesson that hides controls, a button that shows all of them. */
-function HiddenControls() {
-  const hides = useLab(({ lesson }) => lesson?.lesson.controls !== undefined)
-  const all = useLab((state) => state.allControls)
-  if (!hides) return null
-  return (
-    <UnstyledButton className="more" aria-pressed={all} onClick={() => showAllControls(!all)}>
-      {all ? lessonTexts.lessons.fewControls : lessonTexts.lessons.allControls}
-    </UnstyledButton>
-  )
-}
-
-function Field({ field, draft, issues }: { field: FieldSpec; draft: Draft; issues: Record<string, string> }) {
+function Field({ field, draft, issue }: { field: FieldSpec; draft: Draft; issue?: string }) {
   const value = fieldValue(draft, field)
-  if (field.kind !== 'variant') return <FieldInput field={field} value={value} issue={issues[field.path]} />
-  const algorithm = findAlgorithm({ id: String(value), rule: String(draft['algorithm.rule'] ?? '') })
+  const algorithm = field.path === 'algorithm.id' && findAlgorithm({ id: String(value), rule: String(draft['algorithm.rule'] ?? '') })
   return (
     <>
-      <FieldInput field={field} value={value} issue={issues[field.path]} />
+      <FieldInput field={field} value={value} issue={issue} />
       {algorithm && (
         <p className="wide small">
           <strong>{methodTexts.sent}</strong> {Number(draft.clients) > 0 ? methodTexts.sentByClients : algorithm.whatIsSent}{' '}
           <span className="dim">{algorithm.source}</span>
         </p>
       )}
-      {variantFields(field, draft)
-        .filter(({ path }) => whyIdle(path, draft) === null)
-        .map((inner) => (
-          <Field key={inner.path} field={inner} draft={draft} issues={issues} />
-        ))}
     </>
   )
 }
@@ -171,35 +136,37 @@ function Field({ field, draft, issues }: { field: FieldSpec; draft: Draft; issue
 /** Chooses the workers of the next run: the room's tabs, or simulated ones in this tab. */
 function WhereToRun() {
   const simulated = useLab((state) => state.simulated)
+  const { label, tabs, help } = runTexts.where
+  return (
+    <div className="field wide row">
+      <Choice
+        label={label}
+        options={{ tabs, simulated: runTexts.where.simulated }}
+        value={simulated ? 'simulated' : 'tabs'}
+        onChange={(value) => setSimulated(value === 'simulated')}
+      />
+      <HelpMark label={label} help={help} />
+    </div>
+  )
+}
+
+function Cores() {
   const cores = useLab((state) => state.cores)
   const most = navigator.hardwareConcurrency || 1
+  if (most === 1) return null
   return (
-    <Stack className="where-to-run" gap={8} mb={2}>
-      <div className="field row">
-        <Choice
-          label={runTexts.where.label}
-          options={{ tabs: runTexts.where.tabs, simulated: runTexts.where.simulated }}
-          value={simulated ? 'simulated' : 'tabs'}
-          onChange={(value) => setSimulated(value === 'simulated')}
-        />
-        <HelpMark label={runTexts.where.label} help={runTexts.where.help} />
-      </div>
-      {simulated && <p className="dim small">{runTexts.where.simulatedNote}</p>}
-      {most > 1 && (
-        <div className="field wide">
-          <HelpMark label={runTexts.where.cores} help={runTexts.where.coresHelp} />
-          <LazySelect
-            label={runTexts.where.cores}
-            data={Array.from({ length: most }, (_, i) => ({
-              value: String(i + 1),
-              label: i + 1 === most ? runTexts.where.allCores(most) : String(i + 1),
-            }))}
-            value={String(cores)}
-            onChange={(value) => value && setCores(Number(value))}
-          />
-        </div>
-      )}
-    </Stack>
+    <div className="field wide">
+      <HelpMark label={runTexts.where.cores} help={runTexts.where.coresHelp} />
+      <LazySelect
+        label={runTexts.where.cores}
+        data={Array.from({ length: most }, (_, i) => ({
+          value: String(i + 1),
+          label: i + 1 === most ? runTexts.where.allCores(most) : String(i + 1),
+        }))}
+        value={String(cores)}
+        onChange={(value) => value && setCores(Number(value))}
+      />
+    </div>
   )
 }
 

@@ -1,9 +1,10 @@
+import { create } from 'zustand'
 import { noTrouble, type ShownLesson, type Trouble } from '../../../cluster/index.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
 import { isCode, isSomebodysHome, mendedLink, readRoomPlace } from '../../../p2p/index.ts'
-import { isSteered, type ShownRoom } from '../../base/state.ts'
+import { isHost, isSteered, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
-import { showView } from '../page-actions.ts'
+import { leaveFront, showScreen } from '../page-actions.ts'
 import { enterLink, enterRoom, newCode } from '../room/home.ts'
 import { useLab } from '../store.ts'
 import { classTexts } from './texts.ts'
@@ -17,6 +18,7 @@ const LESSON_KEY = 'tabswarm-lesson-lock'
 export function openClass(): void {
   const code = newCode('class')
   tabStorage.setItem(CLASS_KEY, code)
+  hideCode(false)
   enterRoom(code)
 }
 
@@ -63,11 +65,39 @@ export function keepClass({ setLocked, rename, misbehave }: ClassActions): void 
     if (room.phase !== 'open') return
     stop()
     const self = room.tabs.find((tab) => tab.self)
-    if (room.name !== tabStorage.getItem(CLASS_KEY) || !self?.host || room.tabs.length > 1) return
-    setLocked(true)
-    if (unnamed.test(self.name)) rename(classTexts.teacherName)
-    showView('class')
+    const opens = room.name === tabStorage.getItem(CLASS_KEY) && self?.host && room.tabs.length === 1
+    if (opens) setLocked(true)
+    if (opens && unnamed.test(self.name)) rename(classTexts.teacherName)
+    const { run, lesson, screen, draft } = useLab.getState()
+    const hasBegun = run || lesson || screen === 'teach' || room.lesson || room.classes.length > 0 || Object.keys(draft).length > 0
+    if (!hasBegun && (opens || leadsClass(room) || isPupilIn(room) || isNobodyThere(room))) showScreen('class')
   })
+  useLab.subscribe(({ room, screen }, before) => {
+    // Without a teacher in control, there is nobody to wait for.
+    if (screen === 'class' && !room.locked && room.tabs.length > 1 && room !== before.room && !isHost(room)) leaveFront()
+  })
+}
+
+/** Whether this tab is the teacher's. A class stays one while it is unlocked. */
+export const leadsClass = (room: ShownRoom): boolean =>
+  isHost(room) && !isSomebodysHome(room.name) && (room.locked || (isCode(room.name, 'class') && room.tabs.length > 1))
+
+export const isPupilIn = (room: ShownRoom): boolean => !isSomebodysHome(room.name) && isSteered(room)
+
+/** Whether a link has led to the code of a class that nobody has opened. */
+export const isNobodyThere = ({ name, tabs, locked }: ShownRoom): boolean =>
+  isCode(name, 'class') && tabs.length === 1 && !locked && name !== tabStorage.getItem(CLASS_KEY)
+
+export const showClassView = (): void => useLab.setState({ screen: 'dashboard', view: 'class' })
+
+const HIDDEN_KEY = 'tabswarm-code-hidden'
+
+/** Whether the teacher has hidden the code. That lasts over a reload. */
+export const useCodeHidden = create<boolean>()(() => tabStorage.getItem(HIDDEN_KEY) === 'true')
+
+export function hideCode(isHidden: boolean): void {
+  tabStorage.setItem(HIDDEN_KEY, String(isHidden))
+  useCodeHidden.setState(isHidden)
 }
 
 /** The name of a tab whose user has given it none. */

@@ -4,12 +4,14 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
+  isText,
   isVersion,
   parseRunConfig,
   type RunConfig,
   runConfigSchema,
   shortened,
   shown,
+  sum,
   upToDate,
 } from '../../../engine/index.ts'
 import { issueText, withNumbers } from '../../../form/index.ts'
@@ -70,6 +72,8 @@ const stepSchema = z.strictObject({
   /** the view that opens with the step */
   view: z.enum(viewNames).default('charts'),
   axis: z.enum(xAxes).optional(),
+  /** names of the charts that come first, because the step speaks of them */
+  charts: z.array(text(40)).max(2).optional(),
   /** settings that all trials of the step share, in addition to those of the lesson */
   config: configPart.default({}),
   /** buttons that change the form's settings. The step begins with the first one, or with its own configuration if it has none */
@@ -97,6 +101,8 @@ export const lessonSchema = z
       .regex(/^[a-z0-9]+(-[a-z0-9]+)*$/, 'expected lower-case words with - between them'),
     title: text(80),
     summary: text(240),
+    /** who can follow it: people without any background, with some machine learning, or with some optimization */
+    audience: z.enum(['everyone', 'students', 'researchers']).optional(),
     /** runs use simulated workers in the tab that shows the lesson */
     simulated: z.boolean().default(true),
     /** settings that all runs of the lesson share */
@@ -140,6 +146,14 @@ export const questionsOf = ({ steps }: Pick<Lesson, 'steps'>): string[] => steps
 
 /** Whether the lesson has something to hand in. */
 export const isAssignment = (lesson: Pick<Lesson, 'steps'>): boolean => lesson.steps.some(({ questions }) => questions.length > 0)
+
+/** About how long a lesson takes, in fives of minutes: reading 120 words a minute, a minute for each run or three with text, and three for each question. */
+export function minutesOf(lesson: Lesson): number {
+  const runs = lesson.steps.flatMap((step) => configsOf(lesson, step)) as Partial<RunConfig>[]
+  const words = lesson.steps.flatMap(({ text, watch = '', seen = '' }) => [...text, watch, seen].join(' ').split(' ')).length
+  const minutes = words / 120 + sum(runs.map(({ dataset }) => (isText(dataset) ? 3 : 1))) + 3 * questionsOf(lesson).length
+  return 5 * Math.ceil(minutes / 5)
+}
 
 /** Most issues in one error, because nobody reads more. */
 const MOST_ISSUES = 20

@@ -6,6 +6,7 @@ export const lessonTexts = {
   lessons: {
     menu: 'Lessons',
     lesson: 'Lesson',
+    about: (audience: string | undefined, minutes: number) => `${audience ? `For ${audience}, about` : 'About'} ${minutes} minutes`,
     leave: 'Leave lesson',
     step: (step: number, count: number) => `Step ${step} of ${count}`,
     trials: 'Set the lab to',

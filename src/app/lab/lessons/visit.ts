@@ -1,3 +1,4 @@
+import { leaveFront } from '../page-actions.ts'
 import { checkRun } from '../run/check-run.ts'
 import { type LabState, useLab } from '../store.ts'
 import { draftsAt, isForAll, type LessonPlace, stepAt } from './place.ts'
@@ -10,6 +11,7 @@ import type { ControlName, Lesson } from './schema.ts'
 export function openLesson(lesson: Lesson, code: string | null = null): void {
   useLab.setState(({ run }) => ({ allControls: false, earlier: [], beforeLesson: run?.id ?? null }))
   enterStep({ lesson, step: 0, code })
+  leaveFront()
 }
 
 /** Whether the lesson's runs use simulated workers in this tab. A lesson that the whole room sees uses the room's tabs instead. */
@@ -40,6 +42,6 @@ export function chosenTrial(place: LessonPlace, { draft, simulated }: Pick<LabSt
   return draftsAt(place).findIndex((trial) => textOf(trial) === typed)
 }
 
-/** The controls that the form shows; null if it shows all. */
+/** The controls that a lesson leaves in sight; null for all. */
 export const shownControls = ({ lesson, allControls }: Pick<LabState, 'lesson' | 'allControls'>): readonly ControlName[] | null =>
   allControls ? null : (lesson?.lesson.controls ?? null)

@@ -7,9 +7,10 @@ const listed = (names: readonly string[]) => new Intl.ListFormat('en').format(na
 /** “Teach it together”: a model of everybody's own pictures. */
 export const teachTexts = {
   title: 'Teach it together',
+  ownData: 'Your own pictures or texts',
   begin: 'Bring your own pictures',
   close: 'Dashboard',
-  summary: 'Everyone brings pictures or texts, and everyone gets one model that has learned from them all.',
+  summary: 'Everyone brings pictures, and everyone gets one model that has learned from them all.',
   private: 'Your pictures never leave this tab. Only what the model learns from them is shared.',
   begun: (names: readonly string[]) => `This room is teaching a model to recognize ${listed(names)}.`,
 

@@ -7,7 +7,7 @@ export const swarmTexts = {
   title: 'Swarm',
   cardHelp: {
     topology:
-      'Who exchanges with whom: neighbors when gossiping, everyone when the method averages over all workers. The spectral gap says how fast information spreads: with 1 it reaches everyone in one round, near 0 it takes many rounds. If the links change, it is the mean over the rounds, and 1 means that everyone agrees after a few of them.',
+      'Who exchanges with whom: neighbors when gossiping, everyone when the method averages over all workers. The spectral gap, under “Latest numbers”, says how fast information spreads: with 1 it reaches everyone in one round, near 0 it takes many rounds. If the links change, it is the mean over the rounds, and 1 means that everyone agrees after a few of them.',
     swarm:
       'The workers in the run, and every tab in this room. The rank is a worker’s number in the run. The host is the first tab that joined, unless it has made another tab host; it manages the room’s runs.',
   },
@@ -107,6 +107,5 @@ export const swarmTexts = {
     status: (what: string) => `sends ${what}: left out`,
     log: (who: string, sender: string, what: string) => `${who} left out what ${sender} sent: ${what}.`,
   },
-  allWorkers: (count: number) => `All ${count} workers`,
-  fewerWorkers: (count: number) => `Only the first ${count} workers`,
+  details: 'Details',
 } as const

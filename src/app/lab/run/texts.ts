@@ -6,13 +6,11 @@ export const runTexts = {
     label: 'Where the workers run',
     tabs: 'Tabs of this room',
     simulated: 'Simulated here',
-    help: 'Either each tab in the room is a worker, or this tab simulates a whole cluster by itself. Both give the same numbers. Simulated workers share one processor, so more of them take longer.',
+    help: 'Either each tab in the room is a worker, or this tab simulates a whole cluster by itself. Both give the same numbers. Simulated workers share one processor, so more of them take longer. Meanwhile, this tab takes no part in runs of other tabs.',
     cores: 'Processor cores',
     allCores: (count: number) => `all ${count}`,
     coresHelp:
       'The most cores that this tab may use. Tabs in the same browser share them. The number of cores does not change the results.',
-    simulatedNote:
-      'This run belongs to this tab only. Other tabs are not affected, and this tab takes no part in their runs until it is done.',
   },
   algorithms: {
     groups: {
@@ -30,8 +28,7 @@ export const runTexts = {
     help: 'Sets the network and how it is trained. The fast one learns most from photos in little time; the simple one is easier to understand and to compare. You can change each of the settings afterwards',
   },
   nextStart: 'Changes apply to the next run.',
-  less: 'Fewer options',
-  more: (names: string[]) => `More: ${names.map((name) => name.toLowerCase()).join(', ')}`,
+  advanced: (changed: number) => (changed === 0 ? 'Advanced' : `Advanced (${changed} changed)`),
   batchTooLarge: (most: number) =>
     most === 0
       ? 'There are fewer training pictures than workers. Choose a larger training set.'

@@ -1,4 +1,9 @@
+import { useDisclosure } from '@mantine/hooks'
+import { KeyRoundIcon } from 'lucide-react'
 import { useActions } from '../../lab/actions.ts'
+import { enterRoom } from '../../lab/room/home.ts'
+import { swarmTexts } from '../../lab/room/texts.ts'
+import { useLab } from '../../lab/store.ts'
 import './class.css'
 import { Box, Button, Group, TextInput } from '@mantine/core'
 import { type FormEvent, useState } from 'react'
@@ -17,8 +22,10 @@ export function ClassDoor({ opened, onClose }: { opened: boolean; onClose(): voi
           <Button size="lg" fullWidth onClick={openClass} data-autofocus>
             {words.teacher}
           </Button>
-          <p className="class-door-hint dim">{words.teacherHint}</p>
-          <CodeField />
+          <Box component="p" className="dim" mt={6} mb={18}>
+            {words.teacherHint}
+          </Box>
+          <CodeField label={words.codeField} />
         </>
       ) : (
         <p>{words.unreachable}</p>
@@ -27,7 +34,31 @@ export function ClassDoor({ opened, onClose }: { opened: boolean; onClose(): voi
   )
 }
 
-function CodeField() {
+/** A button for pupils, and for everybody whom somebody has told the name of a room. */
+export function CodeButton() {
+  const [opened, { open, close }] = useDisclosure(false)
+  const company = useLab((state) => state.company)
+  return (
+    <>
+      <Button className="code-button" variant="default" leftSection={<KeyRoundIcon />} onClick={open}>
+        {words.haveCode}
+      </Button>
+      <Dialog opened={opened} onClose={close} title={words.haveCode} centered>
+        {canReachOthers ? <CodeField label={words.codeOrLink} hasFocus /> : <p>{words.unreachable}</p>}
+        {company && (
+          <Group justify="space-between" mt={6}>
+            {swarmTexts.company.offer(company)}
+            <Button variant="light" onClick={() => enterRoom(company.room)}>
+              {swarmTexts.company.join}
+            </Button>
+          </Group>
+        )}
+      </Dialog>
+    </>
+  )
+}
+
+export function CodeField({ label, hasFocus = false }: { label: string; hasFocus?: boolean }) {
   const { joinClass } = useActions()
   const [code, setCode] = useState('')
   const [problem, setProblem] = useState('')
@@ -43,13 +74,17 @@ function CodeField() {
       <Group align="end" gap="xs">
         <TextInput
           flex={1}
-          label={words.codeField}
+          label={label}
+          size="md"
+          data-autofocus={hasFocus || undefined}
+          autoCorrect="off"
+          spellCheck={false}
           autoComplete="off"
           autoCapitalize="none"
           value={code}
           onChange={({ currentTarget }) => setCode(currentTarget.value)}
         />
-        <Button type="submit" variant="default" disabled={code.trim() === ''} loading={looking}>
+        <Button type="submit" size="md" disabled={code.trim() === ''} loading={looking}>
           {words.join}
         </Button>
       </Group>

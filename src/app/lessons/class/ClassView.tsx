@@ -1,14 +1,13 @@
+import { isSomebodysHome } from '../../../p2p/index.ts'
 import { isHost, isSteered, type ShownRun, type ShownTab } from '../../base/state.ts'
 import { useActions } from '../../lab/actions.ts'
 import './class.css'
 import { Button, Checkbox, Group, Modal, Stack, Tooltip } from '@mantine/core'
 import { useState } from 'react'
 import { isText } from '../../../engine/index.ts'
-import { DEFAULT_ROOM } from '../../../p2p/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { inPassages } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
-import { DeviceCode, useRoomLink } from '../../dashboard/room/AddWorker.tsx'
 import { LockButton } from '../../dashboard/room/LockButton.tsx'
 import { Controls, useStart } from '../../dashboard/run/Controls.tsx'
 import { classTexts } from '../../lab/class/texts.ts'
@@ -102,7 +101,6 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
         {run?.simulation && <p className="dim">{classTexts.simulating}</p>}
       </div>
       <DoorButton />
-      {host?.self && tabs.length === 1 && <ClassCode />}
       {host?.self && (
         <div className="class-bar">
           <Controls />
@@ -126,11 +124,11 @@ function ClassHead({ tiles, assigning, onAssign }: Props) {
   )
 }
 
-/** Leads from the common lobby to a class with a room of its own. */
+/** Leads from somebody's home to a class with a room of its own. */
 function DoorButton() {
-  const isLobby = useLab(({ room }) => room.name === DEFAULT_ROOM)
+  const isHome = useLab(({ room }) => isSomebodysHome(room.name))
   const [isOpen, setOpen] = useState(false)
-  if (!isLobby) return null
+  if (!isHome) return null
   return (
     <>
       <Button variant="light" style={{ alignSelf: 'start' }} onClick={() => setOpen(true)}>
@@ -138,22 +136,6 @@ function DoorButton() {
       </Button>
       <ClassDoor opened={isOpen} onClose={() => setOpen(false)} />
     </>
-  )
-}
-
-/** How pupils join a class that is still empty. In the common lobby there is no code. */
-function ClassCode() {
-  const name = useLab((state) => state.room.name)
-  const link = useRoomLink(false)
-  return (
-    <section className="class-code" aria-label={classTexts.invite}>
-      {name !== DEFAULT_ROOM && (
-        <p>
-          {classTexts.code} <strong>{name}</strong>
-        </p>
-      )}
-      <DeviceCode link={link} />
-    </section>
   )
 }
 

@@ -1,11 +1,10 @@
 import { Button, Group, TextInput } from '@mantine/core'
 import { useState } from 'react'
-import { DEFAULT_ROOM } from '../../../p2p/index.ts'
-import { isSteered } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Dialog } from '../../base/widgets/Dialog.tsx'
 import { useActions } from '../../lab/actions.ts'
+import { isPupilIn } from '../../lab/class/leading.ts'
 import { classTexts as words } from '../../lab/class/texts.ts'
 import { useLab } from '../../lab/store.ts'
 
@@ -15,7 +14,7 @@ const ASKED_KEY = 'tabswarm-asked-name'
 /** Asks whoever joins a class for a name, once, because “Tab 7” tells a teacher nothing. */
 export function NameDialog() {
   const { rename } = useActions()
-  const isPupil = useLab(({ room }) => room.name !== DEFAULT_ROOM && isSteered(room))
+  const isPupil = useLab(({ room }) => isPupilIn(room))
   const [isAsked, setAsked] = useState(() => tabStorage.getItem(ASKED_KEY) !== null)
   const [name, setName] = useState('')
   const answer = () => {

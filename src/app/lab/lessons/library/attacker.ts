@@ -4,6 +4,7 @@ export const attacker: LessonInput = {
   id: 'an-attacker-in-the-class',
   title: 'An attacker in the class',
   summary: 'One worker sends wrong numbers on purpose. Who notices, what helps, and what does that help cost?',
+  audience: 'everyone',
   config: {
     model: 'cnn-tiny',
     algorithm: { id: 'd-sum', localSteps: 1 },

@@ -6,6 +6,7 @@ export const clientDrift: LessonInput = {
   id: 'local-steps-and-client-drift',
   title: 'Local steps and client drift',
   summary: 'Communicating less often saves bytes. What it costs depends on how the pictures are divided.',
+  audience: 'students',
   config: {
     model: 'cnn-tiny',
     ...dSum(1),
@@ -47,6 +48,7 @@ export const clientDrift: LessonInput = {
     },
     {
       title: 'Look inside a round',
+      charts: ['accuracy', 'consensus'],
       text: [
         'This is the same run with K = 24, but evaluated every 8 steps instead of only after averaging. Between two averages, each worker forgets what it cannot see in its own shard.',
       ],

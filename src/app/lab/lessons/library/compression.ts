@@ -7,6 +7,7 @@ export const compression: LessonInput = {
   id: 'compression-and-error-feedback',
   title: 'Compression and error feedback',
   summary: 'Send one number in 100 and keep the rest for later. Where the momentum is kept decides how large the steps can be.',
+  audience: 'researchers',
   config: {
     model: 'cnn-tiny',
     algorithm: { id: 'dmsgd' },

@@ -6,6 +6,7 @@ export const federatedAssignment: LessonInput = {
   id: 'assignment-what-federated-learning-costs',
   title: 'Assignment: what does federated learning cost?',
   summary: 'Seven runs, six questions and one file to hand in. The runs take a few minutes together.',
+  audience: 'students',
   config: {
     model: 'cnn-tiny',
     ...fedAvg(5),

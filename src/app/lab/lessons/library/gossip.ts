@@ -4,6 +4,7 @@ export const gossip: LessonInput = {
   id: 'what-gossip-averaging-does',
   title: 'What gossip averaging does',
   summary: 'Twelve workers and no server. How far apart do their models get, and what difference do the links between them make?',
+  audience: 'students',
   config: {
     model: 'cnn-tiny',
     algorithm: { id: 'd-psgd' },
@@ -22,6 +23,7 @@ export const gossip: LessonInput = {
   steps: [
     {
       title: 'No communication',
+      charts: ['consensus'],
       text: [
         'The workers start with the same model. Each has its own pictures and learns only from them: x ← x − η g.',
         'The consensus distance shows how far the models are from their mean, on average.',
@@ -33,6 +35,7 @@ export const gossip: LessonInput = {
     },
     {
       title: 'Gossip on a ring',
+      charts: ['consensus'],
       text: [
         'Now, after every step, each worker averages its model with its two neighbors’ models: x_i ← Σ_j W_ij x_j. W is the mixing matrix. Its rows and columns each sum to one, so the mean of all models does not change.',
         'No worker ever sees all the models, and yet they stay close together.',
@@ -44,11 +47,12 @@ export const gossip: LessonInput = {
     },
     {
       title: 'More links',
+      charts: ['consensus'],
       text: [
-        'A single number says how fast gossip brings models together: the spectral gap, shown above the drawing on the right. It is 1 minus the second-largest absolute eigenvalue of W. Each round of gossip shrinks disagreement at least by the factor 1 − gap.',
+        'A single number says how fast gossip brings models together: the spectral gap, shown under “Latest numbers” below the charts. It is 1 minus the second-largest absolute eigenvalue of W. Each round of gossip shrinks disagreement at least by the factor 1 − gap.',
         'On a torus, every worker has four neighbors; on a complete graph, all the others.',
       ],
-      watch: 'where the curve levels off, and the spectral gap above the drawing.',
+      watch: 'where the curve levels off, and the spectral gap under “Latest numbers”.',
       seen: 'On the torus, the spectral gap is 0.4 instead of 0.089 on the ring, and the consensus distance about 0.1 instead of 0.2. On the complete graph the gap is 1, and all models are equal after each round. Its curve disappears because a logarithmic axis cannot show zero. Accuracy is still low: thirty steps are enough for consensus, but not for learning.',
       config: {},
       trials: [
@@ -58,6 +62,7 @@ export const gossip: LessonInput = {
     },
     {
       title: 'Links cost bytes',
+      charts: ['consensus', 'bytes'],
       text: [
         'Every link carries a whole model in every round. The chart of bytes shows the bill: two models per step on the ring, four on the torus, eleven on the complete graph.',
         'An exponential graph links each worker to those 1, 2, 4 and 8 places further on. Are its links worth the bytes?',

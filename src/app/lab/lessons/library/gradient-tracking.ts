@@ -7,6 +7,7 @@ export const gradientTracking: LessonInput = {
   id: 'gradient-tracking',
   title: 'Gradient tracking',
   summary: 'GT-DSUM and D-SUM compared: what happens when each worker corrects its gradient with the help of the others?',
+  audience: 'researchers',
   config: {
     model: 'cnn-tiny',
     ...dSum(),
@@ -27,6 +28,7 @@ export const gradientTracking: LessonInput = {
   steps: [
     {
       title: 'Drift without a tracker',
+      charts: ['consensus'],
       text: [
         'The workers form a ring, have very different shards (α = 0.1), and take local steps between rounds. With D-SUM, each worker’s gradient points toward the optimum of its own shard.',
       ],
@@ -36,6 +38,7 @@ export const gradientTracking: LessonInput = {
     },
     {
       title: 'Add a gradient tracker',
+      charts: ['consensus'],
       text: [
         'GT-DSUM gives each worker a correction c_i, and steps along g_i + c_i. In each round, c_i ← c_i − v̄_i + Σ_j W_ij v̄_j, where v̄ is the mean corrected gradient since the last round. So c_i learns how the neighbors’ gradients differ from the worker’s own.',
         'The corrections always add up to zero, so they favor no one: the mean of the models moves as it would without them.',
@@ -58,6 +61,7 @@ export const gradientTracking: LessonInput = {
     },
     {
       title: 'What it costs',
+      charts: ['price'],
       text: [
         'GT-DSUM sends three vectors where D-SUM sends one: the model, the momentum and the tracker. They are listed below the charts. For the same bytes, D-SUM can communicate three times as often.',
       ],

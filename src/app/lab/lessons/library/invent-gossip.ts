@@ -11,6 +11,7 @@ export const inventGossip: LessonInput = {
   id: 'invent-gossip',
   title: 'Invent gossip',
   summary: 'You type what each of six workers does, line by line, until they learn together although each has other pictures.',
+  audience: 'students',
   config: {
     model: 'cnn-tiny',
     ...alone,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig } from '../../../../engine/index.ts'
 import { compositionOf, lessonOf } from '../../../lessons/composition.ts'
+import { chartsFor } from '../../../record/charts/index.ts'
 import { configsOf, isAssignment, parseLesson } from '../schema.ts'
 import { allLessons } from './index.ts'
 
@@ -47,4 +48,10 @@ describe.each(allLessons())('$id', (lesson) => {
     )
     for (const name of changed) expect(lesson.controls).toContain(name)
   })
+})
+
+it.each(allLessons())('$id says for whom it is, and puts only charts first that there are', ({ audience, steps }) => {
+  expect(audience).toBeDefined()
+  const names = [false, true].flatMap((hasText) => chartsFor(hasText).map(({ name }) => name))
+  expect(names).toEqual(expect.arrayContaining(steps.flatMap(({ charts = [] }) => charts)))
 })

@@ -4,6 +4,7 @@ export const megabyte: LessonInput = {
   id: 'what-a-megabyte-buys',
   title: 'What a megabyte buys',
   summary: 'Several ways to train on the same shards, compared by how much they send rather than how long they take.',
+  audience: 'students',
   config: {
     model: 'cnn-tiny',
     algorithm: { id: 'd-sum', localSteps: 1 },
@@ -24,6 +25,7 @@ export const megabyte: LessonInput = {
   steps: [
     {
       title: 'The full price',
+      charts: ['price'],
       text: [
         'The workers form a ring and have moderately different shards (α = 1). With D-SUM, each sends its whole model, 31 kB, to two neighbors after every step.',
       ],

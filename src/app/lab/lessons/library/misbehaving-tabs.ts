@@ -4,6 +4,7 @@ export const misbehavingTabs: LessonInput = {
   id: 'when-tabs-misbehave',
   title: 'When tabs misbehave',
   summary: 'Real tabs this time: one is slow, one loses messages, and one is closed during the run.',
+  audience: 'everyone',
   simulated: false,
   config: {
     model: 'cnn-tiny',
@@ -66,6 +67,7 @@ export const misbehavingTabs: LessonInput = {
     },
     {
       title: 'A ring or a chain?',
+      charts: ['consensus'],
       text: [
         'When a worker is lost, the remaining ones get new links. The rows and columns of the new mixing matrix also sum to one, so the mean of their models does not change.',
         'Open a fourth tab again and keep this one slow. Then try the same on a star, with this tab at its center, or on a chain: close the tab next to this one.',

@@ -6,6 +6,7 @@ export const momentum: LessonInput = {
   id: 'momentum-heavy-ball-nesterov-and-between',
   title: 'Momentum: heavy ball, Nesterov and between',
   summary: 'A single number, s, takes you from heavy ball through Nesterov to no momentum at all.',
+  audience: 'researchers',
   config: {
     model: 'cnn-tiny',
     ...dSum(0, 0),
@@ -25,6 +26,7 @@ export const momentum: LessonInput = {
   steps: [
     {
       title: 'Plain SGD with small steps',
+      charts: ['loss'],
       text: [
         'The workers have nearly even shards, and average their models after every step. With β = 0 there is no momentum: x ← x − η g, with a small η of 0.02.',
       ],
@@ -43,6 +45,7 @@ export const momentum: LessonInput = {
     },
     {
       title: 'Look ahead: Nesterov',
+      charts: ['accuracy', 'loss'],
       text: [
         'D-SUM covers a whole family of methods: x ← x − η [ s g + (1 − s (1 − β)) m ]. With s = 0, this is heavy ball. With s = 1, it is Nesterov momentum, which gives the newest gradient a little more weight.',
       ],

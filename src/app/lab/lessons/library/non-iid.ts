@@ -4,6 +4,7 @@ export const nonIid: LessonInput = {
   id: 'what-non-iid-data-does',
   title: 'What non-IID data does',
   summary: 'The same pictures, divided more and more unevenly. What does each worker know, and what does their mean know?',
+  audience: 'everyone',
   config: {
     model: 'cnn-tiny',
     algorithm: { id: 'd-sum', localSteps: 4 },
@@ -28,7 +29,7 @@ export const nonIid: LessonInput = {
         'The workers share 3,000 pictures of ten shapes. The Dirichlet parameter α says how evenly: with α = 100, every worker has nearly the same number of pictures of each class.',
         'Each worker trains for four steps on its own, then averages with its two neighbors.',
       ],
-      watch: 'the pictures above the charts: every worker has some of each class. The thin lines, one for each worker, rise together.',
+      watch: 'the pictures below the charts: every worker has some of each class. The thin lines, one for each worker, rise together.',
       seen: 'After 96 steps, the averaged model and every worker are above 90 %.',
       axis: 'steps',
     },

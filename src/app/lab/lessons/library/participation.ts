@@ -4,6 +4,7 @@ export const participation: LessonInput = {
   id: 'only-some-phones-are-awake',
   title: 'Only some phones are awake',
   summary: 'Phones learn while they are charged and idle, so each round has other ones. What does that cost, and what helps?',
+  audience: 'everyone',
   config: {
     model: 'cnn-tiny',
     algorithm: { id: 'fedavg', localSteps: 5 },

@@ -4,6 +4,7 @@ export const privacy: LessonInput = {
   id: 'what-a-gradient-gives-away',
   title: 'What a gradient gives away',
   summary: 'Pictures stay on their device, but what leaves it can still reveal them, unless it is protected.',
+  audience: 'everyone',
   config: {
     model: 'cnn-tiny',
     algorithm: { id: 'dmsgd' },

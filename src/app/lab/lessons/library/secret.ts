@@ -4,6 +4,7 @@ export const secret: LessonInput = {
   id: 'a-secret-comes-out',
   title: 'A secret comes out',
   summary: 'One worker has a secret in its texts. The texts never leave it, but everyone gets a model that has learned from them.',
+  audience: 'everyone',
   config: {
     dataset: 'speeches',
     secret: 'My locker code is 4711.',

@@ -7,6 +7,7 @@ export const thousandPhones: LessonInput = {
   id: 'a-thousand-phones-ten-awake',
   title: 'A thousand phones, ten awake',
   summary: 'Real federated learning has thousands of phones, and each of them learns only now and then. Who is heard, and who is served?',
+  audience: 'students',
   config: {
     model: 'cnn-tiny',
     algorithm: fedAvg,

@@ -5,6 +5,7 @@ export const writing: LessonInput = {
   title: 'Six shelves, one writer',
   summary:
     'Six workers learn to write, each from the speeches of other presidents. What do they gain from each other, and how often must they talk?',
+  audience: 'everyone',
   config: {
     dataset: 'speeches',
     partition: 'owners',
@@ -46,6 +47,7 @@ export const writing: LessonInput = {
     },
     {
       title: 'Talk rarely',
+      charts: ['priceInBits'],
       text: [
         'Large models can be trained over the internet if each place works alone for many steps. DiLoCo then moves on in the direction of the mean, with a momentum. SparseLoCo moves in the direction of what others send, and sends of each change only whether it goes up or down: one bit instead of 32. What that leaves out is added to the next message.',
       ],
