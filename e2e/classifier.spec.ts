@@ -2,6 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from '@playwright/test'
 import sharp from 'sharp'
+import { pictureOf } from '../src/app/base/pen.ts'
 import { trainedIn, writePage } from '../src/cluster/index.ts'
 import { buildModel, classify, continueText, initialParameters, initialState, shapes10, speeches } from '../src/engine/index.ts'
 
@@ -35,13 +36,21 @@ test('the page that people take along gives the answers of the lab, from a disk,
     const bars = await page
       .getByRole('progressbar')
       .evaluateAll((all) => all.map((bar) => [bar.ariaLabel, (bar as HTMLProgressElement).value]))
-    return { answers, likeliest, bars }
+    return { answers, likeliest, bars, trained }
   }
   const few = await tryWith(['cat', '</script><b>dog', 'mouse'])
   expect(few.bars).toEqual(few.answers)
   // Nobody reads a hundred bars, so the likeliest come first, and the others not at all.
   const many = await tryWith(Array.from({ length: 100 }, (_, i) => `thing ${i}`))
   expect(many.bars).toEqual(many.likeliest.slice(0, 12))
+
+  await page.getByRole('button', { name: 'Draw' }).click()
+  const paper = page.getByRole('img', { name: 'Paper to draw on' })
+  await paper.click()
+  const dot = await classify(many.trained, pictureOf([[[0.5, 0.5]]], 32))
+  await expect(page.getByRole('status')).toContainText(`This looks like thing ${dot.indexOf(Math.max(...dot))}`)
+  const [first] = await page.getByRole('progressbar').evaluateAll((all) => all.map((bar) => (bar as HTMLProgressElement).value))
+  expect(first, 'a dot in the middle, as the lab draws it').toBeCloseTo(Math.max(...dot), 3)
   expect(problems).toEqual([])
 })
 

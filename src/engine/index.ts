@@ -37,11 +37,14 @@ export { evaluationCount, exchangeGraph, nextEvaluation, roundUp } from './round
 export {
   apart as ruleApart,
   inOneLine as ruleInOneLine,
+  labelAmong as ruleLabel,
+  nameIn as nameOfRule,
   numbersIn as numbersInRule,
   ruleOf,
   type Trial,
   type TrialState,
   tryRule,
+  withName as withRuleName,
   withNumber,
 } from './rules/index.ts'
 export { type Secret, secretOf, withSecret } from './secret.ts'

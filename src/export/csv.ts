@@ -49,7 +49,7 @@ const first = [
   'sender',
   'reason',
   'count',
-  // Commit eb034445 had these two the other way round.
+  // The release of 2026-12-22 has `parameters` and `clientsLow` the other way round.
   'parameters',
   'clientsMedian',
   'clientsHigh',
@@ -63,7 +63,7 @@ const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
 const columns = [...new Set([...first, ...fields])].filter((name) => !structured.includes(name))
 
 /**
- * CSV for programs: the first line is a comment with the header, then comes the table. Programs may count on this since commit 41407ff, so
+ * CSV for programs: the first line is a comment with the header, then comes the table. Programs may count on this since the first release, so
  * spreadsheets, which take the first line for the names of the columns, get a file of their own.
  */
 export const toCsv = (header: MetricHeader, events: MetricEvent[]): string => `# ${JSON.stringify(header)}\r\n${csvOf(eventTable(events))}`

@@ -195,21 +195,31 @@ function legendOf(lines: readonly FigureLine[], width: number): { shapes: Shape[
   const row = LETTERS + 3
   let [x, y] = [0, row - 3]
   const shapes = lines.flatMap(({ name }, i): Shape[] => {
-    const text = shortened(name, width - SAMPLE - GAP)
-    const space = SAMPLE + 4 + SLACK * widthOf(text, LETTERS)
+    const texts = wrapped(name, width - SAMPLE - GAP)
+    const space = texts.length > 1 ? width : SAMPLE + 4 + SLACK * widthOf(name, LETTERS)
     if (x > 0 && x + space > width) [x, y] = [0, y + row]
-    const from = x
+    const [from, top] = [x, y]
     x += space + GAP
+    y += (texts.length - 1) * row
     const { color, dash, markAt } = lookOf(i)
-    const middle = y - 0.33 * LETTERS
+    const middle = top - 0.33 * LETTERS
     const sample = { ...lineOf(color, LINE, [from, middle], [from + SAMPLE, middle]), dash }
-    return [sample, markAt([from + SAMPLE / 2, middle]), textAt(text, [from + SAMPLE + 4, y], LETTERS, 'start')]
+    return [
+      sample,
+      markAt([from + SAMPLE / 2, middle]),
+      ...texts.map((text, at) => textAt(text, [from + SAMPLE + 4, top + at * row], LETTERS, 'start')),
+    ]
   })
   return { shapes, height: y + 3 }
 }
 
-function shortened(name: string, space: number): string {
-  let text = name
-  while (SLACK * widthOf(text, LETTERS) > space) text = `${text.replace(/\.\.\.$/, '').slice(0, -1)}...`
-  return text
+/** A name in as many rows as it needs. It is never shortened, because its end may be all that tells it from another one. */
+function wrapped(name: string, space: number): string[] {
+  const fits = (text: string) => SLACK * widthOf(text, LETTERS) <= space
+  const rows = ['']
+  for (const piece of name.split(/(?<= )/).flatMap((word) => (fits(word) ? [word] : [...word]))) {
+    if (fits((rows[rows.length - 1] + piece).trimEnd())) rows[rows.length - 1] += piece
+    else rows.push(piece)
+  }
+  return rows.map((text) => text.trimEnd())
 }

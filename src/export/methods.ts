@@ -9,8 +9,8 @@ import {
   meanOf,
   type RunConfig,
   readPastConfig,
-  ruleApart,
   ruleInOneLine,
+  ruleLabel,
   type StepOrRound,
   speeches,
 } from '../engine/index.ts'
@@ -106,7 +106,7 @@ export const nameOf = (settings: Settings, rules: readonly string[] = []): strin
   Object.entries(settings)
     .map(([name, value]) => {
       if (name === 'algorithm') return findAlgorithm(String(value))?.title ?? String(value)
-      if (name === RULE) return ruleApart(String(value), rules) || ruleInOneLine(String(value))
+      if (name === RULE) return ruleLabel(String(value), rules) || ruleInOneLine(String(value))
       const last = name.split('.').at(-1) ?? name
       // The numbers of a rule are called as it calls them.
       const words = name.startsWith(RULE) ? last : last.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)

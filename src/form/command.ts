@@ -1,4 +1,14 @@
-import { type BackendChoice, ConfigError, isOnGpu, isOwnData, isText, joinNames, parseRunConfig, type RunConfig } from '../engine/index.ts'
+import {
+  type BackendChoice,
+  CONFIG_VERSION,
+  ConfigError,
+  isOnGpu,
+  isOwnData,
+  isText,
+  joinNames,
+  parseRunConfig,
+  type RunConfig,
+} from '../engine/index.ts'
 import { activeFields, type Draft, draftOf, fieldValue, isAsked, scriptDefault, scriptDraft, toInput } from './draft.ts'
 import { flagOf } from './fields.ts'
 import { issueText } from './issue-text.ts'
@@ -35,11 +45,7 @@ export interface Repetition {
  * @param options `evaluations`: also evaluate it at the same steps, so that its curves are the same, and not only its model and last results
  */
 export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repetition {
-  const all = draftOf({ ...run.config, backend: backendOf(run) })
-  // What the page does not ask for changes nothing, except with own data, where it may decide how a folder is divided.
-  const isOwn = isOwnData(run.config.dataset)
-  const isUsed = (path: string) => isAsked(path, all, true) || (isOwn && path !== 'steps' && path !== 'links')
-  const draft = Object.fromEntries(Object.entries(all).filter(([path]) => isUsed(path) && (evaluations || !onTheWay.has(path))))
+  const draft = settingsOf(run, evaluations)
   const words = Object.entries(flagsFor(draft)).flatMap(([path, value]) => {
     const flag = flagOf({ path })
     if (value === true) return [flag]
@@ -47,6 +53,27 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
     return PLAIN.test(String(value)) ? [flag, String(value)] : [`${flag}=${value}`]
   })
   return { words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words], note: noteOn(run, draft) }
+}
+
+/** The file of a sweep that repeats a run, and does the same with two more seeds. */
+export function sweepOf(run: PastRun): string {
+  const { seed: _, ...base } = flagsBeside({}, settingsOf(run, true))
+  const lines = Object.entries(base).map(([path, value]) => {
+    const text = path === 'dataset' ? (OWN_DATA[value as keyof typeof OWN_DATA] ?? value) : value
+    // A text in JSON's quotes means the same in YAML.
+    return `  ${path.replace(/\.id$/, '')}: ${PLAIN.test(String(text)) ? text : JSON.stringify(text)}\n`
+  })
+  const { seed } = run.config
+  const seeds = seed > 2 ? [seed - 2, seed - 1, seed] : [seed, seed + 1, seed + 2]
+  return `defaults: ${CONFIG_VERSION}\nbase:${lines.length > 0 ? '' : ' {}'}\n${lines.join('')}axes:\n  seed: [${seeds.join(', ')}]\n`
+}
+
+function settingsOf(run: PastRun, evaluations: boolean): Draft {
+  const all = draftOf({ ...run.config, backend: backendOf(run) })
+  // What the page does not ask for changes nothing, except with own data, where it may decide how a folder is divided.
+  const isOwn = isOwnData(run.config.dataset)
+  const isUsed = (path: string) => isAsked(path, all, true) || (isOwn && path !== 'steps' && path !== 'links')
+  return Object.fromEntries(Object.entries(all).filter(([path]) => isUsed(path) && (evaluations || !onTheWay.has(path))))
 }
 
 /** Starts the lab's command line in a checkout, in every shell. PowerShell would take the `--` of `npm run lab --` for itself. */

@@ -29,7 +29,7 @@ export interface UrlState {
 const MOST_PROBLEMS = 20
 /** Most characters for the names of all classes, with quotes around them. */
 const MOST_NAMES_LENGTH = 2 * MOST_CLASSES * LONGEST_CLASS_NAME
-/** Parameter with the version of a link's settings. Links from commit 41407ff and before lack it and have version 1. */
+/** Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it and have version 1. */
 const VERSION = 'v'
 /** Parameters that are not fields of a run. */
 const OTHER_PARAMETERS = new Set<string>([...connectionParameters, VERSION, 'simulated', 'lesson', 'step', 'room'])

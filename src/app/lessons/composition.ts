@@ -29,13 +29,15 @@ export interface ComposedStep {
   /** at least one; the step begins with the first */
   runs: ComposedRun[]
   /** what the composer does not show of the lesson from which this one was made */
-  others?: Partial<Pick<LessonStep, 'seen' | 'axis' | 'tabs' | 'links'>>
+  others?: Partial<Pick<LessonStep, 'seen' | 'axis' | 'charts' | 'tabs' | 'links'>>
 }
 
 /** A lesson that a teacher is writing. */
 export interface Composition {
   title: string
   summary: string
+  /** of the lesson from which this one was made */
+  audience?: Lesson['audience']
   /** what all runs together show; may be empty */
   conclusion: string
   simulated: boolean
@@ -44,7 +46,7 @@ export interface Composition {
   steps: ComposedStep[]
 }
 
-const empty: Composition = { title: '', summary: '', conclusion: '', simulated: true, controls: [], steps: [] }
+const empty: Composition = { title: '', summary: '', audience: undefined, conclusion: '', simulated: true, controls: [], steps: [] }
 
 /** The lesson being written. The browser stores it, so that a reload loses nothing. It is read at once, so what reads it must be a `function`. */
 export const useComposition = create<Composition>()(
@@ -76,17 +78,24 @@ export const composeFrom = (lesson: Lesson): void =>
 export const compositionOf = (lesson: Lesson): Composition => ({
   title: lesson.title,
   summary: lesson.summary,
+  audience: lesson.audience,
   conclusion: lesson.conclusion ?? '',
   simulated: lesson.simulated,
   controls: lesson.controls ?? [],
   steps: lesson.steps.map((step) => {
-    const { title, text, watch = '', view, questions, trials, seen, axis, tabs, links } = step
+    const { title, text, watch = '', view, questions, trials, seen, axis, charts, tabs, links } = step
     const runs = configsOf(lesson, step).map((config, i) => ({
       label: trials[i]?.label ?? '',
       config: parseRunConfig(config),
       ...(trials[i]?.isDraft && { isDraft: true }),
     }))
-    const others = { ...(seen && { seen }), ...(axis && { axis }), ...(tabs && { tabs }), ...(links.length > 0 && { links }) }
+    const others = {
+      ...(seen && { seen }),
+      ...(axis && { axis }),
+      ...(charts && { charts }),
+      ...(tabs && { tabs }),
+      ...(links.length > 0 && { links }),
+    }
     return newStep({ title, text: text.join('\n\n'), watch, view, questions: questions.join('\n'), runs, others })
   }),
 })
@@ -111,19 +120,23 @@ export function moveStep(index: number, by: -1 | 1): void {
 
 /** Releases that know this version of the settings know questions too. */
 const FIRST_WITH_QUESTIONS = 4
+/** The same for a lesson's audience and the charts of its steps. */
+const FIRST_WITH_AUDIENCE = 5
 
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
-export function lessonOf({ title, summary, conclusion, simulated, controls, steps }: Composition): LessonInput {
+export function lessonOf({ title, summary, audience, conclusion, simulated, controls, steps }: Composition): LessonInput {
   const isAssignment = steps.some(({ questions }) => questions.trim() !== '')
   return {
     // Earlier releases open lessons that need nothing newer. About others they say that they have to be updated.
     version: Math.max(
       isAssignment ? FIRST_WITH_QUESTIONS : 0,
+      audience || steps.some(({ others }) => others?.charts) ? FIRST_WITH_AUDIENCE : 0,
       ...steps.flatMap(({ runs }) => runs.map(({ config }) => versionOfNew(config))),
     ),
     id: idOf(title),
     title,
     summary: summary.trim() === '' ? title : summary,
+    ...(audience && { audience }),
     simulated,
     ...(controls.length > 0 && { controls }),
     // Graphics cards round differently, so nobody could tell whether students have the right results.

@@ -4,6 +4,7 @@ import { decodeLesson, encodeLesson } from '../lab/lessons/code.ts'
 import type { LessonInput } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
+import { openSettings } from '../lab/past-runs/run-files.ts'
 import { addToLog } from '../lab/store.ts'
 
 /** Whether this is the kind of file in which the composer saves lessons. */
@@ -14,11 +15,13 @@ export function saveLesson(lesson: LessonInput): void {
   download(`${fileNameOf(lesson.title, Date.now())}.json`, new Blob([`${JSON.stringify(lesson, null, 2)}\n`], { type: 'application/json' }))
 }
 
-/** Opens a lesson from a file, which may come from anybody. Errors are logged for the user. */
+/** Opens a lesson, or the settings of a run, from a file, which may come from anybody. Errors are logged for the user. */
 export async function openLessonFile(file: File): Promise<void> {
   try {
+    const json: unknown = JSON.parse(decodeText(new Uint8Array(await file.arrayBuffer())))
+    if (openSettings(file.name, json)) return
     // The address has to hold the lesson, so that it is still there after a reload.
-    const code = encodeLesson(JSON.parse(decodeText(new Uint8Array(await file.arrayBuffer()))))
+    const code = encodeLesson(json as LessonInput)
     openLesson(decodeLesson(code), code)
   } catch (error) {
     addToLog(

@@ -117,16 +117,17 @@ function ExportButton() {
         </Button>
       </Menu.Target>
       <Menu.Dropdown>
-        <Menu.Label>{pastRunTexts.savedRun.section}</Menu.Label>
-        <Menu.Item
-          disabled={!saveable}
-          title={saveable ? undefined : pastRunTexts.savedRun.unsaveable}
-          onClick={() => void saveRun().catch(() => {})}
-        >
-          {pastRunTexts.savedRun.save}
-        </Menu.Item>
-        {run && <ModelItems run={run} />}
-        <ExportItems find={() => runOnScreen().run} load={async () => runOnScreen()} />
+        <ExportItems find={() => runOnScreen().run} load={async () => runOnScreen()}>
+          <Menu.Label>{pastRunTexts.savedRun.section}</Menu.Label>
+          <Menu.Item
+            disabled={!saveable}
+            title={saveable ? undefined : pastRunTexts.savedRun.unsaveable}
+            onClick={() => void saveRun().catch(() => {})}
+          >
+            {pastRunTexts.savedRun.save}
+          </Menu.Item>
+          {run && <ModelItems run={run} />}
+        </ExportItems>
       </Menu.Dropdown>
     </Menu>
   )

@@ -5,7 +5,8 @@ import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { readSweepSummary } from '../../cluster/index.ts'
-import { CONFIG_VERSION, parseRunConfig, upToDate } from '../../engine/index.ts'
+import { CONFIG_VERSION, parseRunConfig, type RunConfigInput, upToDate } from '../../engine/index.ts'
+import { sweepOf } from '../../form/index.ts'
 import { begunIn, defaultsNote, planIn } from './defaults.ts'
 import { imagesOf } from './outlook.ts'
 import { countRuns, keyOf, keysIn, planOfSweep, type SweepPlan } from './plan.ts'
@@ -265,4 +266,16 @@ it('expects less work where some workers rest, which they do not in gossip', () 
 it('expects the work of those clients who take part', () => {
   const many = { clients: 1_000, clientsPerRound: 50, localEpochs: 2, rounds: 30, trainImages: 50_000, algorithm: { id: 'fedavg' } }
   expect(imagesOf(parseRunConfig(many))).toBe(30 * 50 * 2 * 50)
+})
+
+it.each([
+  {},
+  { seed: 7, alpha: 0.1, algorithm: { id: 'gmc', beta: 0.5 }, compressor: { id: 'top-k', ratio: 0.02 }, augment: false },
+  { algorithm: { id: 'own-rule', rule: 'm = beta m + g\nx = mix(x - eta m)\nbeta = 0.9 # name: "Mine": #1' } },
+  { algorithm: { id: 'fedavg' }, clients: 20, clientsPerRound: 4, rounds: 3 },
+] as const)('a sweep that was copied from a run has that run, and two more seeds: %j', (input) => {
+  const config = parseRunConfig(input as RunConfigInput)
+  const plan = planOfSweep(readSweep('copied.yaml', sweepOf({ config })))
+  expect(countRuns(plan)).toBe(3)
+  expect(keysIn(plan)).toContain(keyOf(config))
 })

@@ -40,6 +40,8 @@ describe('starting', () => {
         row: null,
         model: null,
         headless: false,
+        browser: null,
+        keepsTo: null,
       })),
     )
   })

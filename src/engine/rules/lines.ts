@@ -52,3 +52,31 @@ function commonIn([first = '', ...others]: readonly string[]): ReadonlySet<strin
   const said = others.map((other) => new Set(partsOf(other)))
   return new Set(partsOf(first).filter((part) => said.every((parts) => parts.has(part))))
 }
+
+/** A note that names a rule: `# name: Slow mixing`. */
+const NAME = /#[ \t]*name: ?(.*)/i
+
+/** The name that somebody has given a rule, as it was typed; empty without one. */
+export const nameIn = (text: string): string => NAME.exec(text)?.[1] ?? ''
+
+export function withName(text: string, name: string): string {
+  const note = name === '' ? '' : `# name: ${name}`
+  return NAME.test(text) ? text.replace(NAME, () => note).replace(/\n$/, '') : `${text.trimEnd()}\n${note}`
+}
+
+const rulesByName = new WeakMap<readonly string[], Map<string, Set<string>>>()
+
+/** What tells a rule from the others: its name, and what it alone says unless that name is enough. Empty if there is neither. */
+export function labelAmong(text: string, others: readonly string[]): string {
+  const name = nameIn(text).trim()
+  let named = rulesByName.get(others)
+  if (!named) {
+    named = new Map()
+    for (const other of others)
+      named.set(nameIn(other).trim(), (named.get(nameIn(other).trim()) ?? new Set<string>()).add(inOneLine(other)))
+    rulesByName.set(others, named)
+  }
+  const namesakes = named.get(name) ?? new Set()
+  const isEnough = name !== '' && namesakes.size === Number(namesakes.has(inOneLine(text)))
+  return isEnough ? name : [name, apart(text, others)].filter(Boolean).join(': ')
+}

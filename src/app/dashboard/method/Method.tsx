@@ -63,8 +63,8 @@ export default function Method() {
         <Choice
           label={methodTexts.whose}
           options={{
-            run: methodTexts.ofRun(methodOf(run.config.algorithm.id)),
-            next: methodTexts.ofNext(methodOf(next?.algorithm.id ?? 'own-rule')),
+            run: methodTexts.ofRun(methodOf(run.config.algorithm)),
+            next: methodTexts.ofNext(methodOf(next?.algorithm ?? 'own-rule')),
           }}
           value={whose}
           onChange={(value) => setChosen(value)}

@@ -1,6 +1,6 @@
 import { Group, Textarea, TextInput } from '@mantine/core'
 import { useRef } from 'react'
-import { numbersInRule, ruleOf, withNumber } from '../../../engine/index.ts'
+import { nameOfRule, numbersInRule, ruleOf, withNumber, withRuleName } from '../../../engine/index.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
 import { methodTexts } from './texts.ts'
@@ -36,21 +36,27 @@ export function RuleEditor({ label, text }: { label: string; text: string }) {
         }
         onChange={(event) => setRule(event.currentTarget.value)}
       />
-      {numbers.length > 0 && (
-        <Group gap={8} align="end">
-          {numbers.map(({ name, typed }) => (
-            <TextInput
-              key={name}
-              className="rule-number"
-              label={name.replace('\\', '')}
-              inputMode="decimal"
-              autoComplete="off"
-              value={typed}
-              onChange={(event) => setRule(withNumber(text, name, event.currentTarget.value))}
-            />
-          ))}
-        </Group>
-      )}
+      <Group gap={8} align="end">
+        {numbers.map(({ name, typed }) => (
+          <TextInput
+            key={name}
+            className="rule-number"
+            label={name.replace('\\', '')}
+            inputMode="decimal"
+            autoComplete="off"
+            value={typed}
+            onChange={(event) => setRule(withNumber(text, name, event.currentTarget.value))}
+          />
+        ))}
+        <TextInput
+          flex="1 1 140px"
+          label={methodTexts.ruleName}
+          maxLength={60}
+          autoComplete="off"
+          value={nameOfRule(text)}
+          onChange={(event) => setRule(withRuleName(text, event.currentTarget.value))}
+        />
+      </Group>
     </div>
   )
 }

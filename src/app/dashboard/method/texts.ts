@@ -20,6 +20,7 @@ export const methodTexts = {
   ownRuleHelp:
     'What each worker does, line by line. x is its model, g its gradient, eta the learning rate. Every other vector begins at zero.',
   eachWorker: 'What each worker does',
+  ruleName: 'Name in legends',
   notationHelp:
     'mix(x) gossips with neighbors, average(x) with all, compress(v) is what the compressor keeps. x_before, x_start, v_mean: a step ago, at the start of the round, the round’s mean.',
   problem: (line: number, message: string) => `Line ${line}: ${message}`,

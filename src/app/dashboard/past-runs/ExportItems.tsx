@@ -1,9 +1,9 @@
 import { Box, Menu } from '@mantine/core'
-import { useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import { metricLines } from '../../../cluster/index.ts'
 import { hasClients, isText, messageOf } from '../../../engine/index.ts'
 import { eventTable, notebookOfRun, toCsv, workerTable } from '../../../export/index.ts'
-import { commandOf, repetitionOf } from '../../../form/index.ts'
+import { commandOf, repetitionOf, sweepOf } from '../../../form/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
@@ -29,10 +29,12 @@ interface ExportItemsProps {
   find(): KeptRun
   /** Called when a format is chosen. If it rejects, the error is logged for the user. */
   load(): Promise<Exportable>
+  /** more items, which stand before the files */
+  children?: ReactNode
 }
 
 /** Menu items with the formats for exporting a run. */
-export function ExportItems({ find, load }: ExportItemsProps) {
+export function ExportItems({ find, load, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
   const titles = chartsFor(isText(config.dataset), hasClients(config)).map(({ title }) => title)
   const save = async (write: (exported: Exportable, name: string) => void | Promise<void>) => {
@@ -45,11 +47,11 @@ export function ExportItems({ find, load }: ExportItemsProps) {
   }
   return (
     <>
+      <Menu.Label>{reportTexts.exports.commandLine}</Menu.Label>
+      <CopyItems find={find} />
+      {children}
       <Menu.Label>{reportTexts.exports.data}</Menu.Label>
-      {/* Otherwise the focus would stay outside of a menu whose first item is disabled, and Escape would not close it. */}
-      <Menu.Item data-autofocus onClick={() => void save(saveSpreadsheet)}>
-        {reportTexts.exports.spreadsheet}
-      </Menu.Item>
+      <Menu.Item onClick={() => void save(saveSpreadsheet)}>{reportTexts.exports.spreadsheet}</Menu.Item>
       <Menu.Item onClick={() => void save(saveWorkers)}>{reportTexts.exports.workers}</Menu.Item>
       <Menu.Sub>
         <Menu.Sub.Target>
@@ -75,8 +77,6 @@ export function ExportItems({ find, load }: ExportItemsProps) {
       />
       <Menu.Label>{reportTexts.exports.report}</Menu.Label>
       <Menu.Item onClick={() => void save(saveReport)}>{reportTexts.exports.html}</Menu.Item>
-      <Menu.Label>{reportTexts.exports.commandLine}</Menu.Label>
-      <CopyCommand find={find} />
     </>
   )
 }
@@ -126,7 +126,7 @@ function saveWorkers({ run, metrics }: Exportable, name: string): void {
 function saveNotebook({ run, metrics }: Exportable, name: string): void {
   const parametersSha256 = metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
   const notebook = notebookOfRun(
-    { ...run, method: methodOf(run.config.algorithm.id), parametersSha256 },
+    { ...run, method: methodOf(run.config.algorithm), parametersSha256 },
     { title: run.name, start: useLab.getState().meeting.command },
   )
   download(`${name}.ipynb`, new Blob([notebook], { type: 'application/x-ipynb+json' }))
@@ -172,25 +172,32 @@ function picturesAsShown({ run, metrics }: Exportable) {
   })
 }
 
-/** A menu item that copies the command with which `lab simulate` repeats a run. */
-function CopyCommand({ find }: { find(): KeptRun }) {
-  const [{ command, note }] = useState(() => {
+/** Menu items that copy how the command line repeats a run: with `lab simulate`, or with several seeds in a sweep. */
+function CopyItems({ find }: { find(): KeptRun }) {
+  const [{ command, sweep, note }] = useState(() => {
     const repetition = repetitionOf(find())
-    return { command: commandOf(repetition, useLab.getState().meeting.command), note: repetition.note }
+    return { command: commandOf(repetition, useLab.getState().meeting.command), sweep: sweepOf(find()), note: repetition.note }
   })
-  return (
-    <CopyButton value={command}>
+  const { exports: words } = reportTexts
+  const item = (text: string, label: string, done: string, hint: string | null) => (
+    <CopyButton value={text}>
       {({ copied, copy }) => (
-        <Menu.Item closeMenuOnClick={false} title={command} onClick={copy}>
-          {copied ? reportTexts.exports.copied : reportTexts.exports.command}
-          {note && (
+        <Menu.Item closeMenuOnClick={false} title={text} onClick={copy}>
+          {copied ? done : label}
+          {hint && (
             <Box className="dim small" maw={280}>
-              {note}
+              {hint}
             </Box>
           )}
         </Menu.Item>
       )}
     </CopyButton>
+  )
+  return (
+    <>
+      {item(command, words.command, words.copied, note)}
+      {item(sweep, words.sweep, words.sweepCopied, words.sweepHint)}
+    </>
   )
 }
 

@@ -22,7 +22,7 @@ import { ExportItems } from './ExportItems.tsx'
 
 export function RunRow({ run }: { run: ArchivedRun }) {
   const { name, endedAtMs, end, config, simulated, figures } = run
-  const facts = [methodOf(config.algorithm.id), headerTexts.runPhase[end].toLowerCase(), stepsText(config, figures.steps)]
+  const facts = [methodOf(config.algorithm), headerTexts.runPhase[end].toLowerCase(), stepsText(config, figures.steps)]
   if (simulated) facts.push(pageTexts.simulated)
   return (
     <tr>

@@ -90,7 +90,7 @@ const stepSchema = z.strictObject({
 /** A lesson: steps of text beside the charts, each with configurations to try. It is plain data, either in a file of the library or inside a link. */
 export const lessonSchema = z
   .strictObject({
-    /** version of its settings; lessons of commit 41407ff lack it and have version 1 */
+    /** version of its settings; lessons of the first release (2026-12-20) lack it and have version 1 */
     version: z
       .custom<number>(isVersion, `allowed: 0 to ${CONFIG_VERSION}; a newer Tabswarm has made the lesson, so update this one`)
       .default(1),

@@ -2,7 +2,7 @@ import { formatCount } from '../../base/format.ts'
 
 export const lessonTexts = {
   notOpened: (file: string, why: string) => `${file}: ${why}`,
-  notJson: 'expected a lesson that was saved with “Save as file”',
+  notJson: 'expected a lesson that was saved with “Save as file”, or the config.json or summary.json of a run',
   lessons: {
     menu: 'Lessons',
     lesson: 'Lesson',

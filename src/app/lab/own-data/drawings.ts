@@ -1,43 +1,10 @@
 import { randomStream } from '../../../engine/index.ts'
+import { type Line, pictureOf } from '../../base/pen.ts'
 import { largestPicture } from './own-pictures.ts'
 
 /*
- * Drawings with a pen on white paper: those that people make on the drawing pad, those that the lab makes for people who cannot, and those of the
- * simulated friends, with whom one person alone can see what others contribute. All are lines, drawn into pictures by the same code.
+ * Drawings that the lab makes: for people who cannot draw, and for the simulated friends, with whom one person alone can see what others contribute.
  */
-
-/** Points from 0 to 1, from left to right and from top to bottom. */
-export type Line = readonly (readonly [x: number, y: number])[]
-
-const PAPER = 255
-const INK = 30
-/** width of the pen, as a share of the paper */
-export const PEN = 0.055
-
-/** Draws the lines as a square picture in color, in the form in which pictures are kept. */
-export function pictureOf(lines: readonly Line[], size = largestPicture): Uint8Array {
-  const covered = new Float32Array(size * size)
-  const radius = (PEN * size) / 2
-  const draw = ([ax, ay]: readonly number[], [bx, by]: readonly number[]) => {
-    const [fromX, toX] = [Math.min(ax, bx), Math.max(ax, bx)].map((x) => x * size)
-    const [fromY, toY] = [Math.min(ay, by), Math.max(ay, by)].map((y) => y * size)
-    for (let y = Math.max(0, Math.floor(fromY - radius - 1)); y < Math.min(size, toY + radius + 1); y++)
-      for (let x = Math.max(0, Math.floor(fromX - radius - 1)); x < Math.min(size, toX + radius + 1); x++) {
-        const distance = distanceTo(ax * size, ay * size, bx * size, by * size, x + 0.5, y + 0.5)
-        // At the edge of a line, a pixel is partly covered.
-        covered[y * size + x] = Math.max(covered[y * size + x], Math.min(1, Math.max(0, radius + 0.5 - distance)))
-      }
-  }
-  for (const line of lines) line.forEach((point, i) => draw(line[Math.max(0, i - 1)], point))
-  return Uint8Array.from({ length: 3 * size * size }, (_, i) => PAPER + (INK - PAPER) * covered[Math.floor(i / 3)])
-}
-
-/** The distance of a point from the stretch between a and b. */
-function distanceTo(ax: number, ay: number, bx: number, by: number, x: number, y: number): number {
-  const [dx, dy] = [bx - ax, by - ay]
-  const along = Math.min(1, Math.max(0, ((x - ax) * dx + (y - ay) * dy) / (dx * dx + dy * dy || 1)))
-  return Math.hypot(x - ax - along * dx, y - ay - along * dy)
-}
 
 type Draw = (random: () => number) => Line[]
 
@@ -104,5 +71,10 @@ export const drawers: Readonly<Record<string, Draw>> = { Fish: fish, Sun: sun, H
 /** Drawings of one friend: the same ones whenever somebody asks. */
 export function drawingsOf(name: string, count: number): Uint8Array[] {
   const random = randomStream(1, 'drawings', name)
-  return Array.from({ length: count }, () => pictureOf(drawers[name](() => random.uniform())))
+  return Array.from({ length: count }, () =>
+    pictureOf(
+      drawers[name](() => random.uniform()),
+      largestPicture,
+    ),
+  )
 }

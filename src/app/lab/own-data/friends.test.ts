@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest'
 import { simulate, trainedIn } from '../../../cluster/index.ts'
 import { atSize, chooseBackend, openBackend, parseRunConfig, type TrainedModel } from '../../../engine/index.ts'
+import { type Line, pictureOf } from '../../base/pen.ts'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
 import { answersOf } from '../../own-data/teach/taught-models.ts'
 import { adviceOn, teachingRun } from '../../own-data/teach/teaching-run.ts'
-import { drawingsOf, type Line, pictureOf } from './drawings.ts'
+import { drawingsOf } from './drawings.ts'
 import { friendsIn, picturesOfFriends } from './friends.ts'
 
 const classes = ['Fish', 'Sun', 'House'].map((name) => ({ key: name.toLowerCase(), name }))

@@ -1,13 +1,14 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
 import { metricLines } from '../../../cluster/index.ts'
+import { parseRunConfig, storedConfig } from '../../../engine/index.ts'
 import { storeOf } from '../../record/metrics/store.fixture.ts'
 import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'
 import { headerOf, keptRunOf } from '../../record/past-runs/kept-run.ts'
 import { useOpening } from '../../record/past-runs/opening.ts'
 import { useLab } from '../store.ts'
 import { useKeptRuns } from './kept-runs.ts'
-import { importRun } from './run-files.ts'
+import { importRun, openSettings } from './run-files.ts'
 
 beforeEach(() => useLab.setState(useLab.getInitialState()))
 // Other files of tests look at the same log.
@@ -49,4 +50,16 @@ it('leaves everything as it was when that is canceled, when another file is open
 it('says of another kind of file what to choose instead', async () => {
   await importRun(new File([new Uint8Array([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a])], 'rock1.png'))
   expect(useLab.getState().notice?.text).toBe('rock1.png is not a recorded run. Choose a metrics.jsonl file.')
+})
+
+it('takes the settings of a run from its config.json and its summary.json, and nothing from other files', () => {
+  const config = storedConfig(parseRunConfig({ workers: 3, alpha: 0.2, algorithm: { id: 'gt-dsum' } }))
+  for (const json of [config, { schema: 'tabswarm/summary/1', config }]) {
+    useLab.setState({ draft: {}, simulated: false })
+    expect(openSettings('run.json', json)).toBe(true)
+    expect(useLab.getState()).toMatchObject({ simulated: true, draft: { workers: '3', alpha: '0.2', 'algorithm.id': 'gt-dsum' } })
+  }
+  for (const json of [null, [], 'text', { id: 'a-lesson', steps: [] }]) expect(openSettings('other.json', json)).toBe(false)
+  expect(() => openSettings('summary.json', { schema: 'tabswarm/sweep/1' })).toThrow('results of a sweep')
+  expect(() => openSettings('config.json', { dataset: 'cifar11' })).toThrow(/dataset.*cifar11/)
 })

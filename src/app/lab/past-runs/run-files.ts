@@ -6,12 +6,14 @@ import {
   type SimulatedWorkerState,
   writeSavedRun,
 } from '../../../cluster/index.ts'
-import { countedIn, messageOf } from '../../../engine/index.ts'
+import { countedIn, messageOf, readPastConfig } from '../../../engine/index.ts'
+import { draftOf } from '../../../form/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { headerOf, importedRun, keptRunOf, runTitle } from '../../record/past-runs/kept-run.ts'
 import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
 import { showOpening } from '../../record/past-runs/opening.ts'
+import { changeWithUndo, leaveFront } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
 import { insightOf, keepRun, listRuns, useKeptRuns } from './kept-runs.ts'
 import { watchReplay } from './replay.ts'
@@ -79,4 +81,24 @@ export async function importRun(file: File): Promise<void> {
     if (error instanceof NotMetricsError) addToLog('error', notMetrics(file.name))
     else addToLog('error', notImported(file.name, messageOf(error)))
   }
+}
+
+/**
+ * Puts the settings into the form if this is what a run's `config.json` or `summary.json` holds.
+ * @returns false if it is something else
+ * @throws ConfigError for settings that cannot be read; Error for the results of a sweep
+ */
+export function openSettings(name: string, json: unknown): boolean {
+  const file: { schema?: unknown; config?: unknown } = typeof json === 'object' && json !== null ? json : {}
+  if (String(file.schema).startsWith('tabswarm/sweep')) throw new Error(pastRunTexts.keptRuns.isSweep)
+  const settings = String(file.schema).startsWith('tabswarm/summary/')
+    ? file.config
+    : 'dataset' in file || 'algorithm' in file
+      ? file
+      : null
+  if (!settings) return false
+  const draft = draftOf(readPastConfig(settings))
+  leaveFront()
+  changeWithUndo(useLab, { draft, simulated: true }, pastRunTexts.keptRuns.tookSettings(name))
+  return true
 }

@@ -121,6 +121,7 @@ function Checked({ group }: { group: FileGroup }) {
           ))}
         </HeadedTable>
       </section>
+      <p className="dim small">{words.sameMeans}</p>
       {files.some(({ isUntouched }) => !isUntouched) && <p className="dim small">{`“${words.edited}”: ${words.editedHint}`}</p>}
       {findings.length > 0 && (
         <div className="note warn">

@@ -98,6 +98,8 @@ export const handInTexts = {
       'The page is not as the lab wrote it. Somebody has changed it, or a program has saved it anew. What counts are the numbers in this table, and the answers below.',
     verdicts: { same: 'same', differs: 'differs', missing: 'not run', unknown: 'cannot compare' },
     sameAs: { own: 'Same model, accuracy and bytes as in your run', others: 'Same model, accuracy and bytes as in most files' },
+    sameMeans:
+      '“same”: model (sha256), accuracy and bytes are those of your own run, or of most files if you have not run it. Answers are not compared.',
     findings: 'To look at',
     finding: (student: string, row: string, why: string) => `${student}, “${row}”: ${why}.`,
     allAnswers: 'All answers',

@@ -1,7 +1,7 @@
 import { createRoot, type Root } from 'react-dom/client'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { type Line, pictureOf } from '../../base/pen.ts'
 import { Look } from '../../base/widgets/Look.tsx'
-import { type Line, pictureOf } from '../../lab/own-data/drawings.ts'
 import { DrawingPad } from './DrawingPad.tsx'
 
 const SIZE = 32

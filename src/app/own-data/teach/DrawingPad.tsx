@@ -1,7 +1,9 @@
 import { Button, SimpleGrid, Stack } from '@mantine/core'
 import { type KeyboardEvent, type PointerEvent, useRef, useState } from 'react'
+import { type Line, PEN, pictureOf, pointsOf } from '../../base/pen.ts'
 import { pageTexts } from '../../base/texts/page.ts'
-import { drawers, type Line, PEN, pictureOf } from '../../lab/own-data/drawings.ts'
+import { drawers } from '../../lab/own-data/drawings.ts'
+import { largestPicture } from '../../lab/own-data/own-pictures.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 
 interface Props {
@@ -17,7 +19,7 @@ interface Props {
 }
 
 /** White paper for a mouse, a finger or a pen. */
-export function DrawingPad({ label, size, things, onChange, onDone }: Props) {
+export function DrawingPad({ label, size = largestPicture, things, onChange, onDone }: Props) {
   const { lines, canUndo, begin, extend, finish, undo, replace, restart } = useDrawing((lines) =>
     onChange?.(lines.length > 0 ? pictureOf(lines, size) : null),
   )
@@ -34,7 +36,7 @@ export function DrawingPad({ label, size, things, onChange, onDone }: Props) {
     event.currentTarget.setPointerCapture(event.pointerId)
     // So that Ctrl+Z is meant for this paper.
     event.currentTarget.parentElement?.focus({ preventScroll: true })
-    begin(pointsOf(event))
+    begin(pointsOf(event.currentTarget, event.nativeEvent))
   }
   const up = (event: PointerEvent, end: () => void) => {
     if (event.pointerId !== drawing.current) return
@@ -55,7 +57,7 @@ export function DrawingPad({ label, size, things, onChange, onDone }: Props) {
         aria-hidden="true"
         strokeWidth={PEN}
         onPointerDown={down}
-        onPointerMove={(event) => event.pointerId === drawing.current && extend(pointsOf(event))}
+        onPointerMove={(event) => event.pointerId === drawing.current && extend(pointsOf(event.currentTarget, event.nativeEvent))}
         onPointerUp={(event) => up(event, finish)}
         // The browser has taken the touch for something else, such as a palm.
         onPointerCancel={(event) => up(event, undo)}
@@ -141,11 +143,4 @@ function useDrawing(onChange: (lines: Drawing) => void) {
     },
     restart: () => show([[]]),
   }
-}
-
-/** Where on the paper the pointer has been since the last event. Pens report more places than the screen shows pictures. */
-function pointsOf({ currentTarget, nativeEvent }: PointerEvent<SVGSVGElement>): Line {
-  const { left, top, width, height } = currentTarget.getBoundingClientRect()
-  const passed = nativeEvent.getCoalescedEvents?.() ?? []
-  return (passed.length > 0 ? passed : [nativeEvent]).map(({ clientX, clientY }) => [(clientX - left) / width, (clientY - top) / height])
 }

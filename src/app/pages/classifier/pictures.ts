@@ -1,8 +1,9 @@
 import { classify, type TrainedModel } from '../../../engine/trained/index.ts'
+import { type Line, PEN, pictureOf, pointsOf } from '../../base/pen.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
 
 /** Returns an element of classifier.html, which has everything that the page's scripts look for. */
-export const find = <E extends HTMLElement>(selector: string): E => document.querySelector(selector) as E
+export const find = <E extends Element = HTMLElement>(selector: string): E => document.querySelector(selector) as E
 
 /** Time between two classifications of the camera's picture. */
 const LOOK_EVERY_MS = 150
@@ -10,6 +11,8 @@ const LOOK_EVERY_MS = 150
 const [video, canvas] = [find<HTMLVideoElement>('video'), find<HTMLCanvasElement>('canvas')]
 const [camera, file] = [find<HTMLButtonElement>('#pictures button'), find<HTMLInputElement>('#pictures input')]
 const [message, answers] = [find('#pictures [role=status]'), find('.answers')]
+
+const [paper, draw] = [find<SVGSVGElement>('.paper'), find<HTMLButtonElement>('#draw')]
 
 /** Where there are more classes, only the likeliest have a row, the first one on top. */
 const MOST_ROWS = 12
@@ -44,15 +47,15 @@ function addRows(classNames: readonly string[]): (probabilities: Float32Array, l
   }
 }
 
-/** Classifies pictures from the camera, from files, or dropped on the page. */
+/** Classifies pictures from the camera, from files, dropped on the page, or drawn there. */
 export function classifyPictures(trained: TrainedModel): void {
   const { classNames, imageShape } = trained
   const showProbabilities = addRows(classNames)
   find('#pictures').hidden = false
   let cameraUse = 0
 
-  const answer = async (source: CanvasImageSource, width: number, height: number) => {
-    const probabilities = await classify(trained, shrunk(source, width, height, imageShape))
+  const answer = async (picture: Uint8Array) => {
+    const probabilities = await classify(trained, picture)
     const likeliest = [...classNames.keys()].sort((a, b) => probabilities[b] - probabilities[a])
     showProbabilities(probabilities, likeliest)
     const [first, second] = likeliest
@@ -64,6 +67,20 @@ export function classifyPictures(trained: TrainedModel): void {
     if (video.srcObject instanceof MediaStream) for (const track of video.srcObject.getTracks()) track.stop()
     video.srcObject = null
     video.hidden = true
+    paper.setAttribute('hidden', '')
+    draw.textContent = 'Draw'
+  }
+  // People teach with square pictures in color, so only such models can have learned from drawings.
+  draw.hidden = imageShape[0] !== imageShape[1] || imageShape[2] !== 3
+  draw.onclick = () => {
+    stopCamera()
+    canvas.hidden = true
+    paper.removeAttribute('hidden')
+    draw.textContent = 'New drawing'
+    message.textContent = 'Draw on the paper.'
+    drawOnPaper(async (lines) => {
+      message.textContent = await answer(pictureOf(lines, imageShape[0]))
+    })
   }
 
   const show = async (picture: Blob) => {
@@ -74,7 +91,7 @@ export function classifyPictures(trained: TrainedModel): void {
       canvas.hidden = false
       Object.assign(canvas, { width, height })
       canvas.getContext('2d')?.drawImage(bitmap, 0, 0)
-      message.textContent = await answer(bitmap, width, height)
+      message.textContent = await answer(shrunk(bitmap, width, height, imageShape))
     } catch {
       message.textContent = 'This browser cannot read that file as a picture. Choose a JPEG or PNG file.'
     }
@@ -96,7 +113,7 @@ export function classifyPictures(trained: TrainedModel): void {
     message.textContent = ''
     const own = cameraUse
     while (own === cameraUse) {
-      await answer(video, video.videoWidth, video.videoHeight)
+      await answer(shrunk(video, video.videoWidth, video.videoHeight, imageShape))
       await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS))
     }
   }
@@ -111,4 +128,34 @@ export function classifyPictures(trained: TrainedModel): void {
     const [dropped] = event.dataTransfer?.files ?? []
     if (dropped) void show(dropped)
   })
+}
+
+/** Wipes the paper, and lets a mouse, a finger or a pen draw on it. @param onLine called with all lines when one is finished */
+function drawOnPaper(onLine: (lines: readonly Line[]) => void): void {
+  const lines: Line[] = []
+  /** The pointer that draws. Meanwhile, other fingers do not. */
+  let pointer: number | null = null
+  // A line of a single point is a dot, which needs a length to be drawn.
+  const show = () => find('.paper path').setAttribute('d', lines.map((line) => `M${[line[0], ...line].join('L')}`).join(''))
+  show()
+  paper.style.strokeWidth = String(PEN)
+  // Otherwise Chromium takes a quick line for a swipe, and ignores the next tap.
+  paper.ontouchstart = (event) => event.preventDefault()
+  paper.onpointerdown = (event) => {
+    if (pointer !== null || event.button !== 0) return
+    pointer = event.pointerId
+    paper.setPointerCapture(pointer)
+    lines.push(pointsOf(paper, event))
+    show()
+  }
+  paper.onpointermove = (event) => {
+    if (event.pointerId !== pointer) return
+    lines.push([...(lines.pop() ?? []), ...pointsOf(paper, event)])
+    show()
+  }
+  paper.onpointerup = paper.onpointercancel = ({ pointerId }) => {
+    if (pointerId !== pointer) return
+    pointer = null
+    onLine(lines)
+  }
 }

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
-import { parseRunConfig, type RunConfigInput } from '../../../engine/index.ts'
+import { parseRunConfig, type RunConfigInput, withRuleName } from '../../../engine/index.ts'
 import { changeText, differenceText, differingFields, namesAmong, onlyDifference } from './difference.ts'
+import { runTitle } from './kept-run.ts'
 
 const difference = (config: RunConfigInput, other: RunConfigInput) => differenceText(parseRunConfig(config), parseRunConfig(other))
 
@@ -85,4 +86,18 @@ it('says of a typed rule only what has changed', () => {
     'Your own rule, beta = 0.5',
     'D-SUM',
   ])
+})
+
+it('calls typed rules by their names, and says what differs where a name is not enough', () => {
+  const ruleWith = (beta: number, name: string) =>
+    parseRunConfig({ algorithm: { id: 'own-rule', rule: withRuleName(`m = beta m + g\nx = mix(x - eta m)\nbeta = ${beta}`, name) } })
+  expect(namesAmong([ruleWith(0.5, 'Light'), ruleWith(0.9, 'Heavy $& ball')])).toEqual(['Light', 'Heavy $& ball'])
+  expect(namesAmong([ruleWith(0.5, 'Mine'), ruleWith(0.9, 'Mine'), ruleWith(0.7, '')])).toEqual([
+    'Mine: beta = 0.5',
+    'Mine: beta = 0.9',
+    'beta = 0.7',
+  ])
+  expect(runTitle(ruleWith(0.5, 'Light'))).toMatch(/^Light, ring/)
+  expect(onlyDifference(ruleWith(0.5, 'Light'), ruleWith(0.5, 'Renamed'))).toBeNull()
+  expect(withRuleName(withRuleName('x = x - eta g', 'A'), '')).toBe('x = x - eta g')
 })

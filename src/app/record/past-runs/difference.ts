@@ -1,4 +1,4 @@
-import { hasClients, type RunConfig, ruleApart, ruleInOneLine } from '../../../engine/index.ts'
+import { hasClients, nameOfRule, type RunConfig, ruleApart, ruleInOneLine, ruleLabel } from '../../../engine/index.ts'
 import { activeFields, draftOf, fieldValue, isAsked } from '../../../form/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/index.ts'
@@ -20,8 +20,12 @@ interface Chosen {
   usual: string
 }
 
-/** Notes and empty lines in a typed rule make no difference. */
-const textOf = (path: string, value: string | number | boolean) => (path === RULE ? ruleInOneLine(String(value)) : String(value))
+/** Empty lines and notes make no difference to a typed rule, except for its name. */
+function textOf(path: string, value: string | number | boolean): string {
+  if (path !== RULE) return String(value)
+  const name = nameOfRule(String(value)).trim()
+  return ruleInOneLine(String(value)) + (name && ` # name: ${name}`)
+}
 
 /** Whatever somebody has given, a run's length is its number of steps, or with clients of rounds. */
 function chosenIn(config: RunConfig): Chosen[] {
@@ -44,7 +48,7 @@ export function differenceText(config: RunConfig, other: RunConfig): string {
     const before = textOf(path, others[path] ?? usual)
     return ofLooking.has(path) || value === before ? [] : [valueText(path, value, [before])]
   })
-  if (parts.length === 0) return config.algorithm.id === other.algorithm.id ? chartTexts.runs.same : methodOf(config.algorithm.id)
+  if (parts.length === 0) return config.algorithm.id === other.algorithm.id ? chartTexts.runs.same : methodOf(config.algorithm)
   return parts.length > MOST ? `${parts.slice(0, MOST).join(', ')} …` : parts.join(', ')
 }
 
@@ -81,7 +85,8 @@ export function onlyDifference(config: RunConfig, other: RunConfig): OnlyDiffere
     const same = others.get(path)
     if (!same || ofLooking.has(path) || ofMachines.has(path) || !matters(path)) return []
     const areUsual = path.startsWith('algorithm.') && value === usual && same.value === same.usual
-    return value === same.value || areUsual ? [] : [{ path, value, other: same.value }]
+    const isSame = path === RULE ? ruleInOneLine(value) === ruleInOneLine(same.value) : value === same.value
+    return isSame || areUsual ? [] : [{ path, value, other: same.value }]
   })
   return differences.length === 1 ? differences[0] : null
 }
@@ -139,7 +144,7 @@ const lowerFirst = (text: string) => text.charAt(0).toLowerCase() + text.slice(1
 /** The text for a field's value. @param others what other runs have there: of a rule, only what these do not say is shown */
 function fieldText(path: string, value: string, others: readonly string[] = []): string {
   if (path === 'algorithm.id') return methodOf(value)
-  if (path === RULE) return ruleApart(value, others) || value
+  if (path === RULE) return (others.length > 0 && ruleLabel(value, others)) || value
   return value === 'true' || value === 'false' ? chartTexts.runs.switch[value] : optionLabel(value, path)
 }
 
@@ -193,5 +198,5 @@ export function namesAmong(configs: readonly RunConfig[]): string[] {
       const value = fields[i]?.value
       return value === undefined ? [] : valueText(path, value, values)
     })
-  return configs.map(({ algorithm }, i) => nameAt(i).join(', ') || methodOf(algorithm.id))
+  return configs.map(({ algorithm }, i) => nameAt(i).join(', ') || methodOf(algorithm))
 }

@@ -9,12 +9,14 @@ import {
   type WorkerOfRun,
 } from '../../../cluster/index.ts'
 import {
+  type AlgorithmConfig,
   type BackendChoice,
   bitsPerCharacter,
   findAlgorithm,
   hasClients,
   isText,
   meanOf,
+  nameOfRule,
   partnersOf,
   type RunConfig,
 } from '../../../engine/index.ts'
@@ -74,10 +76,14 @@ export function runTitle(config: RunConfig): string {
   const shards = { iid: 'IID', classes: `${classesPerWorker} classes each`, owners: 'by owner' }[partition as string] ?? `α ${alpha}`
   const gossip = partnersOf({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
   const who = hasClients(config) ? `${clients} clients` : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
-  return [methodOf(algorithm.id), ...gossip, who, shortLabel(dataset), shards].join(', ')
+  return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), shards].join(', ')
 }
 
-export const methodOf = (id: string): string => findAlgorithm(id)?.title ?? id
+/** The title of a method, or the name that somebody has given a typed rule. */
+export function methodOf(algorithm: string | AlgorithmConfig): string {
+  const { id, rule = '' } = typeof algorithm === 'string' ? { id: algorithm } : (algorithm as { id: string; rule?: string })
+  return nameOfRule(rule).trim() || (findAlgorithm(id)?.title ?? id)
+}
 
 export function figuresOf(metrics: MetricsStore): RunFigures {
   const result = latestResult(metrics)

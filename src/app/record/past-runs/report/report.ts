@@ -25,7 +25,7 @@ export function reportHtml(run: KeptRun, metrics: MetricsStore, charts: readonly
   const lines = metricLines(headerOf(run), metrics.sortedEvents())
   const changed = settingsOf(run.config).filter(({ value, usual }) => value !== usual)
   const subtitle = reportTexts.subtitle(
-    methodOf(run.config.algorithm.id),
+    methodOf(run.config.algorithm),
     run.end,
     new Date(run.endedAtMs).toISOString().slice(0, 16).replace('T', ' '),
   )

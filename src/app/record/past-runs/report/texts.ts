@@ -26,6 +26,9 @@ export const reportTexts = {
     commandLine: 'Command line',
     command: 'Copy as command',
     copied: 'Command copied',
+    sweep: 'Copy as sweep',
+    sweepCopied: 'Sweep copied',
+    sweepHint: 'A .yaml file for “lab sweep”, with three seeds',
     empty: 'This run has no data to draw yet.',
   },
   subtitle: (method: string, end: string, date: string) =>
