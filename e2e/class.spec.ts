@@ -1,4 +1,3 @@
-import type { Page } from '@playwright/test'
 import { expect, quickRun, type Tab, test } from './lab-fixture.ts'
 
 const classOf = ({ page }: Tab) => page.getByRole('list', { name: 'Tabs in this class' })
@@ -132,34 +131,3 @@ async function assignRanks([teacher, ...students]: Tab[]): Promise<void> {
   await expect(tileOf(second, 'Tab 1')).toContainText('watching')
   await expect(tileOf(second, 'Tab 2')).toContainText(/\d\.\d % correct/)
 }
-
-test('pupils find a class by its code, however they type it, and by its link; a wrong code says so', async ({ browser, server }) => {
-  /** Everybody has a browser of their own. */
-  const atTheDoor = async () => {
-    const page = await (await browser.newContext()).newPage()
-    await page.goto(server.url)
-    await page.getByRole('button', { name: 'Lead a class' }).click()
-    return page
-  }
-  const join = async (page: Page, typed: string) => {
-    await page.getByRole('textbox', { name: 'Or join with a code' }).fill(typed)
-    await page.getByRole('button', { name: 'Join', exact: true }).click()
-  }
-  const teacher = await atTheDoor()
-  await teacher.getByRole('button', { name: 'I am the teacher' }).click()
-  await expect(teacher.getByRole('banner')).toContainText('1 tab')
-  const code = new URLSearchParams(new URL(teacher.url()).hash.slice(1)).get('room') ?? ''
-
-  const pupil = await atTheDoor()
-  const wrong = code.slice(0, -1) + (code.endsWith('a') ? 'e' : 'a')
-  await join(pupil, wrong)
-  await expect(pupil.getByRole('alert')).toHaveText(`Nobody is in “${wrong}”. Check the code.`)
-  await join(pupil, 'the class!')
-  await expect(pupil.getByRole('alert')).toContainText('It has six letters')
-  await join(pupil, ` ${code.toUpperCase().replaceAll('O', '0').replace(/^(..)/, '$1 ')}`)
-  await expect(pupil.getByText(`room ${code} · 2 tabs`)).toBeVisible()
-  const other = await atTheDoor()
-  await join(other, `Come in: ${teacher.url()}.`)
-  await expect(other.getByText(`room ${code} · 3 tabs`)).toBeVisible()
-  for (const page of [teacher, pupil, other]) await page.context().close()
-})

@@ -3,7 +3,6 @@ import { type BrowserContext, chromium } from 'playwright'
 import { chromiumFlags, findChromium } from '../scripts/chromium.mjs'
 import { type MovingNetwork, openMovingNetwork } from '../scripts/test/moving-network.mts'
 import { type LabServer, startServer } from '../src/cli/server/index.ts'
-import type { LabAutomation } from '../src/cluster/index.ts'
 import type { RunConfigInput } from '../src/engine/index.ts'
 import { expect, quickRun, Tab } from './lab-fixture.ts'
 
@@ -81,8 +80,7 @@ export class Swarm {
 
   /** Every tab is slow, for the run to last. */
   async misbehave({ slowMs = this.fault.paceMs ?? PACE_MS, lossRate = 0 }, tabs: readonly Tab[] = this.tabs): Promise<void> {
-    for (const { page } of tabs)
-      await page.evaluate((trouble) => (globalThis as unknown as { lab: LabAutomation }).lab.misbehave(trouble), { slowMs, lossRate })
+    for (const { page } of tabs) await page.evaluate((trouble) => window.lab.misbehave(trouble), { slowMs, lossRate })
   }
 
   async host(): Promise<Tab> {

@@ -45,23 +45,20 @@ export class Tab {
   }
 
   metrics(): Promise<MetricEvent[]> {
-    return this.page.evaluate(() => (globalThis as unknown as { lab: LabAutomation }).lab.metrics())
+    return this.page.evaluate(() => window.lab.metrics())
   }
 
   start(config: RunConfigInput, options: { simulated?: boolean } = {}): Promise<void> {
-    return this.page.evaluate(([config, options]) => (globalThis as unknown as { lab: LabAutomation }).lab.start(config, options), [
-      config,
-      options,
-    ] as const)
+    return this.page.evaluate(([config, options]) => window.lab.start(config, options), [config, options] as const)
   }
 
   call(name: 'pause' | 'resume' | 'stepRound' | 'stop'): Promise<void> {
-    return this.page.evaluate((name) => (globalThis as unknown as { lab: LabAutomation }).lab[name](), name)
+    return this.page.evaluate((name) => window.lab[name](), name)
   }
 
   /** Makes each step of this tab take longer, and so the whole run. That gives a test time to act, and leaves the processor to the pages. */
   slowDown(slowMs: number): Promise<void> {
-    return this.page.evaluate((slowMs) => (globalThis as unknown as { lab: LabAutomation }).lab.misbehave({ slowMs, lossRate: 0 }), slowMs)
+    return this.page.evaluate((slowMs) => window.lab.misbehave({ slowMs, lossRate: 0 }), slowMs)
   }
 
   /** Downloads the current run, so that it can continue later. */
@@ -87,11 +84,11 @@ export class Tab {
   }
 
   summary(): Promise<ReturnType<LabAutomation['summary']>> {
-    return this.page.evaluate(() => (globalThis as unknown as { lab: LabAutomation }).lab.summary())
+    return this.page.evaluate(() => window.lab.summary())
   }
 
   links(): Promise<AutomationLink[]> {
-    return this.page.evaluate(() => (globalThis as unknown as { lab: LabAutomation }).lab.links())
+    return this.page.evaluate(() => window.lab.links())
   }
 
   /** Waits until this page's run is in a phase. If the run fails, the test fails with its message. */
@@ -120,6 +117,12 @@ export class Tab {
       return room?.phase === 'open' ? room.members.filter((member) => member.link === 'open').length : 0
     })
   }
+}
+
+/** Chooses one of the ways to learn from people's own data. */
+export async function bringOwn(page: Page, way: 'Bring your own pictures' | 'Bring your own texts' | 'Write together'): Promise<void> {
+  await page.getByRole('button', { name: 'Your own pictures or texts' }).click()
+  await page.getByRole('menuitem', { name: way }).click()
 }
 
 /** Returns what the browser has stored in a table of one of the lab's databases. */

@@ -250,6 +250,7 @@ test('a worker without a browser trains with tabs to the last bit, and after kil
   await expectInRoom(4)
   const row = tab.page.getByRole('listitem').filter({ hasText: 'gpu-box' })
   await expect(row.getByText('no browser')).toBeVisible()
+  await tab.page.getByRole('button', { name: 'Details' }).click()
   await expect(row.getByText('simd')).toBeVisible()
   await train(tab, { ...base, topology: 'ring' })
   await expectSameInNode(tab, 'three tabs and a worker without a browser')

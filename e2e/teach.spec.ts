@@ -5,8 +5,9 @@ import type { Page, Request } from '@playwright/test'
 import sharp from 'sharp'
 import { trainedIn, writeSafetensors } from '../src/cluster/index.ts'
 import { buildModel } from '../src/engine/index.ts'
+import { presenceSchema, VISITORS_PATH } from '../src/p2p/index.ts'
 import { type colors, SIDE, sheet } from './colored-sheets.ts'
-import { expect, type Tab, test } from './lab-fixture.ts'
+import { bringOwn, expect, type Tab, test } from './lab-fixture.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
 test.use({ permissions: ['camera'] })
@@ -93,7 +94,7 @@ test('a room teaches a model what no tab could have taught it, and no picture le
   // The first tab is on the teacher's projector, and has no pictures.
   const tabs: Tab[] = await openTabs(4)
   const [projector, first, second, third] = tabs.map(({ page }) => page)
-  await first.getByRole('button', { name: 'Bring your own pictures' }).click()
+  await bringOwn(first, 'Bring your own pictures')
   for (const name of ['Green', 'Red', 'Blue']) {
     await first.getByRole('textbox', { name: 'New class' }).fill(name)
     await first.getByRole('button', { name: 'Add class' }).click()
@@ -125,15 +126,25 @@ test('a room teaches a model what no tab could have taught it, and no picture le
   await projector.getByLabel('A picture to try').setInputFiles(sheet('Blue', 902))
   await expect(saying(projector, 'Your model')).toHaveText('Blue')
 
+  // The host comes back without the model, and somebody who has missed everything gets it all the same.
+  await projector.reload()
+  const [, , , , late] = await openTabs(1)
+  await late.page.bringToFront()
+  await late.page.getByLabel('A picture to try').setInputFiles(sheet('Red', 903))
+  await expect(saying(late.page, 'Your model')).toHaveText('Red')
+  await expect(late.page.getByRole('region', { name: /^Take it/ })).toBeVisible()
+
+  await first.bringToFront()
   await expectSameAnswersOffline(first, info.outputPath('taken-along.html'))
   await expectCard(first)
 
   await expectNoPictureSent(first, second)
-  // Requests carry no pictures either: they only ask for files, and their addresses are too short for one.
+  // Requests carry no pictures either: they ask for files or say that the tab is there, and are too short for one.
   const online = asked.filter((request) => /^https?:/.test(request.url()))
   expect(online.length).toBeGreaterThan(10)
   for (const request of online) {
-    expect([request.method(), request.postData()]).toEqual(['GET', null])
+    if (request.url().endsWith(VISITORS_PATH)) presenceSchema.strict().parse(request.postDataJSON())
+    else expect([request.method(), request.postData()]).toEqual(['GET', null])
     expect(request.url().length).toBeLessThan(300)
   }
 })
@@ -154,7 +165,7 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   }
   await writeFile(path.join(folder, 'Red', 'desktop.ini'), '')
   await writeFile(path.join(folder, 'Red', 'IMG_0001.HEIC'), '\0\0\0\x1cftypheic\0\0\0\0mif1heic')
-  await page.getByRole('button', { name: 'Bring your own pictures' }).click()
+  await bringOwn(page, 'Bring your own pictures')
   await page.getByLabel('Folder', { exact: true }).setInputFiles(folder)
   await expect(page.getByRole('alert')).toContainText(
     'Left out 1 file that cannot be read as an image: papers/Red/desktop.ini. papers/Red/IMG_0001.HEIC is a HEIC photo',

@@ -19,6 +19,7 @@ const config = {
 const { server, browser, end } = await openLab()
 const page = await browser.newPage()
 await page.goto(`${server.url}?simulated=false`)
+await page.getByRole('button', { name: /^Advanced/ }).click()
 const choice = page.getByRole('combobox', { name: 'Processor cores' })
 await choice.waitFor()
 const counts = [1, await page.evaluate(() => navigator.hardwareConcurrency)]

@@ -2,11 +2,12 @@ import { beforeEach, expect, it, vi } from 'vitest'
 import { type Tab, trainedIn } from '../../../cluster/index.ts'
 import { buildModel, parseRunConfig } from '../../../engine/index.ts'
 import { memberOf, roomWith, runWith } from '../../base/state.fixture.ts'
+import { takeWriter } from '../../own-data/write/writing-store.ts'
 import { takeInsight, useInsight } from '../predictions/insight-store.ts'
 import { ownTextSettings } from '../run/first-settings.ts'
 import { useLab } from '../store.ts'
 import { removeTexts, setTyped } from './own-texts.ts'
-import { keepOwnTexts, takeWriter } from './share-own-texts.ts'
+import { keepOwnTexts } from './share-own-texts.ts'
 
 const told = vi.fn()
 const tab = { coordinator: { say: told }, models: { share: vi.fn() } } as unknown as Tab

@@ -1,10 +1,9 @@
 import { type Tab, trainedIn } from '../../../cluster/index.ts'
-import type { TrainedModel } from '../../../engine/index.ts'
 import { atMostEvery } from '../../base/at-most-every.ts'
 import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
 import { changeWithUndo, setSimulated } from '../page-actions.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
-import { takeInsight, useInsight } from '../predictions/insight-store.ts'
+import { useInsight } from '../predictions/insight-store.ts'
 import { keepsTo } from '../room/home.ts'
 import { ownTextSettings } from '../run/first-settings.ts'
 import { type LabState, useLab } from '../store.ts'
@@ -54,12 +53,6 @@ export function keepOwnTexts({ coordinator, models }: Tab): void {
   })
   tell()
   follow(useLab.getState(), null)
-}
-
-/** Takes the model of a run in which this tab did not train, so that it can write too. */
-export function takeWriter({ weights }: TrainedModel): void {
-  const { run } = useLab.getState()
-  if (run) takeInsight(run.id, { type: 'models', rank: 0, step: run.config.steps, own: weights, averaged: weights })
 }
 
 /** Whether this tab's form asks for people's own texts. */

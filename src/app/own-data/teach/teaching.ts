@@ -130,7 +130,9 @@ function bringBack(coordinator: RunCoordinator, { classes }: KeptPictures): void
 function bringBackModels(kept: KeptModels): void {
   try {
     const models = unpackModels(kept)
-    useTaught.setState((taught) => ({ models: taught.models ?? models }))
+    const newer = useTaught.getState().models
+    useTaught.setState({ models })
+    if (newer) takeShared(newer.together)
   } catch (error) {
     addToLog('info', teachTexts.modelLost(messageOf(error)))
   }
@@ -148,9 +150,11 @@ function takeModels({ run: id, models }: ReturnType<typeof useInsight.getState>)
   useTaught.setState({ models: { together: trainedIn(run.config, last.averaged), own: ownUnlessMean(last), alone: null } })
 }
 
-/** Takes the model of a run in which this tab did not train. */
+/** Takes the model of a run in which this tab did not train. A tab that was reloaded has it already, and its own ones too. */
 export function takeShared(together: TrainedModel): void {
-  useTaught.setState({ models: { together, own: null, alone: null } })
+  const known = useTaught.getState().models?.together.weights
+  const isKnown = known?.length === together.weights.length && known.every((weight, i) => weight === together.weights[i])
+  if (!isKnown) useTaught.setState({ models: { together, own: null, alone: null } })
 }
 
 /** Whether this run has trained a model on this tab's pictures. */

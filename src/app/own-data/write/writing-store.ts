@@ -2,7 +2,8 @@ import { create } from 'zustand'
 import { isTextModel, LabError, messageOf, type TrainedModel, USUAL_TEMPERATURE } from '../../../engine/index.ts'
 import { MOST_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
-import { addToLog } from '../../lab/store.ts'
+import { takeInsight } from '../../lab/predictions/insight-store.ts'
+import { addToLog, useLab } from '../../lab/store.ts'
 import { write } from '../../lab/threads/job-thread.ts'
 
 /** What people have typed and a model has continued. It stays while they look at other views. */
@@ -57,3 +58,12 @@ export function openWriter(trained: TrainedModel, name: string): void {
 }
 
 export const chooseWriting = (choice: Partial<Pick<Writing, 'beginning' | 'temperature' | 'chosen'>>): void => useWriting.setState(choice)
+
+/** Takes the model of a run in which this tab did not train, so that it can write too. A latecomer has not even seen that run. */
+export function takeWriter(trained: TrainedModel): void {
+  const { run } = useLab.getState()
+  const { weights } = trained
+  if (run?.config.dataset === 'own-texts' && run.phase !== 'replay' && !run.simulation)
+    takeInsight(run.id, { type: 'models', rank: 0, step: run.config.steps, own: weights, averaged: weights })
+  else openWriter(trained, words.everyone)
+}

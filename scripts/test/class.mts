@@ -1,0 +1,98 @@
+// `npm run test:class`: a teacher and eight pupils, each with a browser profile of their own and a slow network. One mistypes the code, one comes late,
+// and the teacher reloads during the run. Nobody may be lost. Flags: --times 20, --latency 200 (milliseconds).
+
+import { chromium, expect as expectSoon, type Page } from '@playwright/test'
+import { quickRun, Tab } from '../../e2e/lab-fixture.ts'
+import { FAR_HOST, giveName, mistyped, openClass, press, sendCode, startFarServer, visit } from '../../e2e/people.ts'
+import { messageOf } from '../../src/engine/index.ts'
+import { chromiumFlags } from '../chromium.mjs'
+import { beginTable, machine, readFlags } from '../harness.mts'
+import { setUp } from '../setup.mjs'
+
+const PUPILS = 8
+const [{ times, latency }] = readFlags({ times: 20, latency: 200 })
+const expect = expectSoon.configure({ timeout: 120_000 })
+const { chromium: executablePath } = await setUp({ chromium: true, build: true })
+const server = await startFarServer()
+const browser = await chromium.launch({
+  executablePath: executablePath ?? undefined,
+  args: [...chromiumFlags, `--host-resolver-rules=MAP ${FAR_HOST} 127.0.0.1`],
+})
+
+/** Chromium slows down the packets of WebRTC too. The page keeps its connections, so that their delay can be read. */
+async function slowDown(page: Page): Promise<void> {
+  page.setDefaultTimeout(120_000)
+  const session = await page.context().newCDPSession(page)
+  await session.send('Network.enable')
+  await session.send('Network.emulateNetworkConditions', { offline: false, latency, downloadThroughput: 2.5e6, uploadThroughput: 1.25e6 })
+  await page.addInitScript(() => {
+    const { createDataChannel } = RTCPeerConnection.prototype
+    RTCPeerConnection.prototype.createDataChannel = function (...options) {
+      Object.assign(window, { lastConnection: this })
+      return createDataChannel.apply(this, options)
+    }
+  })
+}
+
+const roundTripMs = (page: Page) =>
+  page.evaluate(async () => {
+    const { lastConnection } = window as unknown as { lastConnection: RTCPeerConnection }
+    const stats = [...(await lastConnection.getStats()).values()]
+    return Math.round(1000 * stats.find(({ nominated }) => nominated)?.currentRoundTripTime)
+  })
+
+async function comeIn(code: string, number: number): Promise<Tab> {
+  const page = await visit(browser, server.address, slowDown)
+  await press(page, 'I have a code')
+  if (number === 1) {
+    await sendCode(page, mistyped(code))
+    await expect(page.getByRole('alert')).toContainText('Nobody is in')
+  }
+  await sendCode(page, code)
+  await giveName(page, `Pupil ${number}`)
+  return new Tab(page)
+}
+
+/** @returns seconds until the punctual pupils are in, seconds from the reload to the next step, and the round trip in milliseconds */
+async function teachOnce(): Promise<number[]> {
+  const teacher = new Tab(await visit(browser, server.address, slowDown))
+  const code = await openClass(teacher.page)
+  const openedAtMs = performance.now()
+  const pupils = await Promise.all(Array.from({ length: PUPILS - 1 }, (_, i) => comeIn(code, i + 1)))
+  const inSeconds = (performance.now() - openedAtMs) / 1000
+  const roundTrip = await roundTripMs(pupils[0].page)
+  await teacher.start({ ...quickRun, steps: 100_000, batchSize: 4, testImages: 20, evaluateEvery: 0, float16: true, backend: 'simd' })
+  const late = comeIn(code, PUPILS)
+  await pupils[0].waitForStep(2)
+  await teacher.page.reload()
+  const reloadedAtMs = performance.now()
+  const furthest = async () => Math.max(...(await pupils[0].metrics()).map((event) => (event.type === 'step' ? event.step : 0)))
+  const before = await furthest()
+  await expect.poll(furthest, { intervals: [250] }).toBeGreaterThan(before + 2)
+  const stillSeconds = (performance.now() - reloadedAtMs) / 1000
+  const all = [teacher, ...pupils, await late]
+  for (const tab of all) {
+    await expect.poll(() => tab.memberCount()).toBe(PUPILS + 1)
+    await expect.poll(async () => (await tab.state()).run).toMatchObject({ phase: 'running', workers: PUPILS + 1 })
+    await expect.poll(async () => (await tab.state()).room.members.find(({ host }) => host)?.name).toBe('Teacher')
+  }
+  await expect(teacher.page.getByRole('region', { name: 'Join this class' })).toContainText(code)
+  await teacher.call('stop')
+  for (const tab of all) await tab.waitForPhase('stopped')
+  return [Math.round(inSeconds), Math.round(stillSeconds), roundTrip]
+}
+
+const print = beginTable('class', 'seven are in after (s)', 'three steps after the reload (s)', 'round trip (ms)')
+let failed = 0
+for (let time = 1; time <= times; time++) {
+  try {
+    print(time, ...(await teachOnce()))
+  } catch (error) {
+    failed++
+    console.log(`class ${time} FAILED: ${messageOf(error)}`)
+  }
+  for (const context of browser.contexts()) await context.close()
+}
+console.log(`${machine(browser.version())}\n${times - failed} passed, ${failed} failed`)
+await browser.close()
+process.exit(failed > 0 ? 1 : 0)
