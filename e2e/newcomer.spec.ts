@@ -190,6 +190,8 @@ test('the form loses no setting and says what is wrong beside each field; its ru
   await expect(page.getByText('Enter a whole number from 1 to 1,000,000.', { exact: true })).toBeVisible()
   await steps.fill('80')
   const batchSize = page.getByRole('textbox', { name: 'Batch size' })
+  await expect(batchSize, 'six settings are enough at first').toHaveCount(0)
+  await page.getByRole('button', { name: /^Advanced/ }).click()
   await batchSize.fill('1024')
   await expect(page.getByText('Choose a batch size of at most 300.').first()).toBeVisible()
   await expect(start).toBeDisabled()

@@ -58,7 +58,7 @@ test('four people on one server do four things without noticing each other; one 
   await expect(lessonOf(looks).getByRole('heading', { level: 2 })).toHaveText(/^Assignment/)
   expect((await looking.state()).run).toBeNull()
   await press(looks, 'Leave room')
-  await expect(banner(looks)).toContainText('1 tab')
+  await expect(banner(trains)).toContainText('1 tab')
 })
 
 test('pupils get into a class however they type its code, and wait; the code stays in sight, and a wrong one says so', async ({

@@ -32,6 +32,7 @@ test('one tab shows how data would be dealt, and trains a simulated cluster that
   await tab.saveRun(file)
 
   const swarm = page.getByRole('region', { name: 'Swarm' })
+  await swarm.getByRole('button', { name: 'Details' }).click()
   await expect(swarm.getByRole('listitem').filter({ hasText: 'simulated' }).filter({ hasText: 'rank' })).toHaveCount(4)
   await expect(page.getByRole('list', { name: 'Workers' }).getByRole('listitem')).toHaveText([0, 1, 2, 3].map((rank) => `Worker ${rank}`))
   await expect(page.getByRole('group', { name: 'chain, 4 workers' })).toBeVisible()

@@ -16,6 +16,7 @@ test('two tabs learn to write together, and continue what somebody types', async
   await expect(texts.getByRole('listitem')).toHaveCount(2)
   await expect(texts.locator('q').first()).toHaveText(/\w+ \w+/)
 
+  await page.getByRole('button', { name: /^Advanced/ }).click()
   for (const [name, value] of [
     ['Steps per worker', '4'],
     ['Local steps', '2'],
