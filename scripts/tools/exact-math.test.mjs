@@ -10,7 +10,8 @@ const project = fileURLToPath(new URL('../..', import.meta.url))
 it('the linter refuses functions whose last bits differ between browsers, where workers must agree', () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-lint-'))
   try {
-    for (const file of ['biome.json', 'scripts/tools/exact-math.grit']) cpSync(path.join(project, file), path.join(folder, file))
+    for (const file of ['biome.json', 'scripts/tools/exact-math.grit', 'scripts/tools/named-actions.grit'])
+      cpSync(path.join(project, file), path.join(folder, file))
     const code = ['Math.log(x)', '[x].map(Math.atan2)', 'x ** 0.5', 'Math.sqrt(x)', 'Math.max(x, 1)', '2 ** 20']
     for (const file of ['src/engine/new.ts', 'src/engine/new.test.ts', 'src/app/new.ts']) {
       mkdirSync(path.dirname(path.join(folder, file)), { recursive: true })
