@@ -41,7 +41,7 @@ export async function sendCode(pupil: Page, code: string): Promise<void> {
 export async function giveName(pupil: Page, name: string): Promise<void> {
   await pupil.getByRole('textbox', { name: 'What is your name?' }).fill(name)
   await pupil.keyboard.press('Enter')
-  await expect(pupil.getByRole('banner')).toContainText(`you are ${name}`, { timeout: 60_000 })
+  await expect(pupil.getByRole('banner').first()).toContainText(`you are ${name}`, { timeout: 60_000 })
 }
 
 /** The same code with another last letter. */

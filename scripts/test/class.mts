@@ -4,7 +4,7 @@
 import { chromium, expect as expectSoon, type Page } from '@playwright/test'
 import { quickRun, Tab } from '../../e2e/lab-fixture.ts'
 import { FAR_HOST, giveName, mistyped, openClass, press, sendCode, startFarServer, visit } from '../../e2e/people.ts'
-import { messageOf } from '../../src/engine/index.ts'
+import { medianOf, messageOf } from '../../src/engine/index.ts'
 import { chromiumFlags } from '../chromium.mjs'
 import { beginTable, machine, readFlags } from '../harness.mts'
 import { setUp } from '../setup.mjs'
@@ -19,12 +19,15 @@ const browser = await chromium.launch({
   args: [...chromiumFlags, `--host-resolver-rules=MAP ${FAR_HOST} 127.0.0.1`],
 })
 
-/** Chromium slows down the packets of WebRTC too. The page keeps its connections, so that their delay can be read. */
+/**
+ * Chromium delays the packets of WebRTC too, on their way out and in. With a limit on bandwidth as well, it now and then never loads a page.
+ * The page keeps its last connection, so that the delay can be read.
+ */
 async function slowDown(page: Page): Promise<void> {
   page.setDefaultTimeout(120_000)
   const session = await page.context().newCDPSession(page)
   await session.send('Network.enable')
-  await session.send('Network.emulateNetworkConditions', { offline: false, latency, downloadThroughput: 2.5e6, uploadThroughput: 1.25e6 })
+  await session.send('Network.emulateNetworkConditions', { offline: false, latency, downloadThroughput: -1, uploadThroughput: -1 })
   await page.addInitScript(() => {
     const { createDataChannel } = RTCPeerConnection.prototype
     RTCPeerConnection.prototype.createDataChannel = function (...options) {
@@ -53,7 +56,7 @@ async function comeIn(code: string, number: number): Promise<Tab> {
   return new Tab(page)
 }
 
-/** @returns seconds until the punctual pupils are in, seconds from the reload to the next step, and the round trip in milliseconds */
+/** @returns seconds until the punctual pupils are in, the usual and the longest time between two steps, and the round trip in milliseconds */
 async function teachOnce(): Promise<number[]> {
   const teacher = new Tab(await visit(browser, server.address, slowDown))
   const code = await openClass(teacher.page)
@@ -65,11 +68,6 @@ async function teachOnce(): Promise<number[]> {
   const late = comeIn(code, PUPILS)
   await pupils[0].waitForStep(2)
   await teacher.page.reload()
-  const reloadedAtMs = performance.now()
-  const furthest = async () => Math.max(...(await pupils[0].metrics()).map((event) => (event.type === 'step' ? event.step : 0)))
-  const before = await furthest()
-  await expect.poll(furthest, { intervals: [250] }).toBeGreaterThan(before + 2)
-  const stillSeconds = (performance.now() - reloadedAtMs) / 1000
   const all = [teacher, ...pupils, await late]
   for (const tab of all) {
     await expect.poll(() => tab.memberCount()).toBe(PUPILS + 1)
@@ -77,12 +75,16 @@ async function teachOnce(): Promise<number[]> {
     await expect.poll(async () => (await tab.state()).room.members.find(({ host }) => host)?.name).toBe('Teacher')
   }
   await expect(teacher.page.getByRole('region', { name: 'Join this class' })).toContainText(code)
+  // Everybody has to take part in further steps.
+  await teacher.waitForStep(((await teacher.state()).run?.step ?? 0) + 2)
+  const times = (await pupils[0].metrics()).flatMap((event) => (event.type === 'step' && event.rank === 1 ? event.seconds : []))
+  const gaps = times.slice(1).map((seconds, i) => seconds - times[i])
   await teacher.call('stop')
   for (const tab of all) await tab.waitForPhase('stopped')
-  return [Math.round(inSeconds), Math.round(stillSeconds), roundTrip]
+  return [inSeconds, medianOf(gaps), Math.max(...gaps), roundTrip].map(Math.round)
 }
 
-const print = beginTable('class', 'seven are in after (s)', 'three steps after the reload (s)', 'round trip (ms)')
+const print = beginTable('class', 'seven are in after (s)', 'usual step (s)', 'longest step (s)', 'round trip (ms)')
 let failed = 0
 for (let time = 1; time <= times; time++) {
   try {
