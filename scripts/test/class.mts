@@ -4,9 +4,9 @@
 import { chromium, expect as expectSoon, type Page } from '@playwright/test'
 import { quickRun, Tab } from '../../e2e/lab-fixture.ts'
 import { FAR_HOST, giveName, mistyped, openClass, press, sendCode, startFarServer, visit } from '../../e2e/people.ts'
-import { medianOf, messageOf } from '../../src/engine/index.ts'
+import { messageOf } from '../../src/engine/index.ts'
 import { chromiumFlags } from '../chromium.mjs'
-import { beginTable, machine, readFlags } from '../harness.mts'
+import { beginTable, machine, readFlags, until } from '../harness.mts'
 import { setUp } from '../setup.mjs'
 
 const PUPILS = 8
@@ -56,9 +56,31 @@ async function comeIn(code: string, number: number): Promise<Tab> {
   return new Tab(page)
 }
 
-/** @returns seconds until the punctual pupils are in, the usual and the longest time between two steps, and the round trip in milliseconds */
-async function teachOnce(): Promise<number[]> {
-  const teacher = new Tab(await visit(browser, server.address, slowDown))
+/** Watches a tab for new steps. Returns a function that ends this, with the seconds between them. */
+function timeSteps(tab: Tab): () => Promise<number[]> {
+  const gaps: number[] = []
+  let [last, lastAtMs, isOver] = [0, performance.now(), false]
+  const watching = until(async () => {
+    const step = Math.max(...(await tab.metrics()).map((event) => (event.type === 'step' ? event.step : 0)))
+    if (step > last) {
+      gaps.push((performance.now() - lastAtMs) / 1000)
+      ;[last, lastAtMs] = [step, performance.now()]
+    }
+    return isOver
+  }, 500).catch(() => {})
+  return async () => {
+    isOver = true
+    await watching
+    return gaps
+  }
+}
+
+/**
+ * @param isTeacherSlow Chromium drops the packets that it holds back when a page closes, so a slow teacher vanishes without a goodbye
+ * @returns seconds until the punctual pupils are in, the longest time between two steps, and the round trip in milliseconds
+ */
+async function teachOnce(isTeacherSlow: boolean): Promise<number[]> {
+  const teacher = new Tab(await visit(browser, server.address, isTeacherSlow ? slowDown : undefined))
   const code = await openClass(teacher.page)
   const openedAtMs = performance.now()
   const pupils = await Promise.all(Array.from({ length: PUPILS - 1 }, (_, i) => comeIn(code, i + 1)))
@@ -67,6 +89,7 @@ async function teachOnce(): Promise<number[]> {
   await teacher.start({ ...quickRun, steps: 100_000, batchSize: 4, testImages: 20, evaluateEvery: 0, float16: true, backend: 'simd' })
   const late = comeIn(code, PUPILS)
   await pupils[0].waitForStep(2)
+  const endTiming = timeSteps(pupils[0])
   await teacher.page.reload()
   const all = [teacher, ...pupils, await late]
   for (const tab of all) {
@@ -77,18 +100,17 @@ async function teachOnce(): Promise<number[]> {
   await expect(teacher.page.getByRole('region', { name: 'Join this class' })).toContainText(code)
   // Everybody has to take part in further steps.
   await teacher.waitForStep(((await teacher.state()).run?.step ?? 0) + 2)
-  const times = (await pupils[0].metrics()).flatMap((event) => (event.type === 'step' && event.rank === 1 ? event.seconds : []))
-  const gaps = times.slice(1).map((seconds, i) => seconds - times[i])
+  const gaps = await endTiming()
   await teacher.call('stop')
   for (const tab of all) await tab.waitForPhase('stopped')
-  return [inSeconds, medianOf(gaps), Math.max(...gaps), roundTrip].map(Math.round)
+  return [inSeconds, Math.max(...gaps), roundTrip].map(Math.round)
 }
 
-const print = beginTable('class', 'seven are in after (s)', 'usual step (s)', 'longest step (s)', 'round trip (ms)')
+const print = beginTable('class', 'goodbye', 'seven are in after (s)', 'longest wait for a step (s)', 'round trip (ms)')
 let failed = 0
 for (let time = 1; time <= times; time++) {
   try {
-    print(time, ...(await teachOnce()))
+    print(time, time % 2 === 0 ? 'lost' : 'sent', ...(await teachOnce(time % 2 === 0)))
   } catch (error) {
     failed++
     console.log(`class ${time} FAILED: ${messageOf(error)}`)

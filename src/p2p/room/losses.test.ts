@@ -212,6 +212,19 @@ describe('losing members', () => {
     expect(world.losses.flat()).toEqual([])
   })
 
+  it('stops saying so once that partner has left the room and the run', async () => {
+    await together(4)
+    const [dials, waits] = world.rooms.slice(2).sort((a, b) => (a.selfId < b.selfId ? -1 : 1))
+    world.network.cut(dials.selfId, waits.selfId)
+    dials.meet([waits.selfId])
+    await run(3_000)
+    expect(dials.getState().errors).toHaveLength(1)
+    waits.leave()
+    await run(1_000)
+    dials.meet([])
+    expect(dials.getState().errors).toEqual([])
+  })
+
   it('reaches out to all tabs on demand, and says whom it cannot reach and why', async () => {
     await together(4)
     const [host, a, b, c] = world.rooms

@@ -221,8 +221,9 @@ export class Room {
 
   /** Opens channels to these tabs and keeps them open. */
   meet(partners: readonly PeerId[]): void {
+    // Also for tabs that have left the room meanwhile.
+    for (const id of this.partners) if (!partners.includes(id) && this.errors.delete(id)) this.state = null
     this.partners = partners
-    for (const about of this.errors.keys()) if (!partners.includes(about) && this.document.tabs[about]) this.errors.delete(about)
     this.connect()
   }
 
