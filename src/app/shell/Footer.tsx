@@ -116,7 +116,7 @@ function ExportButton() {
           {reportTexts.export}
         </Button>
       </Menu.Target>
-      <Menu.Dropdown>
+      <Menu.Dropdown mah="calc(100dvh - 60px)" style={{ overflowY: 'auto' }}>
         <ExportItems find={() => runOnScreen().run} load={async () => runOnScreen()}>
           <Menu.Label>{pastRunTexts.savedRun.section}</Menu.Label>
           <Menu.Item

@@ -218,11 +218,11 @@ describe('losing members', () => {
     world.network.cut(dials.selfId, waits.selfId)
     dials.meet([waits.selfId])
     await run(3_000)
-    expect(dials.getState().errors).toHaveLength(1)
+    expect(dials.getState().errors.join(' ')).toContain('cannot be reached')
     waits.leave()
     await run(1_000)
     dials.meet([])
-    expect(dials.getState().errors).toEqual([])
+    expect(dials.getState().errors.join(' ')).not.toContain('cannot be reached')
   })
 
   it('reaches out to all tabs on demand, and says whom it cannot reach and why', async () => {

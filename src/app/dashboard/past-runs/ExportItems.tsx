@@ -53,7 +53,7 @@ export function ExportItems({ find, load, children }: ExportItemsProps) {
       <Menu.Label>{reportTexts.exports.data}</Menu.Label>
       <Menu.Item onClick={() => void save(saveSpreadsheet)}>{reportTexts.exports.spreadsheet}</Menu.Item>
       <Menu.Item onClick={() => void save(saveWorkers)}>{reportTexts.exports.workers}</Menu.Item>
-      <Menu.Sub>
+      <Menu.Sub floatingStrategy="fixed">
         <Menu.Sub.Target>
           <Menu.Sub.Item>{reportTexts.exports.sheetForm}</Menu.Sub.Item>
         </Menu.Sub.Target>
@@ -91,7 +91,7 @@ interface PicturesProps {
 /** Menu items for all charts in one picture, for which `save` gets null, and for each chart, for which it gets the title. */
 function Pictures({ titles, label, save }: PicturesProps) {
   return (
-    <Menu.Sub>
+    <Menu.Sub floatingStrategy="fixed">
       <Menu.Sub.Target>
         <Menu.Sub.Item>{label}</Menu.Sub.Item>
       </Menu.Sub.Target>

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { isHost } from '../../base/state.ts'
 import { DeviceNote, QrCode } from '../../dashboard/room/AddWorker.tsx'
 import { useActions } from '../../lab/actions.ts'
-import { hideCode, isNobodyThere, leadsClass, showClassView, useCodeHidden } from '../../lab/class/leading.ts'
+import { hideCode, isNobodyThere, isPupilIn, leadsClass, showClassView, useCodeHidden } from '../../lab/class/leading.ts'
 import { classTexts as words } from '../../lab/class/texts.ts'
 import { shownLessonOf } from '../../lab/lessons/place.ts'
 import type { Lesson } from '../../lab/lessons/schema.ts'
@@ -112,11 +112,12 @@ export function CodeBar() {
   )
 }
 
-/** In the header: a way in for everybody, and for the teacher the way back to a code that is hidden. */
+/** In the header: a way into a class, and for the teacher the way back to a code that is hidden. */
 export function HeaderCode() {
   const leads = useLab(({ room }) => leadsClass(room))
   const isHidden = useCodeHidden()
-  if (!leads) return <CodeButton />
+  const isPupil = useLab(({ room }) => isPupilIn(room))
+  if (!leads) return !isPupil && <CodeButton />
   return (
     isHidden && (
       <Button className="code-button" variant="default" leftSection={<KeyRoundIcon />} onClick={() => hideCode(false)}>

@@ -10,7 +10,7 @@ export async function showExample(): Promise<void> {
   if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
   const { header, metrics } = await readMetrics(await answer.blob())
   // In the meantime, the user may have started something, or others may have come.
-  const { run, view, screen, room } = useLab.getState()
-  if (run || view !== 'charts' || screen === 'teach' || room.tabs.length > 1) return
+  const { run, view, screen, lesson, room } = useLab.getState()
+  if (run || lesson || view !== 'charts' || screen === 'teach' || room.tabs.length > 1) return
   watchReplay(importedRun(header, metrics, 0), metrics, null, 'example')
 }
