@@ -199,6 +199,33 @@ describe('starting', () => {
   })
 })
 
+describe('a page whose user is doing something else', () => {
+  it('is left out of what others start, even in a locked room, but not of its own run', async () => {
+    const [a, b, c] = await world.join(3)
+    for (const page of world.pages) page.coordinator.onWorker({ type: 'hello', backend })
+    b.coordinator.say({ keepsTo: 'itself' })
+    c.coordinator.say({ keepsTo: 'pictures' })
+    a.room.setLocked(true)
+    await world.settle()
+    await world.start(a)
+    a.ready()
+    await world.settle()
+    expect(a.state, 'nor does it come late').toMatchObject({ phase: 'running', roster: { members: [a.id] }, workers: [{ id: a.id }] })
+    await a.coordinator.stop()
+    a.room.setLocked(false)
+    await world.start(b)
+    expect(a.state.roster?.members).toEqual([a.id, b.id])
+  })
+
+  it('refuses runs of others while it is host', async () => {
+    const [a, b] = await world.join(2)
+    a.coordinator.say({ keepsTo: 'itself' })
+    const refused = expect(b.coordinator.start(config)).rejects.toThrow('Tab 1, the host of this room, is doing something else.')
+    await world.settle()
+    await refused
+  })
+})
+
 describe('a busy page', () => {
   const hello = (page: Page) => page.coordinator.onWorker({ type: 'hello', backend })
 

@@ -1,10 +1,10 @@
 import { type Tab, trainedIn } from '../../../cluster/index.ts'
 import { atMostEvery } from '../../base/at-most-every.ts'
-import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
+import { isActive, type ShownRoom } from '../../base/state.ts'
 import { changeWithUndo, setSimulated } from '../page-actions.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { useInsight } from '../predictions/insight-store.ts'
-import { keepsTo } from '../room/home.ts'
+import { mayBeTakenAlong } from '../room/home.ts'
 import { ownTextSettings } from '../run/first-settings.ts'
 import { type LabState, useLab } from '../store.ts'
 import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
@@ -62,7 +62,7 @@ const collects = ({ draft }: LabState) => draft.dataset === ownTextSettings.data
 function follow(state: LabState, before: ShownRoom | null): void {
   const { locked } = state.room
   const collector = collectorIn(state.room, locked)
-  if (collector && !(before && collectorIn(before, locked)) && !collects(state) && isFree(state) && !keepsTo(state)) joinIn(collector.name)
+  if (collector && !(before && collectorIn(before, locked)) && !collects(state) && mayBeTakenAlong(state)) joinIn(collector.name)
   // Whoever was alone has simulated workers. From now on, the others bring texts too.
   else if (collects(state) && before?.tabs.length === 1 && state.room.tabs.length > 1 && !isActive(state.run)) setSimulated(false)
 }
@@ -70,10 +70,6 @@ function follow(state: LabState, before: ShownRoom | null): void {
 /** Another tab that collects texts. In a locked room, only the host takes the others along. */
 const collectorIn = ({ tabs }: ShownRoom, locked: boolean) =>
   tabs.find(({ self, host, passages }) => !self && passages !== null && (host || !locked))
-
-/** Whether nothing would be lost from the screen if this tab collected texts now. Settings are not, because that can be undone. A teacher takes everybody along anyway. */
-const isFree = ({ room, run, replay, lesson, composing, screen }: LabState) =>
-  isSteered(room) || (!isActive(run) && (!replay || replay.example) && !lesson && !composing && screen !== 'teach')
 
 function joinIn(name: string): void {
   leaveReplay()

@@ -15,7 +15,7 @@ import {
   isSomebodysHome,
   type Presence,
 } from '../../../p2p/index.ts'
-import { isActive, type ShownRoom } from '../../base/state.ts'
+import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
 import { browserStorage, type SmallStorage } from '../../base/storage.ts'
 import { isForAll } from '../lessons/place.ts'
 import { addToLog, type LabState, useLab } from '../store.ts'
@@ -79,6 +79,13 @@ function occupationOf({ screen, lesson, room, replay, composing, view }: LabStat
 /** What this tab keeps to while strangers are in its room. Whoever has entered a class, or a room with a name, has chosen to be taken along. */
 export const keepsTo = (state: LabState): ReturnType<typeof occupationOf> =>
   isSomebodysHome(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other') ? occupationOf(state) : null
+
+/** Whether this tab may follow others who begin to collect pictures or texts: if nothing would be lost from its screen, or its teacher leads. */
+export function mayBeTakenAlong(state: LabState): boolean {
+  const { room, run, replay, lesson, composing, screen } = state
+  const isFree = !isActive(run) && (!replay || replay.example) && !lesson && !composing && screen !== 'teach'
+  return !keepsTo(state) && (isFree || isSteered(room))
+}
 
 /** Tells the room which browser this tab is in, and when it keeps out of what others start. */
 export function keepApart({ coordinator }: Tab): void {

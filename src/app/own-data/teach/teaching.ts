@@ -1,14 +1,15 @@
 import { type RunCoordinator, type Tab, type TaughtClass, trainedIn } from '../../../cluster/index.ts'
 import { messageOf, type RunConfig, type TrainedModel } from '../../../engine/index.ts'
 import { DEFAULT_ROOM } from '../../../p2p/index.ts'
-import { isActive, isSteered, type ShownRoom, type ShownRun } from '../../base/state.ts'
+import { atMostEvery } from '../../base/at-most-every.ts'
+import { isActive, type ShownRoom, type ShownRun } from '../../base/state.ts'
 import { friendsIn } from '../../lab/own-data/friends.ts'
 import { addPictures, countsOf, ownPicturesFor, useOwnPictures } from '../../lab/own-data/own-pictures.ts'
 import { TabShelf } from '../../lab/own-data/tab-shelf.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { leaveFront, showScreen } from '../../lab/page-actions.ts'
 import { ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
-import { keepsTo } from '../../lab/room/home.ts'
+import { mayBeTakenAlong } from '../../lab/room/home.ts'
 import type { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { addToLog, type LabState, useLab } from '../../lab/store.ts'
 import { inThread } from '../../lab/threads/job-thread.ts'
@@ -42,11 +43,9 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     // Somebody who has never trained would otherwise see the first screen instead of what they have drawn.
     if (kept.classes.length > 0) leaveFront()
   }
-  let due = false
-  const report = () => {
-    due = false
+  const report = atMostEvery(REPORT_EVERY_MS, () => {
     coordinator.say({ pictures: countsOf(useOwnPictures.getState().pictures, useLab.getState().room.classes) })
-  }
+  })
   const keep = () => {
     const { name, classes } = useLab.getState().room
     const { pictures } = useOwnPictures.getState()
@@ -59,9 +58,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     // Storing writes all pictures anew. With hundreds, the page would do little else while more of them come.
     clearTimeout(pause)
     pause = setTimeout(keep, REPORT_EVERY_MS)
-    if (due) return
-    due = true
-    setTimeout(report, REPORT_EVERY_MS)
+    report()
   }
   useOwnPictures.subscribe(reportSoon)
   // Every evaluation of a run brings new models. Only the last ones are stored, because all pictures are written with them.
@@ -87,7 +84,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
       )
     }
     // When somebody begins to teach, the other tabs of the room open “Teach it together” too.
-    if (before.length === 0 && room.classes.length > 0 && isFree(state) && !keepsTo(state)) {
+    if (before.length === 0 && room.classes.length > 0 && mayBeTakenAlong(state)) {
       showScreen('teach')
       addToLog('info', teachTexts.begun(room.classes.map(({ name }) => name)))
     }
@@ -137,10 +134,6 @@ function bringBackModels(kept: KeptModels): void {
     addToLog('info', teachTexts.modelLost(messageOf(error)))
   }
 }
-
-/** Whether nothing would be lost from the screen if “Teach it together” opened now. A teacher takes everybody along anyway. */
-const isFree = ({ room, run, replay, lesson, composing }: LabState) =>
-  isSteered(room) || (!isActive(run) && (!replay || replay.example) && !lesson && !composing)
 
 /** Takes this tab's model and the mean of all models, which its worker reports at each evaluation. */
 function takeModels({ run: id, models }: ReturnType<typeof useInsight.getState>): void {

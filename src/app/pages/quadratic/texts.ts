@@ -9,7 +9,7 @@ import {
 import { formatNumber } from '../../base/format.ts'
 import type { ShownCurve } from './use-curves.ts'
 
-/** All texts of the page, except the sentence about the figures (sentence.ts). */
+/** The fixed texts of the page. */
 export const texts = {
   title: 'Compression in 2D',
   subtitle: "the small experiment of the GMC paper's section 3.2",
