@@ -86,7 +86,10 @@ test('pupils get into a class however they type its code, and wait; the code sta
   await expect(lessonOf(ada).getByRole('heading', { level: 3 })).toHaveText(/Nearly even shards/)
   await expect(invitation.getByRole('img', { name: /^QR code/ })).toBeVisible()
 
-  const ben = await visit(browser, `${server.address}#room=${mistyped(code)}`)
+  // The lab is open already, so the browser only changes the fragment of its address.
+  const ben = await visit(browser, server.address)
+  await expect(ben.getByRole('button', { name: 'Run experiments' })).toBeVisible()
+  await ben.goto(`${server.address}#room=${mistyped(code)}`)
   await expect(ben.getByRole('heading', { name: `Nobody is in “${mistyped(code)}”. Check the code.` })).toBeVisible()
   await sendCode(ben, `Come in: ${server.address}#room=${code}.`)
   await giveName(ben, 'Ben')

@@ -1,6 +1,8 @@
 import type { Draft } from '../../form/index.ts'
+import { mendedLink } from '../../p2p/index.ts'
 import type { LessonPlace } from '../lab/lessons/place.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
+import { roomOf } from '../lab/room/home.ts'
 import { type LabState, type ScreenName, useLab } from '../lab/store.ts'
 import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
 
@@ -63,7 +65,12 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
   })
   const goBack = () => {
     due = null
-    const { draft, simulated, lesson } = parseUrl(new URL(location.href))
+    const address = new URL(location.href)
+    const { draft, simulated, lesson, ...asked } = parseUrl(address)
+    const { room: here, meeting } = useLab.getState()
+    const there = roomOf(mendedLink(address), asked, meeting.through === null)
+    // Browsers load nothing if only the fragment has changed, as with a link to another room.
+    if (there.room !== here.name || there.secret !== here.secret) return location.reload()
     const screen = (history.state as EntryState | null)?.screen ?? 'dashboard'
     // If only the screen differs, the form stays as it is, also where nobody has chosen its settings.
     const isSamePlace = location.href === lastUrl && screen !== written.screen
