@@ -1,6 +1,6 @@
 import type { Locator, Page } from '@playwright/test'
 import { expectPrintable, violations } from './axe.ts'
-import { bringOwn, expect, quickRun, test } from './lab-fixture.ts'
+import { expect, quickRun, test } from './lab-fixture.ts'
 
 /** Checks that contrast themes, which replace all backgrounds, show which of several buttons is chosen. */
 async function expectChoicesInForcedColors(page: Page): Promise<void> {
@@ -58,7 +58,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   await page.keyboard.press('ArrowDown')
   await expectNothingSerious('list of algorithms', '[role=listbox]')
   await page.keyboard.press('Escape')
-  await bringOwn(page, 'Bring your own texts')
+  await page.getByRole('button', { name: 'Bring your own texts' }).click()
   await page.getByLabel('Text files of your own').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('A text') })
   await expect(page.getByRole('button', { name: 'Remove a.txt' })).toBeVisible()
   await expectNothingSerious('own texts', '[role=tabpanel]')
@@ -79,7 +79,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   }
   await page.getByRole('navigation').getByRole('button', { name: 'Run' }).click()
   await page.getByRole('region', { name: 'Lesson', exact: true }).getByRole('button', { name: 'Leave lesson' }).click()
-  await bringOwn(page, 'Bring your own pictures')
+  await page.getByRole('button', { name: 'Bring your own pictures' }).click()
   await page.getByRole('button', { name: 'Cat · Dog' }).click()
   await expect(page.getByRole('textbox', { name: 'Name of class Dog' })).toBeVisible()
   await expectNothingSerious('teach')

@@ -6,7 +6,7 @@ async function tryToTakeOver(pupil: Tab): Promise<void> {
   await page.bringToFront()
   await page.getByRole('button', { name: 'Leave lesson' }).click()
   await expect(page.getByRole('banner').getByRole('button', { name: 'Start' })).toBeDisabled()
-  await expect(page.getByRole('button', { name: /^Your own pictures|misbehave$/ })).toHaveCount(0)
+  await expect(page.getByRole('button', { name: /^Bring your own|^Write together|misbehave$/ })).toHaveCount(0)
   await expect(page.getByRole('button', { name: 'Back to the lesson' })).toBeVisible()
   const name = page.getByRole('textbox', { name: 'Name of this tab' })
   await page.getByRole('button', { name: 'Name of this tab' }).click()

@@ -119,12 +119,6 @@ export class Tab {
   }
 }
 
-/** Chooses one of the ways to learn from people's own data. */
-export async function bringOwn(page: Page, way: 'Bring your own pictures' | 'Bring your own texts' | 'Write together'): Promise<void> {
-  await page.getByRole('button', { name: 'Your own pictures or texts' }).click()
-  await page.getByRole('menuitem', { name: way }).click()
-}
-
 /** Returns what the browser has stored in a table of one of the lab's databases. */
 export const entriesIn = (page: Page, database: string, table: string): Promise<{ pictures?: unknown[] }[]> =>
   page.evaluate(

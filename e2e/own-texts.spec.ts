@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import type { Page } from '@playwright/test'
 import { tokensOf } from '../src/engine/index.ts'
-import { bringOwn, expect, type Tab, test } from './lab-fixture.ts'
+import { expect, type Tab, test } from './lab-fixture.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
 /** A long text without repetitions, so that every piece of it would give it away. */
@@ -37,7 +37,7 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
 }, testInfo) => {
   await context.addInitScript(recordSent)
   const [ada, ben, eve] = await openTabs(3)
-  await bringOwn(ada.page, 'Bring your own texts')
+  await ada.page.getByRole('button', { name: 'Bring your own texts' }).click()
   await typed(ada.page).fill(diary)
   await expect(card(ada).getByRole('status')).toContainText(/You have \d+ passages\./)
 

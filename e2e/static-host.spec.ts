@@ -8,7 +8,7 @@ import { chromiumFlags, findChromium } from '../scripts/chromium.mjs'
 import { builtLabFolder } from '../src/cli/paths.ts'
 import { startServer } from '../src/cli/server/index.ts'
 import { fabric } from './colored-sheets.ts'
-import { bringOwn, expect, Tab, test } from './lab-fixture.ts'
+import { expect, Tab, test } from './lab-fixture.ts'
 
 /**
  * Serves the built lab in the same way as GitHub Pages: below a path, without the lab's own headers, and with an HTML page for missing files. Only
@@ -91,7 +91,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     expect(await readFile(await report.path(), 'utf8')).toContain('<figure')
 
     await lesson.getByRole('button', { name: 'Leave lesson' }).click()
-    await bringOwn(page, 'Bring your own pictures')
+    await page.getByRole('button', { name: 'Bring your own pictures' }).click()
     // The address follows a moment later.
     await expect(page).not.toHaveURL(/lesson=/)
     const second = new Tab(await context.newPage())

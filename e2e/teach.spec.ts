@@ -7,7 +7,7 @@ import { trainedIn, writeSafetensors } from '../src/cluster/index.ts'
 import { buildModel } from '../src/engine/index.ts'
 import { presenceSchema, VISITORS_PATH } from '../src/p2p/index.ts'
 import { type colors, SIDE, sheet } from './colored-sheets.ts'
-import { bringOwn, expect, type Tab, test } from './lab-fixture.ts'
+import { expect, type Tab, test } from './lab-fixture.ts'
 import { countSent, recordSent } from './sent-bytes.ts'
 
 test.use({ permissions: ['camera'] })
@@ -94,7 +94,7 @@ test('a room teaches a model what no tab could have taught it, and no picture le
   // The first tab is on the teacher's projector, and has no pictures.
   const tabs: Tab[] = await openTabs(4)
   const [projector, first, second, third] = tabs.map(({ page }) => page)
-  await bringOwn(first, 'Bring your own pictures')
+  await first.getByRole('button', { name: 'Bring your own pictures' }).click()
   for (const name of ['Green', 'Red', 'Blue']) {
     await first.getByRole('textbox', { name: 'New class' }).fill(name)
     await first.getByRole('button', { name: 'Add class' }).click()
@@ -165,7 +165,7 @@ test('somebody alone teaches a model from a folder, and goes on from its file af
   }
   await writeFile(path.join(folder, 'Red', 'desktop.ini'), '')
   await writeFile(path.join(folder, 'Red', 'IMG_0001.HEIC'), '\0\0\0\x1cftypheic\0\0\0\0mif1heic')
-  await bringOwn(page, 'Bring your own pictures')
+  await page.getByRole('button', { name: 'Bring your own pictures' }).click()
   await page.getByLabel('Folder', { exact: true }).setInputFiles(folder)
   await expect(page.getByRole('alert')).toContainText(
     'Left out 1 file that cannot be read as an image: papers/Red/desktop.ini. papers/Red/IMG_0001.HEIC is a HEIC photo',

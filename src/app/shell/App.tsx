@@ -24,7 +24,7 @@ import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { useRowsUnderWay } from '../lessons/hand-in/run-rows.ts'
 import { LessonComposer } from '../lessons/LessonComposer.tsx'
 import { LessonPanel } from '../lessons/LessonPanel.tsx'
-import { OwnDataMenu } from '../own-data/OwnDataMenu.tsx'
+import { OwnDataButtons } from '../own-data/OwnDataButtons.tsx'
 import { DashboardPart } from './DashboardPart.tsx'
 import { Footer } from './Footer.tsx'
 import { Header } from './Header.tsx'
@@ -129,7 +129,7 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
           </DashboardPart>
           <DashboardPart name={pageTexts.regions.form}>
             <RunForm />
-            <OwnDataMenu />
+            <OwnDataButtons />
           </DashboardPart>
         </div>
         <div className="column views-column">

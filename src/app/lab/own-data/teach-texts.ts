@@ -7,7 +7,6 @@ const listed = (names: readonly string[]) => new Intl.ListFormat('en').format(na
 /** “Teach it together”: a model of everybody's own pictures. */
 export const teachTexts = {
   title: 'Teach it together',
-  ownData: 'Your own pictures or texts',
   begin: 'Bring your own pictures',
   close: 'Dashboard',
   summary: 'Everyone brings pictures, and everyone gets one model that has learned from them all.',

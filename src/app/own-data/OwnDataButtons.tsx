@@ -1,5 +1,6 @@
-import { Button, Menu } from '@mantine/core'
-import { UsersRoundIcon } from 'lucide-react'
+import { Button, Stack, Tooltip } from '@mantine/core'
+import { FileUpIcon, PencilIcon, UsersRoundIcon } from 'lucide-react'
+import type { ReactNode } from 'react'
 import { isActive, isSteered } from '../base/state.ts'
 import { teachTexts } from '../lab/own-data/teach-texts.ts'
 import { ownTextTexts, writingTexts } from '../lab/own-data/write-texts.ts'
@@ -11,31 +12,25 @@ import { useLab } from '../lab/store.ts'
  * Leads to “Teach it together”, “Write together” and people's own texts. A lesson needs the room for itself. In a room that another tab has locked, this
  * only leads back to what that tab has begun.
  */
-export function OwnDataMenu() {
+export function OwnDataButtons() {
   const isShown = useLab(({ lesson, composing }) => !lesson && !composing)
   // It stays where it is during a run, so that the form below does not jump.
   const disabled = useLab(({ run }) => isActive(run))
   const steered = useLab(({ room }) => isSteered(room))
   const teaches = useLab(({ room }) => room.classes.length > 0)
   if (!isShown || (steered && !teaches)) return null
-  const item = (title: string, hint: string, go: () => void) => (
-    <Menu.Item onClick={go}>
-      <strong>{title}</strong>
-      <span className="dim small">{hint}</span>
-    </Menu.Item>
+  const way = (icon: ReactNode, title: string, hint: string, go: () => void) => (
+    <Tooltip label={hint} position="right">
+      <Button variant="subtle" disabled={disabled} leftSection={icon} onClick={go}>
+        {title}
+      </Button>
+    </Tooltip>
   )
   return (
-    <Menu position="bottom-start" width={290}>
-      <Menu.Target>
-        <Button className="own-data-button" variant="subtle" mx={12} flex="none" disabled={disabled} leftSection={<UsersRoundIcon />}>
-          {teachTexts.ownData}
-        </Button>
-      </Menu.Target>
-      <Menu.Dropdown className="lesson-menu">
-        {item(teachTexts.begin, teachTexts.summary, () => showScreen('teach'))}
-        {!steered && item(writingTexts.together, writingTexts.togetherHint, () => prepareWriting('speeches'))}
-        {!steered && item(ownTextTexts.begin, ownTextTexts.beginHint, () => prepareWriting('own-texts'))}
-      </Menu.Dropdown>
-    </Menu>
+    <Stack className="own-data-buttons" gap={2} align="start">
+      {way(<UsersRoundIcon />, teachTexts.begin, teachTexts.summary, () => showScreen('teach'))}
+      {!steered && way(<PencilIcon />, writingTexts.together, writingTexts.togetherHint, () => prepareWriting('speeches'))}
+      {!steered && way(<FileUpIcon />, ownTextTexts.begin, ownTextTexts.beginHint, () => prepareWriting('own-texts'))}
+    </Stack>
   )
 }
