@@ -14,6 +14,7 @@ import {
   extrasOf,
   findAlgorithm,
   hasMasks,
+  hasRows,
   hasUnevenShards,
   type Insight,
   imagesAt,
@@ -160,7 +161,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
   const model = buildModel(config.model, data, extrasOf(config))
   const context = isTextModel(config.model) ? model.positions : undefined
-  const batching = { ...config, canFlip: data.canFlip, worker, context }
+  const batching = { ...config, augment: config.augment && !hasRows(config), canFlip: data.canFlip, worker, context }
   const batches = data.clients
     ? new ClientBatches(data.clients, data.table, batching)
     : new BatchStream(shard, data.table, batching, data.shardSize)
@@ -213,8 +214,8 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     },
   })
   const own = uniformChoice(shard.labels, SHARD_SAMPLE, config.seed, worker)
-  // Pages record what they show. A text that somebody has removed must not live on in a recording.
-  const isShown = config.dataset !== 'own-texts'
+  // Pages record what they show. A text or a row that somebody has removed must not live on in a recording.
+  const isShown = config.dataset !== 'own-texts' && config.dataset !== 'own-table'
   const facts = {
     parameters: model.size,
     shards: data.counts,

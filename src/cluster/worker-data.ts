@@ -58,7 +58,8 @@ export async function loadWorkerData({ config, worker, openDataset, ownPictures,
   const { workers } = config
   if (isOwnData(config.dataset)) {
     const format = imagesOf(config)
-    const { imageShape } = format
+    const { imageShape, layout } = format
+    if (config.dataset === 'own-table' && !layout) throw new LabError('dataset', 'table: the workers have not agreed on their columns yet')
     const classes = format.classNames.length
     const counts = Array.from({ length: Math.max(workers, worker + 1) }, () => new Array<number>(classes).fill(0))
     const { shard, test } = splitOwnPictures(ownPictures, config, worker)
@@ -73,7 +74,7 @@ export async function loadWorkerData({ config, worker, openDataset, ownPictures,
       test,
       testIsOwn: true,
       counts,
-      checksum: checksumOf(config.classNames),
+      checksum: checksumOf(layout ?? config.classNames),
     }
   }
   const dataset = config.dataset === 'shapes10' ? shapes10 : await openDataset(config.dataset)

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, type AlgorithmDefinition, findAlgorithm } from './algorithms/index.ts'
-import { isOwnData } from './data/dataset.ts'
+import { isOwnData, ownThings } from './data/dataset.ts'
 import { type Division, hasUnevenShards } from './data/partition.ts'
 import type { Issue } from './settings/setting.ts'
 import { isText } from './text-runs.ts'
@@ -83,7 +83,7 @@ export function privacyIssues(config: Checked): Issue[] {
   if (noiseOf(config) && isOwnData(config.dataset))
     refuse(
       'privacy.id',
-      `allowed with own ${config.dataset === 'own' ? 'pictures' : 'texts'}: none, masks. They are repeated during an epoch, which epsilon does not account for yet`,
+      `allowed with own ${ownThings(config.dataset)}: none, masks. They are repeated during an epoch, which epsilon does not account for yet`,
     )
   if (gradientNoiseOf(config) && hasUnevenShards(config))
     refuse(

@@ -3,10 +3,9 @@ import {
   CONFIG_VERSION,
   ConfigError,
   canLearn,
-  DEFAULT_TEXT_MODEL,
   hasUnevenShards,
-  isText,
   joinNames,
+  modelsFor,
   parseRunConfig,
   type RunConfig,
   readNumber,
@@ -35,22 +34,27 @@ export interface CheckedDraft {
 export function activeFields(draft: Draft, fields: readonly FieldSpec[] = runFields): FieldSpec[] {
   return fields.flatMap((field) => {
     if (whyIdle(field.path, draft) !== null) return []
-    if (field === modelField && isText(draft.dataset)) return [textModelField]
-    if (field === modelField) return [imageModelField]
+    if (field === modelField) return [modelFieldFor(modelsFor(draft))]
     if (field.kind !== 'variant') return [field]
     return [field, ...activeFields(draft, variantFields(field, draft))]
   })
 }
 
 const modelField = runFields.find((field) => field.path === 'model' && field.kind === 'choice') as Extract<FieldSpec, { kind: 'choice' }>
-const modelsFor = (dataset: string) => modelField.options.filter((model) => canLearn(model, dataset))
-const imageModelField: FieldSpec = { ...modelField, options: modelsFor('shapes10') }
-const textModelField: FieldSpec = { ...modelField, options: modelsFor('speeches'), initial: DEFAULT_TEXT_MODEL }
+
+/** One field for each kind of data, because screens compare fields by identity. */
+const modelFields = new Map<readonly string[], FieldSpec>()
+
+function modelFieldFor(models: readonly string[]): FieldSpec {
+  const field = modelFields.get(models) ?? { ...modelField, options: [...models], initial: models[0] }
+  modelFields.set(models, field)
+  return field
+}
 
 /** Returns the draft with another value in a field. A model that cannot learn from a new data set makes way for the usual one. */
 export function changed(draft: Draft, path: string, value: string | boolean): Draft {
   const { model, ...others } = { ...draft, [path]: value }
-  const fits = model === undefined || path !== 'dataset' || canLearn(String(model), value)
+  const fits = model === undefined || !['dataset', 'startFrom'].includes(path) || canLearn(String(model), others)
   return fits ? { ...draft, [path]: value } : others
 }
 

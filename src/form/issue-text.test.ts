@@ -10,7 +10,7 @@ it('says what came and what is allowed, in words', () => {
   expect(shown('batchSize', '2.5')).toBe('got 2.5; allowed: whole numbers, 1 to 1,024')
   expect(shown('learningRate', 'a;b')).toBe('got "a;b"; allowed: numbers, above 0, at most 100')
   expect(shown('dataset', 'imagenet')).toBe(
-    'got "imagenet"; allowed: shapes10, cifar10, cifar100, mnist, fashion-mnist, emnist-balanced, emnist-letters, emnist-digits, emnist-mnist, emnist-byclass, emnist-bymerge, speeches, own, own-texts',
+    'got "imagenet"; allowed: shapes10, cifar10, cifar100, mnist, fashion-mnist, emnist-balanced, emnist-letters, emnist-digits, emnist-mnist, emnist-byclass, emnist-bymerge, speeches, own, own-texts, own-table',
   )
   expect(shown('topology', 'rng')).toBe(
     'got "rng"; allowed: ring, complete, torus, exponential, chain, star, one-peer-exponential, random-matching, base-2. Did you mean ring?',

@@ -5,12 +5,14 @@
 
 import { z } from 'zod'
 import {
+  imagesOf,
   imagesSchema,
   isTextModel,
   joinNames,
   LabError,
   modelNames,
   modelOf,
+  readLayout,
   splitNames,
   type TrainedModel,
   tensorsOf,
@@ -35,13 +37,25 @@ const metadataSchema = z
       .literal('true')
       .transform(() => true)
       .optional(),
+    kind: z.enum(['text', 'rows']).optional(),
+    table: z
+      .string()
+      .refine((json) => readLayout(json) !== null)
+      .optional(),
     classNames: z.string(),
     imageShape: numbers.optional(),
     mean: numbers,
     std: numbers.refine((std) => std.every((value) => value > 0)),
   })
   .transform(({ version, classNames, ...others }) => ({ ...others, classNames: version ? splitNames(classNames) : classNames.split(',') }))
-  .pipe(z.object({ model: z.enum(modelNames), whitening: z.boolean().optional(), classNames: namesSchema }).and(imagesSchema))
+  .pipe(
+    z
+      .object({ model: z.enum(modelNames), whitening: z.boolean().optional(), classNames: namesSchema, table: z.string().optional() })
+      .and(imagesSchema),
+  )
+  .transform(({ table, ...others }) =>
+    table ? { ...others, ...imagesOf({ dataset: 'own-table', classNames: [], pictureSize: 32, table }) } : others,
+  )
   // A model of pictures has to choose, but one of text may have learned from a single author.
   .refine(({ model, classNames }) => classNames.length > 1 || isTextModel(model))
 
@@ -52,7 +66,7 @@ const headerSchema = z.record(
 
 /** Writes a model to a file, with metadata that describes how to use it. `half` rounds the values to 16 bits, for half the size. */
 export function writeSafetensors(trained: TrainedModel, half = false): Uint8Array<ArrayBuffer> {
-  const { model, whitening, classNames, weights, imageShape, mean, std } = trained
+  const { model, whitening, kind, layout, classNames, weights, imageShape, mean, std } = trained
   const bytesEach = half ? 2 : 4
   const names = joinNames(classNames, ',')
   const version = names === classNames.join(',') ? {} : { version: QUOTED_VERSION }
@@ -62,6 +76,8 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
       ...version,
       model,
       ...(whitening && { whitening: 'true' }),
+      ...(kind === 'rows' && { kind }),
+      ...(layout && { table: JSON.stringify(layout) }),
       classNames: names,
       imageShape: `${imageShape}`,
       mean: `${mean}`,

@@ -12,8 +12,8 @@ export const pictureSizes = [32, 64] as const
 
 /** What models must know about images: their shape, and the mean and standard deviation of each channel, with pixels scaled to [0, 1]. */
 export interface ImageFormat {
-  /** `text`: the records are passages of text, see passages.ts; absent: images */
-  kind?: 'text'
+  /** `text`: the records are passages of text, see passages.ts; `rows`: rows of numbers, see rows.ts; absent: images */
+  kind?: 'text' | 'rows'
   imageShape: ImageShape
   mean: number[]
   std: number[]
@@ -21,12 +21,15 @@ export interface ImageFormat {
   canFlip?: boolean
 }
 
-/** Data sets that nobody prepares: each worker brings its own pictures, or its own texts, and keeps them to itself. */
-export const ownDatasets = ['own', 'own-texts'] as const
+/** Data sets that nobody prepares: each worker brings its own pictures, texts or table, and keeps them to itself. */
+export const ownDatasets = ['own', 'own-texts', 'own-table'] as const
 export const isOwnData = (dataset: unknown): boolean => ownDatasets.some((name) => name === dataset)
 
+/** What messages to the user call the data that workers bring. */
+export const ownThings = (dataset: unknown): string => (dataset === 'own' ? 'pictures' : dataset === 'own-texts' ? 'texts' : 'tables')
+
 /** What messages to the user call the records of a data set. */
-export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string => (kind === 'text' ? 'passages' : 'pictures')
+export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string => (kind === 'text' ? 'passages' : (kind ?? 'pictures'))
 
 /** A file that can be downloaded, with what proves that it came whole. */
 export interface PublishedFile {

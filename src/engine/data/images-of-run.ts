@@ -1,16 +1,29 @@
 import type { RunConfig } from '../settings/index.ts'
 import type { ImageFormat } from './dataset.ts'
+import { classNamesOf, readLayout, type TableLayout, widthOf } from './layout.ts'
 import { ownFormatOf } from './own-pictures.ts'
 import { textFormat } from './passages.ts'
+import { rowFormat } from './rows.ts'
 import { datasetFormats } from './sets/index.ts'
 import { shapes10 } from './shapes10.ts'
 import { speeches } from './speeches.ts'
 
 /** The settings that decide what images a run has. */
-export type ImagesChoice = Pick<RunConfig, 'dataset' | 'classNames' | 'pictureSize'>
+export type ImagesChoice = Pick<RunConfig, 'dataset' | 'classNames' | 'pictureSize'> & Partial<Pick<RunConfig, 'table'>>
+
+/** What a run's model learns from and tells apart. */
+export interface ImagesOfRun extends ImageFormat {
+  classNames: string[]
+  /** how the cells of a table become rows; absent for other data */
+  layout?: TableLayout
+}
+
+/** Whether a run's model learns from rows of numbers. */
+export const hasRows = ({ dataset }: { dataset?: unknown; startFrom?: unknown }): boolean => dataset === 'own-table'
 
 /** Returns what is known about a run's images before its data set is opened. */
-export function imagesOf({ dataset, classNames, pictureSize }: ImagesChoice): ImageFormat & { classNames: string[] } {
+export function imagesOf({ dataset, classNames, pictureSize, table }: ImagesChoice): ImagesOfRun {
+  if (dataset === 'own-table') return rowsOf(readLayout(table))
   const known = {
     ...datasetFormats,
     shapes10: shapes10.manifest,
@@ -22,3 +35,7 @@ export function imagesOf({ dataset, classNames, pictureSize }: ImagesChoice): Im
   const { kind, imageShape, mean, std } = known
   return { classNames: known.classNames, ...(kind && { kind }), imageShape, mean, std }
 }
+
+/** Until the workers have agreed on their tables, the smallest one stands in for them. */
+const rowsOf = (layout: TableLayout | null): ImagesOfRun =>
+  layout ? { ...rowFormat(widthOf(layout)), classNames: classNamesOf(layout), layout } : { ...rowFormat(1), classNames: ['no', 'yes'] }

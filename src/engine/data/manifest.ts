@@ -4,15 +4,16 @@ import { z } from 'zod'
 import { LabError } from '../errors.ts'
 import { blocksSchema, storedBytes } from './blocks.ts'
 import { type DatasetManifest, imageBytes } from './dataset.ts'
+import { MOST_INPUTS } from './layout.ts'
 import { PASSAGE_BYTES } from './passages.ts'
 import type { PreparedFileName } from './prepare.ts'
 import { cifarFormats } from './sets/index.ts'
 
-const length = z.int().min(1).max(PASSAGE_BYTES)
+const length = z.int().min(1).max(MOST_INPUTS)
 const perChannel = z.array(z.number())
 export const imagesSchema = z
   .object({
-    kind: z.literal('text').optional(),
+    kind: z.enum(['text', 'rows']).optional(),
     // Files without a shape are from the time when all images were like those of CIFAR.
     imageShape: z.tuple([length, length, length]).default(cifarFormats.cifar10.imageShape),
     mean: perChannel,
@@ -22,6 +23,13 @@ export const imagesSchema = z
   .refine(({ imageShape: [, , channels], mean, std }) => mean.length === channels && std.length === channels, {
     message: 'mean and std must have one entry for each channel',
   })
+  .refine(
+    ({ kind, imageShape }) => Math.max(...imageShape) <= PASSAGE_BYTES || (kind === 'rows' && imageBytes(imageShape) === imageShape[1]),
+    {
+      path: ['imageShape'],
+      message: `allowed: at most ${PASSAGE_BYTES} in each direction`,
+    },
+  )
 
 const manifestSchema = z
   .object({

@@ -1,11 +1,11 @@
-/* People can bring pictures or texts of their own to a run. Here these are checked, and divided into those to learn from and those to test with. */
+/* People can bring pictures, texts or tables of their own to a run. Here these are checked, and divided into those to learn from and those to test with. */
 
 import { LabError } from '../errors.ts'
 import { randomStream, shuffle } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { imagesAt } from '../trainer/insight.ts'
 import { imageBytes, recordsIn } from './dataset.ts'
-import { imagesOf } from './images-of-run.ts'
+import { type ImagesChoice, imagesOf } from './images-of-run.ts'
 import { partitionByOwner } from './owners.ts'
 import { partition } from './partition.ts'
 import type { LabeledImages } from './shard.ts'
@@ -18,7 +18,7 @@ export const FEWEST_PASSAGES = 5
 const SET_ASIDE = 1 / 5
 
 /** What a run expects of the data that workers bring. A passage of text is an image, as in passages.ts. */
-function expectedOf(config: OwnChoice) {
+function expectedOf(config: ImagesChoice) {
   const { classNames, kind, imageShape } = imagesOf(config)
   return {
     classes: classNames.length,
@@ -29,13 +29,28 @@ function expectedOf(config: OwnChoice) {
   }
 }
 
-type OwnChoice = Pick<RunConfig, 'dataset' | 'classNames' | 'pictureSize'>
-
 /** Counts the pictures of each class. */
 export function classCountsOf(labels: Uint8Array, classes: number): number[] {
   const counts = new Array<number>(classes).fill(0)
   for (const label of labels) counts[label]++
   return counts
+}
+
+type SplitChoice = ImagesChoice & Pick<RunConfig, 'seed' | 'testImages' | 'workers'>
+
+/** Returns the positions of what a worker only evaluates on. */
+export function setAside(labels: Uint8Array, config: SplitChoice, rank: number): Set<number> {
+  const { classes, hasText } = expectedOf(config)
+  const { length } = labels
+  const most = hasText ? config.testImages / config.workers : length
+  const share = Math.min(SET_ASIDE, most / length)
+  const counts = classCountsOf(labels, classes)
+  const left = counts.map((count) => Math.round(count * share))
+  // With only one or two pictures of every class, a fifth rounds to none.
+  if (!left.some((count) => count > 0)) left[counts.indexOf(Math.max(...counts))] = 1
+  // A table keeps the same rows aside in every place of a run, so that its owner can compare models on them.
+  const order = shuffle([...labels.keys()], randomStream(config.seed, 'set aside', config.dataset === 'own-table' ? 0 : rank))
+  return new Set(order.filter((position) => left[labels[position]]-- > 0))
 }
 
 /**
@@ -45,11 +60,11 @@ export function classCountsOf(labels: Uint8Array, classes: number): number[] {
  */
 export function splitOwnPictures(
   pictures: LabeledImages | undefined,
-  config: OwnChoice & Pick<RunConfig, 'seed' | 'testImages' | 'workers'>,
+  config: SplitChoice,
   rank: number,
 ): { shard: LabeledImages; test: LabeledImages } {
   const { images, labels } = pictures ?? { images: new Uint8Array(), labels: new Uint8Array() }
-  const { classes, hasText, bytes, fewest, things } = expectedOf(config)
+  const { classes, bytes, fewest, things } = expectedOf(config)
   const { length } = labels
   if (length < fewest)
     throw new LabError('dataset', `there are ${length || 'no'} ${things} to learn from; each worker needs at least ${fewest} of its own`)
@@ -58,14 +73,7 @@ export function splitOwnPictures(
   if (images.length !== length * bytes)
     throw new LabError('dataset', `there are ${images.length} bytes for ${length} ${things}; expected ${bytes} for each`)
 
-  const most = hasText ? config.testImages / config.workers : length
-  const share = Math.min(SET_ASIDE, most / length)
-  const counts = classCountsOf(labels, classes)
-  const left = counts.map((count) => Math.round(count * share))
-  // With only one or two pictures of every class, a fifth rounds to none.
-  if (!left.some((count) => count > 0)) left[counts.indexOf(Math.max(...counts))] = 1
-  const order = shuffle([...labels.keys()], randomStream(config.seed, 'set aside', rank))
-  const isAside = new Set(order.filter((position) => left[labels[position]]-- > 0))
+  const isAside = setAside(labels, config, rank)
   const split = (aside: boolean) =>
     imagesAt(
       { images, labels },
@@ -81,9 +89,9 @@ export function splitOwnPictures(
  */
 export function dealPictures(pictures: LabeledImages, config: RunConfig, owners?: Uint32Array): LabeledImages[] {
   const { workers, partition: scheme, seed } = config
-  const { classes, hasText, fewest, things } = expectedOf(config)
+  const { classes, fewest, things } = expectedOf(config)
   // What is in a folder is called images.
-  const found = hasText ? things : 'images'
+  const found = things === 'pictures' ? 'images' : things
   const total = pictures.labels.length
   if (total < fewest * workers)
     throw new LabError(

@@ -306,6 +306,6 @@ export interface Division {
 export const hasSmallUnevenShards = ({ partition, sizeAlpha }: Pick<Division, 'partition' | 'sizeAlpha'>, meanSize: number): boolean =>
   ['iid', 'dirichlet'].includes(partition) && sizeAlpha > 0 && meanSize < 2 * FEWEST
 
-/** Whether workers have different numbers of images of a common data set. */
+/** Whether workers have different numbers of images of a common data set, or of rows in their tables. */
 export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>
-  !isOwnData(dataset) && (['dirichlet-uneven', 'classes', 'owners'].includes(partition) || sizeAlpha > 0)
+  isOwnData(dataset) ? dataset === 'own-table' : ['dirichlet-uneven', 'classes', 'owners'].includes(partition) || sizeAlpha > 0

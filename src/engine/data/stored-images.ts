@@ -1,4 +1,5 @@
 import { type ImageFormat, type ImageShape, imageBytes } from './dataset.ts'
+import { rowValue } from './rows.ts'
 
 /** Images as they are stored, and how to turn them into the network's input: by cropping with black borders, mirroring and normalizing. */
 export interface StoredImages {
@@ -20,7 +21,8 @@ export const REFLECTED = 2
 const reflected = (position: number, size: number): number => Math.max(0, size - 1 - Math.abs(size - 1 - Math.abs(position)))
 
 /** Returns the table of a data set: (byte / 255 - mean) / std for each channel. */
-export function byteTable({ mean, std }: Pick<ImageFormat, 'mean' | 'std'>): Float32Array {
+export function byteTable({ kind, mean, std }: Pick<ImageFormat, 'kind' | 'mean' | 'std'>): Float32Array {
+  if (kind === 'rows') return Float32Array.from({ length: 256 }, (_, byte) => rowValue(byte))
   return Float32Array.from({ length: mean.length * 256 }, (_, i) => ((i & 255) / 255 - mean[i >> 8]) / std[i >> 8])
 }
 

@@ -18,8 +18,6 @@ interface Network {
 }
 
 const networks = {
-  /** FLUTE (experiments/cv_lr_mnist) and FedML. These send its outputs through a sigmoid before the softmax, which keeps them from being sure. */
-  logistic: { convolutions: [], hidden: [], start: 'usual' },
   /** NIID-Bench (Li et al. 2022), SimpleCNN in its model.py. */
   'cnn-niid': {
     convolutions: [

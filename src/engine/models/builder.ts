@@ -135,12 +135,17 @@ export class ModelBuilder {
   }
 
   /** x W + b over the last axis. There is no bias if `bias` is null. */
-  dense(name: string, x: Wire, out: number, { weight, bias, rate }: { weight: Init; bias: Init | null; rate?: number }): Wire {
+  dense(
+    name: string,
+    x: Wire,
+    out: number,
+    { weight, bias, rate, biasRate }: { weight: Init; bias: Init | null; rate?: number; biasRate?: number },
+  ): Wire {
     const shape = this.shapeOf(x)
     const layer: Layer = {
       op: 'dense',
       weight: this.parameter(`${name}.weight`, [this.width(x), out], weight, rate),
-      bias: bias && this.parameter(`${name}.bias`, [out], bias),
+      bias: bias && this.parameter(`${name}.bias`, [out], bias, biasRate),
     }
     return this.node(name, layer, [x], [...shape.slice(0, -1), out])
   }

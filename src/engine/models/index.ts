@@ -4,6 +4,7 @@ import { cnn } from './cnn.ts'
 import { fast } from './fast.ts'
 import { gpt, isTextModel } from './gpt.ts'
 import { resnet } from './resnet.ts'
+import { rowModel } from './rows.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 import { vit } from './vit.ts'
 
@@ -20,6 +21,7 @@ export const modelNames = [
   'fast-bn',
   'fast-wide-bn',
   'logistic',
+  'mlp',
   'cnn-niid',
   'cnn-dropout',
   'cnn-leaf',
@@ -39,7 +41,9 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   'resnet20-bn': (data, extras) => resnet('resnet20-bn', 3, 'batch', data, extras),
   'resnet56-gn': (data, extras) => resnet('resnet56-gn', 9, 'group', data, extras),
   'resnet56-bn': (data, extras) => resnet('resnet56-bn', 9, 'batch', data, extras),
-  logistic: (data, extras) => benchmarkModel('logistic', data, extras),
+  // As in FLUTE (experiments/cv_lr_mnist) and FedML. These send its outputs through a sigmoid before the softmax, which keeps them from being sure.
+  logistic: (data, extras) => rowModel('logistic', data, extras),
+  mlp: (data, extras) => rowModel('mlp', data, extras),
   'cnn-niid': (data, extras) => benchmarkModel('cnn-niid', data, extras),
   'cnn-dropout': (data, extras) => benchmarkModel('cnn-dropout', data, extras),
   'cnn-leaf': (data, extras) => benchmarkModel('cnn-leaf', data, extras),
@@ -73,6 +77,7 @@ export function innerMatrices({ nodes }: Model): Matrix[] {
 
 export { isTextModel, textModelNames } from './gpt.ts'
 export { commonParameters, initialParameters, initialState } from './initialize.ts'
+export { rowModelNames } from './rows.ts'
 export type { AttentionMask, DataShape, Layer, Model, ModelExtras, Node, Parameter, StateSlot } from './types.ts'
 export { WHITENED } from './types.ts'
 export { productsOf } from './whitening.ts'

@@ -19,7 +19,7 @@ function draw(model: Model, seed: number): Float32Array {
   const values = new Float32Array(model.size)
   for (const { offset, size, shape, init } of model.parameters) {
     const draw = drawerOf(init, random)
-    for (let i = offset; i < offset + size; i++) values[i] = draw()
+    for (let i = offset; i < offset + size; i++) values[i] = draw(i - offset)
     if (init.kind === 'identity') beginAsIdentity(values.subarray(offset, offset + size), shape)
   }
   return values
@@ -41,7 +41,7 @@ export function initialState(model: Model): Float32Array {
   return values
 }
 
-function drawerOf(init: Model['parameters'][number]['init'], random: RandomSource): () => number {
+function drawerOf(init: Model['parameters'][number]['init'], random: RandomSource): (place: number) => number {
   switch (init.kind) {
     case 'normal':
       return normal(random, init.std)
@@ -50,6 +50,8 @@ function drawerOf(init: Model['parameters'][number]['init'], random: RandomSourc
       return () => random.uniform() * 2 * init.bound - init.bound
     case 'constant':
       return () => init.value
+    case 'given':
+      return (place) => init.values[place]
     default:
       init satisfies never
       throw new Error('unreachable')

@@ -7,6 +7,7 @@ export type Init =
   | { kind: 'normal'; std: number }
   | { kind: 'uniform'; bound: number }
   | { kind: 'constant'; value: number }
+  | { kind: 'given'; values: number[] }
   /** a convolution whose first outputs are its inputs; the weights of further outputs are uniform */
   | { kind: 'identity'; bound: number }
 
@@ -134,6 +135,8 @@ export interface ModelExtras {
   biasRate?: number
   /** the share of each label that is divided among all classes */
   labelSmoothing?: number
+  /** for models of rows: whether the classes are the steps of a number (data/layout.ts) */
+  number?: boolean
 }
 
 /** What a data set determines about its models. */

@@ -2,7 +2,8 @@
 
 import { z } from 'zod'
 import { LONGEST_CLASS_NAME, MOST_CLASSES } from '../class-names.ts'
-import { isOwnData, ownDatasets, pictureSizes } from '../data/dataset.ts'
+import { isOwnData, ownDatasets, ownThings, pictureSizes } from '../data/dataset.ts'
+import { readLayout } from '../data/layout.ts'
 import { drawVersions, hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../data/partition.ts'
 import { datasetFormats, formatNames } from '../data/sets/index.ts'
 import { shiftNames } from '../data/shift.ts'
@@ -10,7 +11,7 @@ import { shown } from '../errors.ts'
 import { secretProblem } from '../secret.ts'
 import { canHoldSecret, isText } from '../text-runs.ts'
 import { readNumber } from '../typed-number.ts'
-import type { Chosen, Setting } from './setting.ts'
+import { type Chosen, insteadOfImages, type Setting } from './setting.ts'
 
 export const datasetNames = ['shapes10', ...formatNames, 'speeches', ...ownDatasets] as const
 
@@ -43,13 +44,20 @@ export const isDrawnAnew = (run: Drawn): boolean =>
 
 const isShared = (chosen: Chosen) => !isOwnData(chosen('dataset'))
 
+const setAside = (dataset: string) => `of own ${ownThings(dataset)} ${isText(dataset) ? 'a part' : 'a fifth'} is set aside to evaluate on`
+
+const isTable = (chosen: Chosen) => chosen('dataset') === 'own-table'
+
+/** Enough for 1,000 columns with long names. */
+const LONGEST_LAYOUT = 300_000
+
 export const data = {
   dataset: {
     schema: z
       .enum(datasetNames)
       .default('shapes10')
       .describe(
-        'What to learn from. shapes10 is built in; speeches is text, whose classes are the speakers; with own and own-texts, each worker brings its own images or texts and keeps them to itself',
+        'What to learn from. shapes10 is built in; speeches is text, whose classes are the speakers; with own, own-texts and own-table, each worker brings its own images, texts or rows and keeps them to itself',
       ),
     group: 'Data',
     isBasic: true,
@@ -73,15 +81,30 @@ export const data = {
       ),
     group: 'Data',
     label: 'Classes',
-    whyIdle: (chosen) => (isShared(chosen) ? 'only own pictures and texts have classes of their own' : null),
+    whyIdle: (chosen) => (isShared(chosen) || isTable(chosen) ? 'only own pictures and texts have classes of their own' : null),
     // In a room, nobody says who has written a text.
     isAsked: (chosen) => chosen('dataset') !== 'own-texts',
     wrong: ({ dataset, classNames }: { dataset: string; classNames: string[] }) => {
       const repeated = classNames.find((name, i) => classNames.indexOf(name) < i)
-      if (!isOwnData(dataset) && classNames.length > 0)
+      if ((!isOwnData(dataset) || dataset === 'own-table') && classNames.length > 0)
         return `allowed only with own pictures or texts; the classes of ${dataset} have names`
       if (dataset === 'own' && classNames.length < 2) return `allowed with own pictures: 2 to ${MOST_CLASSES} names`
       return repeated === undefined ? null : `allowed: different names, and ${shown(repeated)} is there twice`
+    },
+  },
+  table: {
+    schema: z
+      .string()
+      .max(LONGEST_LAYOUT)
+      .default('')
+      .describe('The columns, categories and scales on which the workers have agreed, as JSON. The lab works it out from their tables'),
+    group: 'Data',
+    whyIdle: (chosen) => (isTable(chosen) ? null : 'only tables have columns'),
+    isAsked: () => false,
+    wrong: ({ dataset, table }: { dataset: string; table: string }) => {
+      if (table === '') return null
+      if (dataset !== 'own-table') return `allowed only with tables, and not with ${dataset}`
+      return readLayout(table) ? null : 'allowed: what an earlier run of these tables has written. Leave it out, and the lab works it out'
     },
   },
   pictureSize: {
@@ -114,7 +137,7 @@ export const data = {
     group: 'Data',
     label: 'Test set',
     unit: 'pictures',
-    whyIdle: (chosen) => (chosen('dataset') === 'own' ? 'of own pictures a fifth is set aside to evaluate on' : null),
+    whyIdle: (chosen) => (isShared(chosen) || isText(chosen('dataset')) ? null : setAside(chosen('dataset'))),
     isAsked: (chosen) => !isPositive(chosen('heldOutImages')),
   },
   heldOutImages: {
@@ -129,12 +152,11 @@ export const data = {
     group: 'Data',
     label: 'Held-out images',
     unit: 'pictures',
-    whyIdle: (chosen) =>
-      isShared(chosen) ? null : `of own ${chosen('dataset') === 'own' ? 'pictures a fifth' : 'texts a part'} is set aside to evaluate on`,
+    whyIdle: (chosen) => (isShared(chosen) ? null : setAside(chosen('dataset'))),
     wrong: ({ dataset, trainImages, heldOutImages }: { dataset: string; trainImages: number; heldOutImages: number }) => {
       if (heldOutImages > trainImages / 2) return `allowed: at most half of the ${trainImages} training pictures`
       if (!isOwnData(dataset) || heldOutImages === 0) return null
-      return `allowed with own ${dataset === 'own' ? 'pictures' : 'texts'}: 0; a part of them is set aside in any case`
+      return `allowed with own ${ownThings(dataset)}: 0; a part of them is set aside in any case`
     },
   },
   partition: {
@@ -223,11 +245,13 @@ export const data = {
     group: 'Data',
     label: 'Images look different',
     whyIdle: (chosen) =>
-      isText(chosen('dataset')) ? `--dataset ${chosen('dataset')} is text, and has no looks that could differ; allowed: none` : null,
+      isText(chosen('dataset')) || isTable(chosen) ? `${insteadOfImages(chosen)}, and has no looks that could differ; allowed: none` : null,
     idleValues: ['none'],
     isAsked: isShared,
     wrong: ({ dataset, shift }: { dataset: string; shift: string }) =>
-      isText(dataset) && shift !== 'none' ? 'allowed with text: none. The others change how images look' : null,
+      (isText(dataset) || dataset === 'own-table') && shift !== 'none'
+        ? `allowed with ${isText(dataset) ? 'text' : 'tables'}: none. The others change how images look`
+        : null,
   },
   secret: {
     schema: z

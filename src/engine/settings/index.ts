@@ -10,11 +10,10 @@ import { compressors } from '../compressors/index.ts'
 import { shortened, shown } from '../errors.ts'
 import { allowedNames, didYouMean } from '../near-names.ts'
 import { privacySchema } from '../privacy.ts'
-import { withTextModel } from '../text-runs.ts'
 import { clients, hasClients } from './clients.ts'
 import { communication } from './communication.ts'
 import { data } from './data.ts'
-import { hasTrainedStart, model } from './model.ts'
+import { hasTrainedStart, model, withUsualModel } from './model.ts'
 import { protection } from './protection.ts'
 import type { Issue, Setting } from './setting.ts'
 import { stepsOf, training } from './training.ts'
@@ -22,7 +21,7 @@ import { stepsOf, training } from './training.ts'
 export { type Clients, countedIn, hasClients, imagesPerStep, mostPlayers, roundsPerEpoch, type StepOrRound } from './clients.ts'
 export { DEFAULT_ALGORITHM, MOST_WORKERS } from './communication.ts'
 export { datasetNames, isDrawnAnew } from './data.ts'
-export { extrasOf } from './model.ts'
+export { canLearn, extrasOf, modelsFor } from './model.ts'
 export { type Chosen, groupNames, type Setting } from './setting.ts'
 export { backendNames, imagesPerWorker } from './training.ts'
 
@@ -77,7 +76,7 @@ export class ConfigError extends Error {
  * its value and what is allowed.
  */
 export function parseRunConfig(input: unknown): RunConfig {
-  const result = runConfigSchema.safeParse(withTextModel(input), { reportInput: true })
+  const result = runConfigSchema.safeParse(withUsualModel(input), { reportInput: true })
   if (!result.success) throw new ConfigError(issuesOf(result.error))
   return completeConfig({ ...result.data, steps: stepsOf(result.data) })
 }

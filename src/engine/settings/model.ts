@@ -1,12 +1,33 @@
 import { z } from 'zod'
 import { pictureSizes } from '../data/dataset.ts'
-import { type ModelExtras, modelNames, textModelNames } from '../models/index.ts'
-import { canLearn, isText } from '../text-runs.ts'
+import { hasRows } from '../data/images-of-run.ts'
+import { predictsNumber, readLayout } from '../data/layout.ts'
+import { isTextModel } from '../models/gpt.ts'
+import { type ModelExtras, type ModelName, modelNames, textModelNames } from '../models/index.ts'
+import { rowModelNames } from '../models/rows.ts'
+import { isText } from '../text-runs.ts'
 import { type Setting, unlessImages } from './setting.ts'
 
 /* Which network a run trains, and from where it starts. */
 
 const DEFAULT_MODEL = 'cnn-tiny'
+
+/** The settings that decide what kind of data a model gets. They may not have been checked yet. */
+type DataChoice = { dataset?: unknown; startFrom?: unknown }
+
+const imageModelNames = modelNames.filter((name) => !isTextModel(name))
+
+/** The models that can learn from a run's data: text, rows or images. The first is the usual one. */
+export const modelsFor = (run: DataChoice): readonly ModelName[] =>
+  isText(run.dataset) ? textModelNames : hasRows(run) ? rowModelNames : imageModelNames
+
+export const canLearn = (model: string, run: DataChoice): boolean => modelsFor(run).some((name) => name === model)
+
+/** Settings that name no model mean the usual one for their data. */
+export function withUsualModel(settings: unknown): unknown {
+  if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) return settings
+  return (settings as { model?: unknown }).model === undefined ? { ...settings, model: modelsFor(settings)[0] } : settings
+}
 const startNames = ['cifar10', 'scratch'] as const
 
 /** Models that are also available trained on CIFAR-10. */
@@ -24,8 +45,15 @@ export const hasTrainedStart = ({ dataset, model, pictureSize, whitening }: Star
   dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && !whitening
 
 /** What a run asks of its network beside the network's own layers. */
-export function extrasOf(run: { whitening: boolean; identityStart: boolean; biasRate: number; labelSmoothing: number }): ModelExtras {
+export function extrasOf(run: {
+  whitening: boolean
+  identityStart: boolean
+  biasRate: number
+  labelSmoothing: number
+  table?: string
+}): ModelExtras {
   return {
+    ...(predictsNumber(readLayout(run.table)) && { number: true }),
     ...(run.whitening && { whitening: true }),
     ...(run.identityStart && { identity: true }),
     ...(run.biasRate !== 1 && { biasRate: run.biasRate }),
@@ -39,12 +67,14 @@ export const model = {
       .enum(modelNames)
       .default(DEFAULT_MODEL)
       .describe(
-        'Network to train. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time, with the fast recipe. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text',
+        'Network to train. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time, with the fast recipe. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer',
       ),
     group: 'Training',
     isBasic: true,
-    wrong: ({ dataset, model }: { dataset: string; model: string }) => {
-      if (canLearn(model, dataset)) return null
+    wrong: (run: { dataset: string; model: string; startFrom?: string }) => {
+      const { dataset, model } = run
+      if (canLearn(model, run)) return null
+      if (hasRows(run) && !isText(dataset)) return `allowed with rows of numbers: ${rowModelNames.join(', ')}`
       return isText(dataset)
         ? `allowed with ${dataset}, which is text: ${textModelNames.join(', ')}`
         : `allowed with ${dataset}: all but ${textModelNames.join(', ')}, which learn text; for them choose the data set own-texts or speeches`

@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { type AlgorithmDefinition, findAlgorithm } from '../algorithms/index.ts'
+import { hasRows } from '../data/images-of-run.ts'
 import { isText } from '../text-runs.ts'
 
 /** A mistake in a setting that only shows beside the others: `field` is its path, such as `privacy.id`. */
@@ -52,9 +53,16 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
 const algorithmOf = (chosen: Chosen): AlgorithmDefinition | undefined =>
   findAlgorithm({ id: chosen('algorithm.id'), rule: chosen('algorithm.rule') })
 
-/** The reason why runs of text have no use for a setting; null for those of images. */
+/** What the model learns from instead of images, in the words of a refusal; null if it learns from images. */
+export function insteadOfImages(chosen: Chosen): string | null {
+  const [dataset, startFrom] = [chosen('dataset'), chosen('startFrom')]
+  if (isText(dataset)) return `--dataset ${dataset} is text`
+  return hasRows({ dataset, startFrom }) ? 'this run learns from rows of numbers' : null
+}
+
+/** The reason why runs of text or rows have no use for a setting; null for those of images. */
 export const unlessImages = (chosen: Chosen): string | null =>
-  isText(chosen('dataset')) ? `--dataset ${chosen('dataset')} is text, and this is for networks of images` : null
+  insteadOfImages(chosen)?.concat(', and this is for networks of images') ?? null
 
 /** The reason why an algorithm has no use for a setting, which names it; null if it has, or if there is no such algorithm. */
 export const unlessAlgorithm =

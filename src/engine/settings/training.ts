@@ -8,7 +8,7 @@ import { viewCounts } from '../trainer/views.ts'
 import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
 import { titlesWith } from './communication.ts'
 import { isPositive } from './data.ts'
-import { type Chosen, type Setting, unlessAlgorithm, unlessImages } from './setting.ts'
+import { type Chosen, insteadOfImages, type Setting, unlessAlgorithm, unlessImages } from './setting.ts'
 
 export const MOST_STEPS = 1_000_000
 /** Most clients times rounds for which a page can count in a second who took part. */
@@ -188,7 +188,10 @@ export const training = {
     group: 'Data',
     label: 'Crop and flip',
     whyIdle: (chosen) =>
-      isText(chosen('dataset')) ? `--dataset ${chosen('dataset')} is text, which is neither cropped nor mirrored; allowed: false` : null,
+      insteadOfImages(chosen)?.concat(
+        isText(chosen('dataset')) ? ', which is' : ', which are',
+        ' neither cropped nor mirrored; allowed: false',
+      ) ?? null,
     idleValues: ['false'],
   },
   cropBy: {

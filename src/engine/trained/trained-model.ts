@@ -1,22 +1,26 @@
-import { type ImageFormat, pictureSizes } from '../data/dataset.ts'
-import { imagesOf } from '../data/images-of-run.ts'
-import { LabError } from '../errors.ts'
+import { pictureSizes } from '../data/dataset.ts'
+import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
+import { predictsNumber, type TableLayout } from '../data/layout.ts'
+import { LabError, shortened } from '../errors.ts'
 import { buildModel, initialParameters, isTextModel, type Model, type Parameter, type StateSlot } from '../models/index.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { Snapshot } from '../trainer/worker-state.ts'
 
 /** A trained model, with everything needed to use it. */
-export interface TrainedModel extends ImageFormat {
+export interface TrainedModel extends ImagesOfRun {
   model: RunConfig['model']
-  classNames: string[]
   /** whether its first layer whitens images; absent: it does not */
   whitening?: boolean
   /** the parameters, followed by the running statistics if the model has any */
   weights: Float32Array
 }
 
-export const modelOf = ({ model, imageShape, classNames, whitening }: Omit<TrainedModel, 'weights'>): Model =>
-  buildModel(model, { imageShape, classes: classNames.length }, whitening ? { whitening } : {})
+export const modelOf = ({ model, imageShape, classNames, whitening, layout }: Omit<TrainedModel, 'weights'>): Model =>
+  buildModel(
+    model,
+    { imageShape, classes: classNames.length },
+    { ...(predictsNumber(layout) && { number: true }), ...(whitening && { whitening }) },
+  )
 
 export interface Tensor {
   name: string
@@ -40,6 +44,15 @@ export function tensorsOf(model: Model, weights: Float32Array): Tensor[] {
 export const joinedWeights = (parameters: Float32Array, state: Float32Array | null): Float32Array =>
   state ? Float32Array.from([...parameters, ...state]) : parameters
 
+const inputsOf = (layout?: TableLayout) =>
+  JSON.stringify([
+    predictsNumber(layout),
+    layout?.columns.map((column) => [column.name, column.kind === 'category' ? column.categories : column.hasGaps]),
+  ])
+
+const takes = (layout?: TableLayout) =>
+  layout ? `predicts ${layout.label.name} from ${shortened(layout.columns.map(({ name }) => name).join(', '))}` : 'takes no table'
+
 /** Names the setting that scales own pictures for this model, if there is one. */
 function otherSize({ imageShape: [height, width, channels] }: TrainedModel, { dataset }: RunConfig): string {
   const size = pictureSizes.find((size) => size === height && size === width)
@@ -52,7 +65,12 @@ function otherSize({ imageShape: [height, width, channels] }: TrainedModel, { da
  * @throws LabError `model` if the images have another shape
  */
 export function startingFrom(trained: TrainedModel, config: RunConfig): Snapshot {
-  const { imageShape, classNames } = imagesOf(config)
+  const { imageShape, classNames, layout } = imagesOf(config)
+  if (inputsOf(layout) !== inputsOf(trained.layout))
+    throw new LabError(
+      'model',
+      `the trained model ${takes(trained.layout)}, and this run ${takes(layout)}; their columns and categories must be the same`,
+    )
   if (String(imageShape) !== String(trained.imageShape))
     throw new LabError(
       'model',

@@ -152,7 +152,7 @@ export class Evaluator {
     const rows = Array.from({ length: this.parts.classes }, (_, label) => confusion.subarray(label * columns, (label + 1) * columns))
     const correct = rows.map((row, label) => row[this.context ? RIGHT : label])
     return {
-      accuracy: sum(correct) / sum(confusion),
+      accuracy: this.parts.runner.model.extras.number ? explainedIn(rows) : sum(correct) / sum(confusion),
       loss: lossSum / tested,
       classAccuracy: correct.map((count, label) => relativeTo(count, sum(rows[label]))),
     }
@@ -397,6 +397,19 @@ function predictionsAt({ classes, probabilities }: Predictions, positions: numbe
     classes: Uint8Array.from(positions, (position) => classes[position] ?? 0),
     probabilities: Float32Array.from(positions, (position) => probabilities[position] ?? 0),
   }
+}
+
+/**
+ * For a number, whose classes are evenly spaced steps: the share of its variance that the predictions explain (R squared), or 0 if the mean would be
+ * better. It takes the place of the accuracy.
+ */
+function explainedIn(confusion: readonly Uint32Array[]): number {
+  const counts = confusion.map((row) => sum(row))
+  const mean = sum(counts.map((count, step) => count * step)) / sum(counts)
+  const squares = (weights: ArrayLike<number>, from: number) =>
+    sum(Array.from(weights, (count, step) => count * (step - from) * (step - from)))
+  const spread = squares(counts, mean)
+  return spread === 0 ? 0 : Math.max(0, 1 - sum(confusion.map(squares)) / spread)
 }
 
 const relativeTo = (value: number, whole: number) => (whole === 0 ? 0 : value / whole)

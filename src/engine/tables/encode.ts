@@ -1,0 +1,70 @@
+/* Turns the cells of a table into the rows that a model learns from. Everything is centered, so a missing cell, which becomes 0, is an average one. */
+
+import { numberSteps, placesOf, type TableLayout, widthOf } from '../data/layout.ts'
+import { setAside } from '../data/own-data.ts'
+import { rowByte } from '../data/rows.ts'
+import type { LabeledImages } from '../data/shard.ts'
+import { LabError } from '../errors.ts'
+import type { RunConfig } from '../settings/index.ts'
+import { labeledRows, labelsIn } from './sums.ts'
+import { byNameIn, codesAmong, numbersOf, rowsAt, type Table } from './table.ts'
+
+/** Most rows times their width, which is their memory in bytes. */
+const MOST_BYTES = 400_000_000
+
+/**
+ * Returns all rows of a table as a model takes them. Columns that the table lacks count as missing.
+ * @throws LabError `dataset` if they would take too much memory
+ */
+export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
+  const { rows } = table
+  const width = widthOf(layout)
+  if (rows * width > MOST_BYTES)
+    throw new LabError(
+      'dataset',
+      `${table.name} has ${rows} rows of ${width} numbers, with one for each category; allowed: ${MOST_BYTES} in all. Leave out columns with many categories.`,
+    )
+  const bytes = new Uint8Array(rows * width).fill(rowByte(0))
+  const find = byNameIn(table.columns)
+  let place = 0
+  for (const column of layout.columns) {
+    if (column.kind === 'category') {
+      const absent = Uint8Array.from(column.shares, (share) => rowByte(-share))
+      const present = column.shares.map((share) => rowByte(1 - share))
+      for (const [row, code] of codesAmong(find(column.name), column.categories, rows).entries()) {
+        if (code < 0) continue
+        bytes.set(absent, row * width + place)
+        bytes[row * width + place + code] = present[code]
+      }
+    } else {
+      const values = numbersOf(find(column.name), rows)
+      for (let row = 0, at = place; row < rows; row++, at += width) {
+        bytes[at] = rowByte((values[row] - column.mean) / column.deviation)
+        if (column.hasGaps && Number.isNaN(values[row])) bytes[at + 1] = rowByte(1)
+      }
+    }
+    place += placesOf(column)
+  }
+  return bytes
+}
+
+/** Returns the rows whose label is known, with their classes. @throws as `inputsIn` */
+export function encodeTable(whole: Table, layout: TableLayout): LabeledImages {
+  const table = labeledRows(whole, layout.label)
+  return { images: inputsIn(table, layout), labels: classesIn(table, layout) }
+}
+
+/** Returns the rows that a run only evaluates on. */
+export function rowsSetAside(whole: Table, layout: TableLayout, config: RunConfig): Table {
+  const table = labeledRows(whole, layout.label)
+  return rowsAt(table, [...setAside(classesIn(table, layout), config, 0)])
+}
+
+/** A number gets its nearest step. */
+function classesIn(table: Table, { label }: TableLayout): Uint8Array {
+  const cells = labelsIn(table, label)
+  if (label.kind === 'category') return new Uint8Array(cells)
+  const [lowest, second] = numberSteps
+  const stepOf = (value: number) => Math.max(0, Math.min(numberSteps.length - 1, Math.round((value - lowest) / (second - lowest))))
+  return new Uint8Array(cells.map((value) => stepOf((value - label.mean) / label.deviation)))
+}

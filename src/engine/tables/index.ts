@@ -1,0 +1,7 @@
+export * from './encode.ts'
+export * from './findings.ts'
+export * from './fit.ts'
+export * from './outline.ts'
+export * from './recipe.ts'
+export * from './sums.ts'
+export * from './table.ts'

@@ -1,0 +1,94 @@
+/*
+ * What a table tells the others about itself: its number of rows, the names and kinds of its columns, and the categories that several of its rows share.
+ * No cell is in it, and no number but those that serve as categories, such as 0 and 1.
+ */
+
+import { z } from 'zod'
+import { byName, LONGEST_CLASS_NAME, MOST_CLASSES } from '../class-names.ts'
+import { MOST_COLUMNS } from '../data/layout.ts'
+import { byNameIn, type Column, shortName, type Table } from './table.ts'
+
+/** A category that fewer rows have could be a person, so it is not named. */
+export const FEWEST_OF_CATEGORY = 3
+/** Whole numbers may be categories if there are no more than this many different ones. */
+const MOST_AS_CATEGORIES = 20
+/** Categories of all columns together, so that an outline stays a short message. */
+const MOST_NAMED = 4_000
+/** Larger numbers are those of credit cards or bar codes, and their sums would not fit. */
+const LARGEST = 1e18
+
+const name = z.string().min(1).max(LONGEST_CLASS_NAME)
+
+const outlined = z.object({
+  name,
+  kind: z.enum(['number', 'date', 'category', 'text']),
+  /** absent for numbers that cannot serve as categories */
+  categories: z.array(name).max(MOST_CLASSES).optional(),
+  /** whether it seems to number the rows, or the people in them */
+  isId: z.boolean().optional(),
+})
+
+export const outlineSchema = z.object({ rows: z.int().min(0), columns: z.array(outlined).max(MOST_COLUMNS) })
+
+export type Outline = z.output<typeof outlineSchema>
+export type OutlinedColumn = z.output<typeof outlined>
+
+export function outlineOf({ rows, columns }: Table): Outline {
+  const most = Math.min(MOST_CLASSES, Math.floor(MOST_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)))
+  const find = byNameIn(columns)
+  return { rows, columns: columns.filter((column) => find(column.name) === column).map((column) => outlineOfColumn(column, most)) }
+}
+
+function outlineOfColumn(column: Column, most: number): OutlinedColumn {
+  const name = shortName(column.name)
+  if (column.kind === 'text') return { name, kind: 'text' }
+  if (column.kind === 'category') {
+    const counts = new Uint32Array(column.categories.length)
+    for (const code of column.codes) if (code >= 0) counts[code]++
+    const categories = commonest(
+      column.categories.map((category, code) => [shortName(category), counts[code]]),
+      most,
+    )
+    return categories.length > 0 ? { name, kind: 'category', categories } : { name, kind: 'text' }
+  }
+  const { kind, values } = column
+  if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > LARGEST)) return { name, kind: 'text' }
+  if (kind === 'date') return { name, kind }
+  if (isId(name, values)) return { name, kind, isId: true }
+  const categories = asCategories(values)
+  return categories.length > 0 ? { name, kind, categories } : { name, kind }
+}
+
+const commonest = (counted: [name: string, count: number][], most: number) =>
+  counted
+    .filter(([name, count]) => count >= FEWEST_OF_CATEGORY && name !== '')
+    .sort(([a, many], [b, other]) => other - many || byName(a, b))
+    .slice(0, most)
+    .map(([name]) => name)
+    // The order would say which is commonest.
+    .sort(byName)
+
+/** Returns the numbers of a column as categories; none if they are too many or not whole. */
+function asCategories(values: Float64Array): string[] {
+  const counts = new Map<number, number>()
+  for (const value of values) {
+    if (Number.isNaN(value)) continue
+    counts.set(value, (counts.get(value) ?? 0) + 1)
+    if (!Number.isInteger(value) || counts.size > MOST_AS_CATEGORIES) return []
+  }
+  return commonest(
+    [...counts].map(([value, count]) => [String(value), count]),
+    MOST_AS_CATEGORIES,
+  )
+}
+
+const ID_NAME = /(^|[\s_.-])(id|nr|no|index|row)\.?$|^#$|nummer$/i
+
+/** Whole numbers that are all different, and that are called like an id, or rise from row to row in small steps. */
+function isId(name: string, values: Float64Array): boolean {
+  if (values.length < 5 || !values.every(Number.isInteger)) return false
+  if (ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2'))) return new Set(values).size === values.length
+  // A part of a numbered table has gaps.
+  const span = values[values.length - 1] - values[0]
+  return span < 10 * values.length && values.every((value, row) => row === 0 || value > values[row - 1])
+}
