@@ -176,7 +176,7 @@ function classifierPage(): Plugin {
   }
 }
 
-/** What only the training worker imports, or a page that is given an archive. */
+/** What only the training worker imports, or a page that is given an archive or a table. */
 export const workerPackages = [
   'comlink',
   '@noble/hashes/sha2.js',
@@ -196,6 +196,9 @@ export const workerPackages = [
   'pure-rand/distribution/uniformFloat64',
   'pure-rand/distribution/uniformInt',
   'pure-rand/generator/xoroshiro128plus',
+  'chardet',
+  'csv-parse/browser/esm/sync',
+  'saxen',
 ]
 
 /** Every page in the project's folder, but for the one that is built as a single file. */

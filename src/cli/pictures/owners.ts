@@ -1,4 +1,4 @@
-import { foldedName, LabError, named, readTable, roughCells, shortened, TextError } from '../../engine/index.ts'
+import { foldedName, LabError, named, readCells, roughCells, shortened, TextError } from '../../engine/index.ts'
 import { readTextFile } from '../read-files.ts'
 
 /** Somebody who owns pictures. */
@@ -92,7 +92,7 @@ async function entriesOf(text: string): Promise<OwnerEntry[]> {
   const header = lines.findIndex((line) => HEADER.every((name) => roughCells(line).map(columnName).includes(name)))
   if (header < 0)
     throw new TextError(text.trim() === '' ? `is empty; ${EXPECTED}` : `has no line with the names of its columns; ${EXPECTED}`)
-  const { columns, rows } = await readTable(lines, header)
+  const { columns, rows } = await readCells(lines, header)
   const [fileColumn, ownerColumn] = HEADER.map((name) => columns.map(columnName).indexOf(name))
   if (rows.length === 0) throw new TextError(`has only a header; ${EXPECTED}`)
   return rows.map(({ cells, line }) => {

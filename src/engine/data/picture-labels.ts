@@ -124,7 +124,7 @@ async function labelsIn(
   // The first images of a table may not be there, so a header is best known by its names.
   const named = lines.slice(0, first).findIndex((line) => roughCells(line).some(isLabel))
   const header = named >= 0 ? named : lines.findLastIndex((line, i) => i < first && line.trim() !== '')
-  const { columns, rows } = await readTable(lines, header).catch((error: TextError) => {
+  const { columns, rows } = await readCells(lines, header).catch((error: TextError) => {
     throw new LabError('dataset', `${table.file} ${error.message}`)
   })
   const matches = columns.map((_, column) => rows.reduce((sum, { cells }) => sum + Number(positionsOf(cells[column] ?? '').length > 0), 0))
@@ -279,7 +279,7 @@ export const roughCells = (line: string): string[] => line.split(SEPARATOR).map(
  * @param header the position of the header in the lines; -1 if the table has none, and its columns are only numbered
  * @throws TextError if it is no table
  */
-export async function readTable(lines: readonly string[], header: number): Promise<{ columns: string[]; rows: TableRow[] }> {
+export async function readCells(lines: readonly string[], header: number): Promise<{ columns: string[]; rows: TableRow[] }> {
   // Loaded here, because most pages never read a table. This build works in browsers and in Node.
   const { parse } = await import('csv-parse/browser/esm/sync')
   const start = Math.max(header, 0)

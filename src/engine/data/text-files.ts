@@ -78,15 +78,20 @@ async function openPlain(file: Blob): Promise<OpenedText | WhyNoText> {
   const lines = await linesBeyondAscii(file)
   // Pictures and other files are full of NULs.
   if (lines.includes(0) || (await startOf(file)).includes(0)) return 'no text'
-  const guessed = await olderEncoding(lines, (encoding) => decodeAs(encoding, lines))
+  const guessed = await encodingOf(lines)
   return guessed === null ? 'encoding' : { guessed, pieces: () => textIn(file, guessed) }
 }
+
+const encodingOf = (lines: Uint8Array) => olderEncoding(lines, (encoding) => decodeAs(encoding, lines))
+
+/** Guesses the encoding of a file that is not in Unicode. Null if it is unclear. */
+export const guessedEncoding = async (file: Blob): Promise<string | null> => encodingOf(await linesBeyondAscii(file))
 
 async function* textIn(file: Blob, encoding?: string): AsyncGenerator<string, void, void> {
   // White space that is at the end unless more text follows.
   let held = ''
   let isBegun = false
-  for await (const piece of piecesOf(file.stream().pipeThrough(textStream(encoding)))) {
+  for await (const piece of piecesIn(file.stream().pipeThrough(textStream(encoding)))) {
     const text = isBegun ? piece : piece.trimStart()
     const end = text.trimEnd().length
     if (end > 0) {
@@ -100,7 +105,7 @@ async function* textIn(file: Blob, encoding?: string): AsyncGenerator<string, vo
 }
 
 /** Safari before 26 cannot loop over a stream. */
-async function* piecesOf<Piece>(stream: ReadableStream<Piece>): AsyncGenerator<Piece, void, void> {
+export async function* piecesIn<Piece>(stream: ReadableStream<Piece>): AsyncGenerator<Piece, void, void> {
   const reader = stream.getReader()
   try {
     for (let read = await reader.read(); !read.done; read = await reader.read()) yield read.value
@@ -122,7 +127,7 @@ async function linesBeyondAscii(file: Blob): Promise<Uint8Array> {
     found.push(line)
     count += line.length
   }
-  for await (const piece of piecesOf(file.stream())) {
+  for await (const piece of piecesIn(file.stream())) {
     rest = concatBytes(rest, piece)
     let start = 0
     for (let end = rest.indexOf(10); end >= 0 && count < COMPARED_BYTES; end = rest.indexOf(10, start)) {

@@ -14,6 +14,8 @@ export interface ZippedFile {
   size: number
   /** Unpacks its content. @throws LabError `dataset` if it is damaged */
   read(): Promise<Uint8Array<ArrayBuffer>>
+  /** Does the same for content that is too long to hold at once. It stops if `take` throws. */
+  readInPieces(take: (piece: Uint8Array) => void): Promise<void>
 }
 
 const AHEAD_BYTES = 2 ** 20
@@ -70,7 +72,19 @@ export async function* unpackZip(name: string, archive: PieceReader): AsyncGener
     if (entry.directory) continue
     const path = pathOf(name, entry.filename)
     const read = () => entry.getData(new Uint8ArrayWriter()).catch((error) => refuse(error, path))
-    yield { path, size: entry.uncompressedSize, read }
+    const readInPieces = async (take: (piece: Uint8Array) => void) => {
+      let thrown: unknown
+      const write = (piece: Uint8Array) => {
+        try {
+          take(piece)
+        } catch (error) {
+          thrown = error
+          throw error
+        }
+      }
+      await entry.getData(new WritableStream({ write })).catch((error) => (thrown ? Promise.reject(thrown) : refuse(error, path)))
+    }
+    yield { path, size: entry.uncompressedSize, read, readInPieces }
   }
   if (isEmpty) throw new LabError('dataset', `${name}: there is nothing in it.`)
 }

@@ -1,0 +1,149 @@
+/* Reads the rows of a table that is saved as text, piece by piece. Its encoding and what separates its cells follow from its content. */
+
+import { guessedEncoding, piecesIn } from '../../data/text-files.ts'
+import { shortened } from '../../errors.ts'
+import { TextError, textStream } from '../../text-bytes.ts'
+import type { Table } from '../table.ts'
+import { type FileRow, Form, meaningOf } from './cells.ts'
+import { Gatherer, type Wishes } from './gather.ts'
+
+/** If several fit equally well, the first is taken. */
+const SEPARATORS = ['\t', ';', '|', ',']
+/** So many characters at the beginning show the separator. */
+const START_LENGTH = 65_536
+const PIECE_BYTES = 2 ** 18
+/** A row with more characters has a quote that is never closed, or is no row. */
+const LONGEST_ROW = 2 ** 21
+
+type Parse = typeof import('csv-parse/browser/esm/sync').parse
+
+/** Thrown if the bytes are no Unicode, so that another encoding can be tried. */
+class OtherEncoding extends TextError {}
+
+/** @throws TextError */
+export async function readCsv(file: Blob, name: string, wishes: Wishes, onProgress: (fraction: number) => void): Promise<Table> {
+  try {
+    return await tableIn(textIn(file, onProgress), name, wishes)
+  } catch (error) {
+    if (!(error instanceof OtherEncoding)) throw error
+  }
+  // A table has too few words for a sure guess. A wrong letter does no harm here, as long as it is the same in every row.
+  const encoding = (await guessedEncoding(file)) ?? 'windows-1252'
+  const table = await tableIn(textIn(file, onProgress, encoding), name, wishes)
+  const note = `Read the file as ${encoding}, which is a guess. If letters are wrong, save it again as “CSV UTF-8”.`
+  return { ...table, notes: [note, ...table.notes] }
+}
+
+async function* textIn(file: Blob, onProgress: (fraction: number) => void, encoding?: string): AsyncGenerator<string, void, void> {
+  let at = 0
+  // The stream of a Blob in memory may give all of it at once.
+  const bytes = new ReadableStream<Uint8Array<ArrayBuffer>>({
+    async pull(out) {
+      if (at >= file.size) return out.close()
+      onProgress(at / file.size)
+      out.enqueue(new Uint8Array(await file.slice(at, at + PIECE_BYTES).arrayBuffer()))
+      at += PIECE_BYTES
+    },
+  })
+  try {
+    yield* piecesIn(bytes.pipeThrough(textStream(encoding)))
+  } catch (error) {
+    throw error instanceof TextError ? new OtherEncoding(error.message) : error
+  }
+}
+
+async function tableIn(pieces: AsyncIterable<string>, name: string, wishes: Wishes): Promise<Table> {
+  // This build works in browsers and in Node.
+  const { parse } = await import('csv-parse/browser/esm/sync')
+  let reading: { separator: string; gatherer: Gatherer } | undefined
+  let rest = ''
+  let number = 0
+  const take = (end: number): Gatherer => {
+    if (!reading) {
+      const [hint = '', named] = /^"?sep=(.)"?[,;\t]*\n/i.exec(rest) ?? []
+      const separator = named ?? separatorOf(parse, rest.slice(0, Math.min(end, rest.indexOf('\n', START_LENGTH) + 1 || end)))
+      reading = { separator, gatherer: new Gatherer(separator, wishes) }
+      rest = rest.slice(hint.length)
+      return take(end - hint.length)
+    }
+    const { records, open } = recordsIn(parse, rest.slice(0, end), reading.separator)
+    for (const cells of records) {
+      const row: FileRow = { cells, number: ++number }
+      if (cells.some((cell) => cell !== '')) reading.gatherer.add(row)
+    }
+    rest = open + rest.slice(end)
+    return reading.gatherer
+  }
+  const unfinished = () =>
+    new TextError(
+      rest.includes('"')
+        ? `has a quote in row ${number + 1} that is never closed: ${shortened(rest)}. Close or delete it`
+        : `is no table: row ${number + 1} has more than ${LONGEST_ROW.toLocaleString('en-US')} characters`,
+    )
+  for await (const piece of pieces) {
+    if (piece.includes('\0')) throw new TextError('is no table, and no text at all. Choose a CSV file or an Excel file (.xlsx)')
+    rest += piece
+    if (rest.length >= START_LENGTH && piece.includes('\n')) take(rest.lastIndexOf('\n') + 1)
+    if (rest.length > LONGEST_ROW) throw unfinished()
+  }
+  // Programs from the time of DOS end a file with this character.
+  rest = `${rest.endsWith('\x1a') ? rest.slice(0, -1) : rest}\n`
+  const gatherer = take(rest.length)
+  if (rest !== '') throw unfinished()
+  return gatherer.finish(name)
+}
+
+/**
+ * Splits lines into cells, without the spaces around them. `open` is the last row, if it ends within quotes.
+ * @param text ends with \n
+ */
+function recordsIn(parse: Parse, text: string, separator: string): { records: string[][]; open: string } {
+  const lines = text.split('\n').slice(0, -1)
+  const trimmed = (cells: string[]) => cells.map((cell) => cell.trim())
+  if (separator === ' ') return { records: lines.map((line) => line.trim().split(/ +/)), open: '' }
+  // Without quotes there is nothing to parse, and splitting is several times as fast.
+  if (!text.includes('"')) return { records: lines.map((line) => trimmed(line.split(separator))), open: '' }
+  const records: string[][] = []
+  let done = 0
+  try {
+    parse(text, {
+      delimiter: separator,
+      record_delimiter: '\n',
+      relax_column_count: true,
+      relax_quotes: true,
+      ltrim: true,
+      on_record: (cells: string[], info) => {
+        // Quotes stay if a space follows them, and in ="007", which keeps Excel from dropping zeros.
+        records.push(trimmed(cells).map((cell) => cell.replace(/^=?"(.*)"$/, '$1')))
+        done = info.lines
+        return null
+      },
+    })
+  } catch (error) {
+    if ((error as { code?: string }).code !== 'CSV_QUOTE_NOT_CLOSED') throw error
+    return { records, open: `${lines.slice(done).join('\n')}\n` }
+  }
+  return { records, open: '' }
+}
+
+/** The right separator gives most rows the same number of cells, and leaves no other separators in them, except in numbers such as 1,5. */
+function separatorOf(parse: Parse, start: string): string {
+  const rowsWith = (separator: string) => recordsIn(parse, start, separator).records.filter((cells) => cells.some((cell) => cell !== ''))
+  const isValue = (cell: string) => meaningOf(cell).form > Form.word
+  const scores = SEPARATORS.map((separator) => {
+    const rows = start.includes(separator) ? rowsWith(separator) : []
+    const lengths = new Map<number, number>()
+    for (const { length } of rows) if (length > 1) lengths.set(length, (lengths.get(length) ?? 0) + 1)
+    const split = rows.filter(({ length }) => length > 1).length
+    if (3 * split <= rows.length) return 0
+    const cells = rows.flat()
+    const clean = cells.filter((cell) => !/[\t;|,]/.test(cell) || isValue(cell)).length
+    return ((split + Math.max(...lengths.values())) / rows.length) * ((1 + clean) / (1 + cells.length))
+  })
+  const best = Math.max(...scores)
+  if (best > 0) return SEPARATORS[scores.indexOf(best)]
+  // Some programs line up numbers with spaces.
+  const rows = rowsWith(' ')
+  const isLinedUp = rows.length > 1 && rows.every(({ length }) => length > 1 && length === rows[0].length) && rows[1].some(isValue)
+  return isLinedUp ? ' ' : ','
+}
