@@ -1,4 +1,5 @@
 export * from './encode.ts'
+export * from './examples.ts'
 export * from './findings.ts'
 export * from './fit.ts'
 export * from './outline.ts'
