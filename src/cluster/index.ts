@@ -1,3 +1,4 @@
+export * from './alone-and-together.ts'
 export type { AutomationLink, AutomationState, LabAutomation } from './automation.ts'
 export * from './coordinator/index.ts'
 export * from './limits/index.ts'

@@ -14,10 +14,12 @@ import {
   rowsSetAside,
   scoreOn,
   splitOwnPictures,
+  sum,
   type TableModel,
   tableRecipe,
 } from '../engine/index.ts'
 import { flats } from '../engine/tables/tables.fixture.ts'
+import { aloneAndTogether } from './alone-and-together.ts'
 import { withEvents } from './events.fixture.ts'
 import { readSafetensors, trainedIn, workersFrom, writeSafetensors } from './model-files/index.ts'
 import { simulate } from './simulation.ts'
@@ -53,6 +55,17 @@ it.each(['logistic', 'mlp'] as const)('%s learns a class from three tables, and 
   expect((await importantColumns(trained, fresh)).map(({ name }) => name)).toEqual(['area', 'district', 'floor'])
   // What workers show is recorded, and recordings are passed on.
   expect(insights.flatMap((one) => (one.type === 'pictures' ? [...one.own.images, ...one.strip.images] : []))).toEqual([])
+})
+
+it('compares each owner alone with all together, on the rows that it has set aside', async () => {
+  const { config, trained } = await train({ label: 'rent', ignored: ['dear'] })
+  const { all, owners, columns } = await aloneAndTogether(trained, config, towns)
+  expect(owners.map(({ name }) => name)).toEqual(['Ada', 'Ben', 'Cem'])
+  expect(all.rows).toBe(sum(owners.map(({ rows }) => rows)))
+  expect(all.rows).toBeGreaterThan(140)
+  for (const { alone, together, guessing } of owners) expect(Math.max(alone ?? guessing, together)).toBeLessThan(guessing / 4)
+  expect(all.alone).not.toBe(all.together)
+  expect(columns[0].name).toBe('area')
 })
 
 it('learns a number as least squares do, and reports the explained variance in place of the accuracy', async () => {

@@ -4,7 +4,7 @@
  * former one stopped.
  */
 
-import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
+import type { ColumnChoice, MetricEvent, RunConfigInput } from '../../engine/index.ts'
 import type { PeerId, Room, RoomState, Roster, TabStorage } from '../../p2p/index.ts'
 import { partnersOf } from '../partners.ts'
 import { type Run, RunRefused, type RunState } from '../run.ts'
@@ -138,6 +138,9 @@ export class RunCoordinator implements Run {
     if (problem) throw new RunRefused(problem)
     await this.ask({ type: 'nameClass', key, name })
   }
+
+  /** Decides for the room what is predicted from its tables, and from which columns. */
+  chooseColumns = (columns: ColumnChoice): Promise<void> => this.ask({ type: 'chooseColumns', columns })
 
   removeClass = (key: string): Promise<void> => this.ask({ type: 'removeClass', key })
 

@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { backendNames, measured, parseRunConfig } from '../../engine/index.ts'
+import { backendNames, columnChoiceSchema, measured, outlineSchema, parseRunConfig } from '../../engine/index.ts'
 import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 import { classKey, pictureCountsSchema, taughtClassesSchema } from './taught-classes.ts'
 import { assignmentSchema, asTheyCame } from './workers.ts'
@@ -85,6 +85,8 @@ const plan = z.object({
   /** Tabs that join the room during a run train in it. */
   latecomers: z.boolean(),
   classes: taughtClassesSchema,
+  /** What is predicted from the tabs' tables, and from what; null until somebody chooses. */
+  columns: columnChoiceSchema.nullable().default(null),
   lesson: shownLesson.nullable(),
   /** Older hosts do not have it. */
   sharedRows: sharedRows.nullable().default(null),
@@ -114,6 +116,13 @@ const about = z.object({
   pictures: pictureCountsSchema,
   /** Number of passages in the texts that the tab brings. Null until somebody there wants to bring texts. */
   passages: count.nullable(),
+  /** The table that the tab brings, and whether its browser can mask sums. */
+  table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable().default(null),
+  /** The tab asks for the sums of the room's tables (tab/table-sums.ts). `about` is a hash of who takes part with which columns. */
+  asksSums: z
+    .object({ id: z.string().max(64), about: z.string().max(64) })
+    .nullable()
+    .default(null),
   /** Time in which the tab would learn from pictures of 64 x 64 pixels. Null until it has measured that, which it does when a room begins to teach. */
   largePicturesSeconds: z.number().min(0).nullable(),
   /** The worker runs without a browser, so there is no page that anybody sees. */
@@ -124,8 +133,8 @@ const about = z.object({
   model: z.object({ run: z.string().max(64), has: z.boolean() }).nullish(),
   /** The same for all tabs of a browser. Null without one, and for older tabs. */
   browser: z.string().max(80).nullable().default(null),
-  /** Its user is doing something else while strangers are in the room: teaching pictures, or something that concerns nobody else. */
-  keepsTo: z.enum(['pictures', 'itself']).nullable().default(null),
+  /** Its user is doing something else while strangers are in the room: teaching pictures, learning from a table, or something that concerns nobody else. */
+  keepsTo: z.enum(['pictures', 'table', 'itself']).nullable().default(null),
 })
 
 const report = z.object({
@@ -158,6 +167,7 @@ const ask = z.discriminatedUnion('type', [
   /** Adds the class with this key, or renames it. */
   z.object({ type: z.literal('nameClass'), key: classKey, name: z.string().max(200) }),
   z.object({ type: z.literal('removeClass'), key: classKey }),
+  z.object({ type: z.literal('chooseColumns'), columns: columnChoiceSchema }),
 ])
 
 const message = z.discriminatedUnion('type', [
@@ -188,7 +198,15 @@ export type WorkerReport = z.output<typeof report>
 export type RunAsk = z.output<typeof ask>
 export type RunMessage = z.output<typeof message>
 
-export const noPlan: RoomPlan = { assignment: asTheyCame, latecomers: true, classes: [], lesson: null, sharedRows: null, run: null }
+export const noPlan: RoomPlan = {
+  assignment: asTheyCame,
+  latecomers: true,
+  classes: [],
+  columns: null,
+  lesson: null,
+  sharedRows: null,
+  run: null,
+}
 export const nothingSaid: About = {
   backend: null,
   busy: false,
@@ -196,6 +214,8 @@ export const nothingSaid: About = {
   preparing: null,
   pictures: [],
   passages: null,
+  table: null,
+  asksSums: null,
   largePicturesSeconds: null,
   headless: false,
   row: null,
@@ -206,7 +226,7 @@ export const nothingSaid: About = {
 
 /** Whether a tab stays out of runs with this data set that others start. */
 export const keepsOut = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
-  keepsTo === 'itself' || (keepsTo === 'pictures' && dataset !== 'own')
+  keepsTo === 'itself' || (keepsTo === 'pictures' && dataset !== 'own') || (keepsTo === 'table' && dataset !== 'own-table')
 
 export const isActive = ({ phase }: RunStatus): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
 

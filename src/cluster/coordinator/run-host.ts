@@ -1,4 +1,4 @@
-import { FEWEST_PASSAGES, FEWEST_PICTURES } from '../../engine/index.ts'
+import { FEWEST_PASSAGES, FEWEST_PICTURES, fitsLayout, readLayout } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
 import { type Decision, firstStatus, type HostKnowledge, nextDecision, steer } from './decisions.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
@@ -36,9 +36,13 @@ export class RunHost {
     const changesClasses = ask.type === 'nameClass' || ask.type === 'removeClass'
     if (locked && (from !== hostId || standsIn)) {
       const who = standsIn ? 'whoever locked it, and is away for a moment,' : `its host (${nameOf(hostId)})`
-      return `The room is locked: only ${who} can ${changesClasses ? 'change the classes' : 'start, pause or stop runs'}.`
+      return `The room is locked: only ${who} can ${changesClasses ? 'change the classes' : ask.type === 'chooseColumns' ? 'choose columns' : 'start, pause or stop runs'}.`
     }
     if (changesClasses) return this.changeClasses(ask)
+    if (ask.type === 'chooseColumns') {
+      this.room.decide({ ...planOf(state), columns: ask.columns })
+      return null
+    }
     if (ask.type === 'start') return this.start(ask.config, null, from)
     if (!run || !isActive(run)) return 'There is no run to steer. Start one first.'
     const decision = steer(this.knowledge(run), ask.type, nameOf(from))
@@ -153,15 +157,21 @@ export class RunHost {
 
 const datasetOf = (config: unknown) => (typeof config === 'object' && config !== null && 'dataset' in config ? config.dataset : null)
 
-/** For a run with own pictures or texts, a tab must have enough of them. */
+/** For a run with own data, a tab must have enough pictures or texts, or a table with the run's columns. */
 function mayTrain(about: unknown, config: unknown): boolean {
-  const { pictures, passages } = readAbout(about)
+  const { pictures, passages, table } = readAbout(about)
   const dataset = datasetOf(config)
   if (dataset === 'own') return pictures.reduce((sum, { count }) => sum + count, 0) >= FEWEST_PICTURES
+  if (dataset === 'own-table') {
+    const layout = readLayout(String((config as { table?: unknown }).table))
+    return table !== null && layout !== null && fitsLayout(table.outline, layout)
+  }
   return dataset !== 'own-texts' || (passages ?? 0) >= FEWEST_PASSAGES
 }
 
 const nobodyBrings = (config: unknown) =>
-  datasetOf(config) === 'own'
-    ? `To train, one tab needs at least ${FEWEST_PICTURES} pictures of its own. Add some in “Teach it together”, or choose another data set.`
-    : `To train, one tab needs at least ${FEWEST_PASSAGES} passages of text of its own. Add some under “Your own texts”, or choose another data set.`
+  datasetOf(config) === 'own-table'
+    ? 'To train, one tab needs a table with the columns of this run. Add one under “Learn from a table”, or choose another data set.'
+    : datasetOf(config) === 'own'
+      ? `To train, one tab needs at least ${FEWEST_PICTURES} pictures of its own. Add some in “Teach it together”, or choose another data set.`
+      : `To train, one tab needs at least ${FEWEST_PASSAGES} passages of text of its own. Add some under “Your own texts”, or choose another data set.`

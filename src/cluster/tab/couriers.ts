@@ -5,7 +5,7 @@ import { type About, planOf, type RunCoordinator, type RunStatus } from '../coor
 import { readSafetensors, writeSafetensors } from '../model-files/index.ts'
 
 /**
- * Brings the model of a finished run with own pictures or texts to the tabs that did not train, also to those that come later. Each tab says whether
+ * Brings the model of a finished run with own data to the tabs that did not train, also to those that come later. Each tab says whether
  * it has the model. The host sends it to those that lack it. If the host lacks it, one of the others sends it there.
  */
 export class ModelCourier {

@@ -5,6 +5,7 @@ import { addBytes, addPayload, type DirectLink, Room, type RoomLink, type RoomOp
 import { RunCoordinator } from '../coordinator/index.ts'
 import { ModelCourier } from './couriers.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
+import { TableSums } from './table-sums.ts'
 
 const FLUSH_MS = 250
 
@@ -13,9 +14,9 @@ export interface TrainingPort {
   datasetsUrl: string
   /** Returns a port to the shared worker that links the tabs of this browser. Absent or null if there is none. */
   openSwitchboard?(): MessagePort | null
-  /** Returns the pictures or passages of text that this tab's worker brings to a run with own data. */
+  /** Returns the pictures, passages of text or rows that this tab's worker brings to a run with own data. */
   ownPictures?(config: RunConfig): LabeledImages | undefined
-  /** Called once with the model that others have trained with their own pictures or texts, also if this tab has come after the run. */
+  /** Called once with the model that others have trained with their own data, also if this tab has come after the run. */
   onModel?(trained: TrainedModel): void
 }
 
@@ -29,6 +30,7 @@ export class Tab {
   readonly room: Room
   readonly coordinator: RunCoordinator
   readonly models: ModelCourier
+  readonly tables: TableSums
   /** Control bytes that this tab had sent when the run began. */
   private controlAtStart = 0
   /** As last reported by the training worker. */
@@ -49,6 +51,7 @@ export class Tab {
       options.storage,
     )
     this.models = new ModelCourier(this.room, this.coordinator, onModel)
+    this.tables = new TableSums(this.room, this.coordinator)
     this.room.onData('frame', (from, message) => {
       if (this.coordinator.isWorker(from)) post({ type: 'frame', from, message }, [message])
     })

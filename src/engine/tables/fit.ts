@@ -6,11 +6,11 @@
 
 import { z } from 'zod'
 import { byName, LONGEST_CLASS_NAME, MOST_CLASSES } from '../class-names.ts'
-import { MOST_COLUMNS, MOST_INPUTS } from '../data/layout.ts'
+import { type LaidOutColumn, MOST_COLUMNS, MOST_INPUTS, type TableLayout } from '../data/layout.ts'
 import { didYouMean } from '../near-names.ts'
 import { sum } from '../sums.ts'
 import { FEWEST_OF_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
-import { byNameIn, keyOfName } from './table.ts'
+import { byNameIn, keyOfName, MOST_ROW_BYTES } from './table.ts'
 
 const name = z.string().min(1).max(LONGEST_CLASS_NAME)
 
@@ -101,7 +101,7 @@ export function fitTables(tables: readonly NamedOutline[], choice: ColumnChoice)
   const leftOut = judged.filter((column) => 'why' in column)
 
   const label = labelOf(names.get(labelKey) as string, copiesOf(choice.label), choice.isNumber)
-  const problem = typeof label === 'string' ? label : whyUnusable(used)
+  const problem = typeof label === 'string' ? label : whyUnusable(used, Math.max(...able.map(({ rows }) => rows)))
   return { members, used, leftOut, outside, problem, wanted: typeof label === 'string' || problem ? null : { label, columns: used } }
 }
 
@@ -114,9 +114,11 @@ function whyOutside(rows: number, label: OutlinedColumn | undefined, name: strin
     : null
 }
 
-function whyUnusable(used: readonly WantedColumn[]): string | null {
+function whyUnusable(used: readonly WantedColumn[], rows: number): string | null {
   if (used.length === 0) return 'No column is left to learn from.'
   const width = sum(used.map((column) => (column.kind === 'category' ? column.categories.length : 2)))
+  if (rows * width > MOST_ROW_BYTES)
+    return `${rows} rows with ${width} categories and numbers each are too many; allowed: ${MOST_ROW_BYTES} in all. Leave out columns with many categories.`
   return width > MOST_INPUTS ? `These columns have ${width} categories and numbers; allowed: ${MOST_INPUTS}. Leave some of them out.` : null
 }
 
@@ -194,6 +196,15 @@ function ownersOf(copies: readonly Copy[], has: (column: OutlinedColumn | undefi
   const names =
     all.length > MOST_OWNERS_NAMED ? [...all.slice(0, MOST_OWNERS_NAMED - 1), `${all.length - MOST_OWNERS_NAMED + 1} others`] : all
   return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${names.at(-1)}` : names[0]
+}
+
+/** Whether a table has all columns of a run, of the same kinds, so that it can take part. */
+export function fitsLayout({ rows, columns: own }: Outline, { label, columns }: TableLayout): boolean {
+  const find = byNameIn(own)
+  const has = ({ name, kind }: LaidOutColumn) => (kind === 'category' ? find(name)?.categories !== undefined : find(name)?.kind === kind)
+  const classes = new Set(find(label.name)?.categories?.map(keyOfName))
+  const hasClass = label.kind !== 'category' || label.categories.some((name) => classes.has(keyOfName(name)))
+  return rows >= FEWEST_ROWS && hasClass && [label, ...columns].every(has)
 }
 
 const LABEL_NAME = /^(label|class|target|outcome|result|diagnosis|y)$/i

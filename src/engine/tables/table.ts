@@ -6,6 +6,9 @@ export const MOST_ROWS = 1_000_000
 /** Most rows times columns. A number takes 8 bytes, and a phone's browser has a gigabyte or two. */
 export const MOST_CELLS = 50_000_000
 
+/** Most rows times the numbers that a model gets of each, which is their memory in bytes. */
+export const MOST_ROW_BYTES = 400_000_000
+
 export interface Table {
   /** of its file, or of its owner */
   name: string

@@ -1,0 +1,225 @@
+/*
+ * How the tabs of a room agree on their tables before a run. Each says the outline of its own to all, and from these every tab works out the same
+ * columns. Whoever wants to start then asks for the sums behind the scales. They are added up in one round between the tabs, under masks, so that
+ * nobody learns those of a single table.
+ */
+
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
+import {
+  byNameIn,
+  type ColumnChoice,
+  FEWEST_FOR_MASKS,
+  type Fit,
+  fitTables,
+  layoutOf,
+  likelyLabel,
+  messageOf,
+  type NamedOutline,
+  outlineOf,
+  piecesOf,
+  RosterChanged,
+  sumsFrom,
+  sumsOf,
+  type Table,
+  type TableLayout,
+} from '../../engine/index.ts'
+import { Exchange, gatherPartners, type PeerId, type Room } from '../../p2p/index.ts'
+import { keepsOut, lineUp, planOf, type RunCoordinator } from '../coordinator/index.ts'
+import { isActive } from '../coordinator/plan.ts'
+import { RunRefused } from '../run.ts'
+
+/** Long enough to open channels over a slow network. */
+const TIMEOUT_MS = 30_000
+/** Characters of all outlines, or of a layout. Both are in the room's document, which must fit into one message. */
+const MOST_CHARACTERS = 160_000
+/** Frames that arrive before this tab has heard the question are kept, within these limits for each sender. */
+const EARLY = { frames: 8, bytes: 2_000_000 }
+
+/** The tables of a room, as every tab sees them. */
+export interface RoomTables {
+  /** the tabs that bring one, in the order of their ranks */
+  tabs: (NamedOutline & { id: PeerId })[]
+  /** what somebody has chosen, or else a guess; null if there is nothing to predict */
+  choice: ColumnChoice | null
+  fit: Fit | null
+  /** whether sums and messages can be masked: there are enough tables, and all their browsers encrypt */
+  isMasked: boolean
+}
+
+/** One question for sums, as far as this tab takes part in it. */
+interface Summing {
+  id: string
+  close(): void
+  /** Called whenever the room changes. */
+  goOn(): void
+  receive: ((from: PeerId, frame: ArrayBuffer) => void) | null
+  /** names the tabs for which this one waits */
+  missing(): PeerId[]
+  sums: Promise<bigint[]>
+}
+
+export class TableSums {
+  private table: Table | null = null
+  private summing: Summing | null = null
+  private readonly early = new Map<PeerId, ArrayBuffer[]>()
+
+  constructor(
+    private readonly room: Room,
+    private readonly coordinator: RunCoordinator,
+  ) {
+    room.onData('sums', (from, frame) => this.receive(from, frame))
+    coordinator.subscribe(() => this.follow())
+  }
+
+  /** Says which table this tab brings. @throws RunRefused if the room cannot take its outline */
+  bring(table: Table | null): void {
+    const outline = table && outlineOf(table)
+    const others = [...this.coordinator.getState().tabs].flatMap(([id, about]) => (id === this.room.selfId ? [] : (about.table ?? [])))
+    const isTooLong = outline !== null && JSON.stringify([outline, others]).length > MOST_CHARACTERS
+    this.table = isTooLong ? null : table
+    this.coordinator.say({ table: outline && !isTooLong ? { outline, canMask: globalThis.crypto.subtle !== undefined } : null })
+    if (isTooLong) throw new RunRefused(tooLong)
+  }
+
+  get tables(): RoomTables {
+    const { tabs: abouts, assignment, columns } = this.coordinator.getState()
+    const here = lineUp(this.room.getState().tabs, assignment).flatMap(({ id, name }) => {
+      const about = abouts.get(id)
+      // A tab that simulates would be left out of the run, but its own screen still shows its table.
+      const isAway = !about?.table || keepsOut(about, 'own-table') || (about.busy && id !== this.room.selfId)
+      return isAway || !about.table ? [] : [{ id, name, ...about.table }]
+    })
+    const isKnown = columns && here.some(({ outline }) => byNameIn(outline.columns)(columns.label))
+    const label = here.map(({ outline }) => likelyLabel(outline)).find((name) => name !== null)
+    const choice = isKnown ? columns : label ? { label } : null
+    const fit = choice && fitTables(here, choice)
+    const members = fit?.members.map((position) => here[position]) ?? []
+    const isMasked = members.length >= FEWEST_FOR_MASKS && members.every(({ canMask }) => canMask)
+    return { tabs: here.map(({ canMask: _, ...tab }) => tab), choice, fit, isMasked }
+  }
+
+  /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
+  async agree(): Promise<TableLayout> {
+    const { selfId } = this.room
+    const { wanted, about, problem } = this.question(selfId)
+    if (!wanted)
+      throw new RunRefused(problem ?? 'To train, a tab needs a table with something to predict. Add one under “Learn from a table”.')
+    if (this.hasRun) throw new RunRefused('A run is under way. Stop it first.')
+    if (!this.mayAsk(selfId)) throw new RunRefused('The room is locked: only its host can start runs.')
+    if (this.asker) throw new RunRefused('The tabs are already agreeing on their columns. A run begins in a moment.')
+    const id = bytesToHex(randomBytes(8))
+    let stop = () => {}
+    try {
+      const sums = await new Promise<bigint[]>((resolve, reject) => {
+        const refuse = (why: string) => reject(new RunRefused(why))
+        const timer = setTimeout(() => refuse(this.whyLate()), TIMEOUT_MS)
+        const unsubscribe = this.coordinator.subscribe(() => {
+          if (this.question(selfId).about !== about) refuse('A tab, a table or a column has changed meanwhile. Try again.')
+          else if (this.hasRun) refuse('Another tab has started a run.')
+          else if (this.summing?.id === id) this.summing.sums.then(resolve, (error) => refuse(`The sums were lost: ${messageOf(error)}.`))
+        })
+        stop = () => {
+          clearTimeout(timer)
+          unsubscribe()
+        }
+        this.coordinator.say({ asksSums: { id, about } })
+      })
+      const layout = layoutOf(wanted, sums)
+      if (JSON.stringify(layout).length > MOST_CHARACTERS) throw new RunRefused(tooLong)
+      return layout
+    } finally {
+      stop()
+      this.coordinator.say({ asksSums: null })
+    }
+  }
+
+  /** The tab that asks for sums. If several do at once, the first one goes on, and its run ends the others' wait. */
+  get asker(): PeerId | undefined {
+    return [...this.coordinator.getState().tabs].find(([id, { asksSums }]) => asksSums && this.mayAsk(id))?.[0]
+  }
+
+  private mayAsk(id: PeerId): boolean {
+    const { locked, standsIn, hostId } = this.room.getState()
+    return !locked || (id === hostId && !standsIn)
+  }
+
+  private get hasRun(): boolean {
+    const { run } = planOf(this.room.getState())
+    return run !== null && isActive(run)
+  }
+
+  /** What a tab may ask for: only the sums of all tables, in the columns that the room has chosen. One without a table adds zeros. */
+  private question(asker: PeerId) {
+    const { tabs, fit, isMasked } = this.tables
+    const owners = fit?.members.map((position) => tabs[position].id) ?? []
+    const members = [...new Set([...owners, asker])]
+    const { wanted = null, problem = null } = fit ?? {}
+    const about = bytesToHex(sha256(new TextEncoder().encode(JSON.stringify([members, wanted, isMasked]))))
+    return { owners, members, wanted, problem, isMasked, about }
+  }
+
+  private follow(): void {
+    const { asker, hasRun } = this
+    const asked = asker && !hasRun ? this.coordinator.getState().tabs.get(asker)?.asksSums : null
+    if (this.summing && this.summing.id !== asked?.id) {
+      this.summing.close()
+      this.summing = null
+      // A run has chosen its own partners by now.
+      if (!hasRun) this.room.meet([])
+    }
+    if (asker && asked && !this.summing) {
+      const question = this.question(asker)
+      if (question.about === asked.about && question.members.includes(this.room.selfId)) this.begin(asked.id, question)
+    }
+    this.summing?.goOn()
+  }
+
+  private begin(id: string, { owners, members, wanted, isMasked }: ReturnType<TableSums['question']>): void {
+    const { room, table } = this
+    const self = room.selfId
+    if (!wanted || (owners.includes(self) && !table)) return
+    const values = piecesOf(sumsOf(table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }, wanted))
+    const partners = gatherPartners(members.indexOf(self), members.length).map((rank) => members[rank])
+    let [receive, goOn]: [Summing['receive'], () => void] = [null, () => {}]
+    const exchange = new Exchange({
+      run: id,
+      self,
+      roster: { number: 1, members },
+      transport: {
+        send: (to, frame) => room.sendData(to, 'sums', frame),
+        onMessage(handler) {
+          receive = handler
+        },
+      },
+      masked: isMasked,
+      mixing: () => [],
+      rosterChanged: (number) => new RosterChanged(number),
+    })
+    const linked = new Promise<void>((resolve) => {
+      goOn = () => void (room.reaches(partners) && resolve())
+    })
+    const sums = linked.then(() => exchange.average([{ kind: 'evaluation', values }])).then(() => sumsFrom(values, members.length))
+    // Only the tab that asks waits for them.
+    sums.catch(() => {})
+    const missing = () => [...partners.filter((partner) => !room.reaches([partner])), ...exchange.waitingFor()]
+    this.summing = { id, receive, goOn, missing, sums, close: () => exchange.close() }
+    for (const [from, frames] of this.early) for (const frame of frames) this.summing.receive?.(from, frame)
+    this.early.clear()
+    room.meet(partners)
+  }
+
+  private receive(from: PeerId, frame: ArrayBuffer): void {
+    this.summing?.receive?.(from, frame)
+    // It may also belong to the next question.
+    if (frame.byteLength <= EARLY.bytes) this.early.set(from, [...(this.early.get(from) ?? []), frame].slice(-EARLY.frames))
+  }
+
+  private whyLate(): string {
+    const missing = this.summing?.missing() ?? []
+    const names = this.room.getState().tabs.flatMap(({ id, name }) => (missing.includes(id) ? [name] : []))
+    return `The tabs have not agreed on their columns within ${TIMEOUT_MS / 1000} seconds${names.length > 0 ? `; this one waited for ${names.join(', ')}` : ''}. Try again.`
+  }
+}
+
+const tooLong = `The names of the columns and categories in this room are too long; allowed: ${MOST_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
