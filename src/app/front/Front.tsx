@@ -1,5 +1,5 @@
 import { Box, Button, Slider } from '@mantine/core'
-import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, UsersRoundIcon } from 'lucide-react'
+import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, Table2Icon, UsersRoundIcon } from 'lucide-react'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
 import { ClassDoor, CodeButton } from '../lessons/class/ClassDoor.tsx'
@@ -85,6 +85,7 @@ export default function Front() {
       </div>
       <nav className="front-doors">
         <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />
+        <Door icon={<Table2Icon />} text={words.table} go={() => showScreen('table')} />
         <LessonChoice onOpen={openLesson}>
           <button type="button">
             <BookOpenIcon />

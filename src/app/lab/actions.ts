@@ -1,6 +1,16 @@
 import { createContext, useContext } from 'react'
 import { type Run, RunRefused, type Tab, type Trouble, workersFrom } from '../../cluster/index.ts'
-import { isOwnData, parseRunConfig, type RunConfigInput, type TrainedModel } from '../../engine/index.ts'
+import {
+  type ColumnChoice,
+  imagesOf,
+  isOwnData,
+  parseRunConfig,
+  type RunConfigInput,
+  recordsIn,
+  sum,
+  type TrainedModel,
+  tableRecipe,
+} from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import { takeRun } from '../base/locks.ts'
 import { isActive } from '../base/state.ts'
@@ -13,6 +23,8 @@ import { noInsight } from '../record/predictions/recorded-insight.ts'
 import { type IsAnybodyIn, joinClass, lockFor, rememberLock } from './class/leading.ts'
 import { enterStep } from './lessons/visit.ts'
 import { ownImagesFor } from './own-data/own-images.ts'
+import { ownRowsFor } from './own-data/own-table.ts'
+import { layoutFor, tablesIn, useNextTables } from './own-data/room-tables.ts'
 import { leaveFront, offerUndo } from './page-actions.ts'
 import { type InterruptedRun, upTo, useInterrupted } from './past-runs/interrupted.ts'
 import { recordingOf } from './past-runs/kept-runs.ts'
@@ -46,7 +58,27 @@ export class Actions {
 
   /** Asks the host to start a run in the tabs of the room, or starts `config.workers` simulated workers in this tab. */
   start = (config: RunConfigInput, simulated = false): Promise<void> =>
-    tellingRefusal(() => (simulated ? this.simulation.start(parseRunConfig(config)) : this.tab.coordinator.start(config)))
+    tellingRefusal(async () => {
+      if (config.dataset !== 'own-table') return this.begin(config, simulated)
+      const layout = await layoutFor(this.tab, simulated ? parseRunConfig(config).workers : null)
+      return this.begin({ ...config, table: JSON.stringify(layout) }, simulated)
+    })
+
+  /** Starts a run with the usual settings for tables. */
+  learnFromTables = (model: RunConfigInput['model']): Promise<void> =>
+    tellingRefusal(async () => {
+      const { fit, isMasked, isSimulated } = useNextTables.getState()
+      const workers = fit?.members.length ?? 1
+      const layout = await layoutFor(this.tab, isSimulated ? workers : null)
+      return this.begin({ ...tableRecipe(layout, workers, isMasked), model }, isSimulated)
+    })
+
+  private begin(config: RunConfigInput, simulated: boolean): Promise<void> | void {
+    return simulated ? this.simulation.start(parseRunConfig(config)) : this.tab.coordinator.start(config)
+  }
+
+  /** Decides for the room what is predicted from its tables, and from which columns. */
+  chooseColumns = (choice: ColumnChoice): void => quietly(() => this.tab.coordinator.chooseColumns(choice))
 
   /** For the host: continues from a trained model in a run with `config.workers` tabs. */
   startFrom = (trained: TrainedModel, input: RunConfigInput): Promise<void> =>
@@ -181,12 +213,13 @@ export class Actions {
   }
 }
 
-/** @throws RunRefused if this page has other own pictures or texts than those from which the workers of an interrupted run learned */
+/** @throws RunRefused if this page has other own data than those from which the workers of an interrupted run learned */
 function refuseOtherImages({ config, shards }: ArchivedRun): void {
   if (!isOwnData(config.dataset) || !shards) return
-  const before = shards.flat().reduce((sum, count) => sum + count, 0)
-  const { length } = ownImagesFor(config).labels
-  if (length !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(config.dataset === 'own', before, length))
+  const before = sum(shards.flat())
+  const owners = config.dataset === 'own-table' ? tablesIn(config.workers) : null
+  const length = sum((owners?.map((table) => ownRowsFor(config, table)) ?? [ownImagesFor(config)]).map(({ labels }) => labels.length))
+  if (length !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(recordsIn(imagesOf(config)), before, length))
 }
 
 /** Returns a function that brings back the settings and the results that are on screen now. A run of this page returns as a recording. */

@@ -11,13 +11,13 @@ import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { KeptRun } from '../record/past-runs/kept-run.ts'
 import { withField } from './run/first-settings.ts'
-import { addToLog, type ScreenName, useLab, type ViewName } from './store.ts'
+import { addToLog, hasOwnData, type ScreenName, useLab, type ViewName } from './store.ts'
 
 const set = useLab.setState
 
 export const showScreen = (screen: ScreenName): void => set({ screen })
 /** Shows the dashboard in place of a screen on which nothing has begun yet. Whoever is teaching goes on with that. */
-export const leaveFront = (): void => set(({ screen }) => (screen === 'teach' ? {} : { screen: 'dashboard' }))
+export const leaveFront = (): void => set(({ screen }) => (hasOwnData(screen) ? {} : { screen: 'dashboard' }))
 export const showView = (view: ViewName): void => set({ view })
 export const showComposer = (composing: boolean): void => set({ composing })
 export const showAllControls = (allControls: boolean): void => set({ allControls })

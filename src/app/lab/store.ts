@@ -11,8 +11,11 @@ import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
 import type { Replay } from '../record/past-runs/recording.ts'
 import type { LessonPlace } from './lessons/place.ts'
 
-/** What fills the page: the first screen, the dashboard, “Teach it together”, or the place where a class gathers. */
-export type ScreenName = 'front' | 'dashboard' | 'teach' | 'class'
+/** What fills the page: the first screen, the dashboard, “Teach it together”, “Learn from a table”, or the place where a class gathers. */
+export type ScreenName = 'front' | 'dashboard' | 'teach' | 'table' | 'class'
+
+/** Whether people work with their own data on this screen, which nothing else may take away. */
+export const hasOwnData = (screen: ScreenName): boolean => screen === 'teach' || screen === 'table'
 
 /** The views in the middle of the dashboard, in the order of their tabs. That of an assignment is there while one is open. */
 export const viewNames = ['assignment', 'charts', 'predictions', 'workers', 'class', 'runs', 'method'] as const

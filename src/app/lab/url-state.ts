@@ -136,7 +136,8 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
 
 function settingsIn({ draft, simulated, lesson }: Pick<UrlState, 'draft' | 'simulated' | 'lesson'>): [name: string, value: string][] {
   const fields = activeFields(draft)
-    .filter(({ path }) => simulated || !ONLY_SIMULATED.has(path))
+    // The layout of a table says something about its rows, and is worked out anew for each run.
+    .filter(({ path }) => path !== 'table' && (simulated || !ONLY_SIMULATED.has(path)))
     .filter((field) => String(fieldValue(draft, field)) !== String(field.initial))
     .map((field): [string, string] => [field.path, String(fieldValue(draft, field))])
   return simulated === (lesson?.lesson.simulated ?? false) ? fields : [...fields, ['simulated', String(simulated)]]

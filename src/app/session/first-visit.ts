@@ -5,7 +5,7 @@ import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
 import { keptRuns, recordingOf, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
 import { areUnchosen, greetWith, isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
-import { addToLog, type LabState, useLab } from '../lab/store.ts'
+import { addToLog, hasOwnData, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
 
 /** Set once this browser has trained. */
@@ -106,7 +106,7 @@ function showAgain(last: ArchivedRun, alone: boolean): void {
     recordingOf(last).then(
       ({ metrics, insight }) => {
         const { run, room, screen, lesson, view } = useLab.getState()
-        if (run || screen === 'teach' || lesson || room.classes.length > 0 || (alone && room.tabs.length > 1)) return
+        if (run || hasOwnData(screen) || lesson || room.classes.length > 0 || (alone && room.tabs.length > 1)) return
         openReplay(last, metrics, insight, 'own run')
         // Whoever is typing a rule, or came with a link to one, still sees it.
         useLab.setState({ view, changedDuring: last.id })

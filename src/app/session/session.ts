@@ -1,5 +1,5 @@
 import { Tab, type WorkerEvent } from '../../cluster/index.ts'
-import { isTextModel, type TrainedModel } from '../../engine/index.ts'
+import { isTableModel, isTextModel, type TrainedModel } from '../../engine/index.ts'
 import {
   aloneSignalling,
   connectionOf,
@@ -34,6 +34,7 @@ import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
 import { keepClassLesson } from '../lessons/follow-class.ts'
 import { keepSharedRows } from '../lessons/hand-in/share-rows.ts'
+import { keepTables, takeTableModel } from '../own-data/table/learning.ts'
 import { keepTeaching, takeShared } from '../own-data/teach/teaching.ts'
 import { keepTextSamples } from '../own-data/write/text-samples.ts'
 import { takeWriter } from '../own-data/write/writing-store.ts'
@@ -82,6 +83,7 @@ export async function startSession(): Promise<Session> {
   renewIceServers(async () => connectionOf(address, await loadSettings(address)).iceServers, room, iceServers)
   void keepTeaching(tab, new SimulatedRun({ worker, datasetsUrl }))
   keepOwnTexts(tab)
+  keepTables(tab)
   followPage(room)
   const actions = new Actions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signalling, room, secret || ofServer))
   keepClassLesson((lesson) => actions.decide({ lesson }))
@@ -154,7 +156,8 @@ function tellFullStorage(): void {
   })
 }
 
-const takeModel = (trained: TrainedModel) => (isTextModel(trained.model) ? takeWriter : takeShared)(trained)
+const takeModel = (trained: TrainedModel) =>
+  isTableModel(trained) ? takeTableModel(trained) : (isTextModel(trained.model) ? takeWriter : takeShared)(trained)
 
 function takeEvent(event: WorkerEvent, tab: Tab): void {
   if (event.type === 'insight') return takeInsight(event.run, event.insight)

@@ -1,5 +1,7 @@
 import { ActionsProvider, type LabActions } from '../lab/actions.ts'
+import { tableTexts } from '../lab/own-data/table-texts.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
+import { addToLog, hasOwnData, useLab } from '../lab/store.ts'
 import { ClassStart, CodeBar } from '../lessons/class/ClassStart.tsx'
 import { openFiles } from './open-files.ts'
 import './columns.css'
@@ -18,7 +20,6 @@ import { RunForm } from '../dashboard/run/RunForm.tsx'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { teachTexts } from '../lab/own-data/teach-texts.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
-import { addToLog, useLab } from '../lab/store.ts'
 import { NameDialog } from '../lessons/class/NameDialog.tsx'
 import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { useRowsUnderWay } from '../lessons/hand-in/run-rows.ts'
@@ -32,6 +33,7 @@ import { Notices } from './Notices.tsx'
 import { Views } from './Views.tsx'
 
 const Front = lazy(() => import('../front/Front.tsx'))
+const TableScreen = lazy(() => import('../own-data/table/TableScreen.tsx'))
 const Teach = lazy(() => import('../own-data/teach/Teach.tsx'))
 
 const areas = ['run', 'views', 'swarm'] as const
@@ -70,10 +72,10 @@ function Screen({ actions }: { actions: LabActions }) {
         <Header />
         <CodeBar />
       </DashboardPart>
-      {screen === 'teach' && (
-        <DashboardPart name={teachTexts.title} way={toDashboard}>
+      {hasOwnData(screen) && (
+        <DashboardPart key={screen} name={(screen === 'teach' ? teachTexts : tableTexts).title} way={toDashboard}>
           <Suspense fallback={<main className="empty">{pageTexts.views.loading}</main>}>
-            <Teach />
+            {screen === 'teach' ? <Teach /> : <TableScreen />}
           </Suspense>
         </DashboardPart>
       )}
@@ -178,7 +180,7 @@ function useArea() {
 }
 
 /**
- * Accepts files that are dropped anywhere on the dashboard: a saved run, the metrics of a run, what students have handed in, a lesson, people's own texts, or the files of a data set. Returns whether a file
+ * Accepts files that are dropped anywhere on the dashboard: a saved run, the metrics of a run, what students have handed in, a lesson, people's own texts or tables, or the files of a data set. Returns whether a file
  * is being dragged over the page.
  */
 function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
@@ -190,7 +192,7 @@ function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
     const over = (event: DragEvent) => {
       if (!hasFiles(event)) return
       event.preventDefault()
-      setDragging(useLab.getState().screen !== 'teach')
+      setDragging(!hasOwnData(useLab.getState().screen))
     }
     // This event also fires between two elements. Only when the pointer leaves the window is there no related target.
     const leave = (event: DragEvent) => event.relatedTarget === null && setDragging(false)

@@ -2,6 +2,7 @@ import { isSteered } from '../base/state.ts'
 import { showScreen } from '../lab/page-actions.ts'
 import { enterRoom } from '../lab/room/home.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
+import { hasOwnData, useLab } from '../lab/store.ts'
 import { HeaderCode } from '../lessons/class/ClassStart.tsx'
 import './header.css'
 import { Button, UnstyledButton } from '@mantine/core'
@@ -15,7 +16,6 @@ import { RunProgress } from '../dashboard/run/RunProgress.tsx'
 import { classTexts } from '../lab/class/texts.ts'
 import { teachTexts } from '../lab/own-data/teach-texts.ts'
 import { canReachOthers } from '../lab/room/room-on-screen.ts'
-import { useLab } from '../lab/store.ts'
 import { LessonMenu } from '../lessons/LessonMenu.tsx'
 
 export function Header() {
@@ -47,7 +47,7 @@ export function Header() {
       )}
       <div className="top-buttons">
         <HeaderCode />
-        {screen === 'teach' && <BackButton />}
+        {hasOwnData(screen) && <BackButton />}
         {screen === 'dashboard' && <LessonMenu />}
         <SchemeButton />
       </div>

@@ -1,22 +1,25 @@
 import { takeTextFiles } from '../dashboard/shards/OwnTextsCard.tsx'
 import type { LabActions } from '../lab/actions.ts'
+import { openTables } from '../lab/own-data/own-table.ts'
 import { importRun, isMetricsFile, isSavedRun } from '../lab/past-runs/run-files.ts'
 import { useLab } from '../lab/store.ts'
 import { checkFiles, isHandIn, useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { isLessonFile, openLessonFile } from '../lessons/lesson-file.ts'
 
 /**
- * Opens what somebody has dropped or chosen: a saved run, the metrics of a run, what students have handed in, a lesson or people's own texts. Errors
+ * Opens what somebody has dropped or chosen: a saved run, the metrics of a run, what students have handed in, a lesson, or people's own texts or tables. Errors
  * appear in the log.
  * @param otherwise takes files of another kind
  */
 export function openFiles(files: File[], { openRun }: Pick<LabActions, 'openRun'>, otherwise: (files: File[]) => void): void {
   const file = files.at(0)
   if (!file) return
-  if (isMetricsFile(file)) void importRun(file)
+  if (useLab.getState().screen === 'table') void openTables(files)
+  else if (isMetricsFile(file)) void importRun(file)
   else if (isSavedRun(file)) openRun(file).catch(() => {})
   else if (useLab.getState().draft.dataset === 'own-texts') void takeTextFiles(files)
   else if (isLessonFile(file)) void openLessonFile(file)
   else if (files.some(isHandIn) || useHandedIn.getState().checking) void checkFiles(files)
+  else if (files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name))) void openTables(files)
   else otherwise(files)
 }

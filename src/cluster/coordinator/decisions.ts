@@ -7,7 +7,7 @@ import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { ConfigError, missingClass, parseRunConfig, type RunConfig, roundUp } from '../../engine/index.ts'
 import { MAX_TABS, type PeerId } from '../../p2p/index.ts'
 import { mergedCounts } from '../worker-data.ts'
-import type { RunAsk, RunStatus, WorkerReport } from './plan.ts'
+import type { RunStatus, WorkerReport } from './plan.ts'
 import { silentMembers } from './silent.ts'
 import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf } from './workers.ts'
 
@@ -49,11 +49,7 @@ function progressOf({ status, self, stepOf }: HostKnowledge): number {
 }
 
 /** Returns the decision that a user asks for. Null if nothing would change; a sentence if it is not possible. */
-export function steer(
-  known: HostKnowledge,
-  ask: Exclude<RunAsk['type'], 'start' | 'nameClass' | 'removeClass'>,
-  askedBy: string,
-): Decision | string | null {
+export function steer(known: HostKnowledge, ask: 'pause' | 'resume' | 'stepRound' | 'stop', askedBy: string): Decision | string | null {
   const { phase, until, config } = known.status
   if (ask === 'stop') return { phase: 'stopped', message: `Stopped by ${askedBy}.` }
   if (phase === 'preparing') return 'The run is still being prepared. Wait until it runs.'

@@ -40,6 +40,8 @@ const optionLabels: Record<string, string> = {
   speeches: `${speeches.title} (text)`,
   own: 'Your own pictures',
   'own-texts': 'Your own texts',
+  'own-table': 'Your own table',
+  mlp: 'One hidden layer',
   scratch: 'scratch',
   iid: 'even (IID)',
   dirichlet: 'skewed by class (Dirichlet)',

@@ -6,7 +6,7 @@ import { isHost, isSteered, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
 import { leaveFront, showScreen } from '../page-actions.ts'
 import { enterLink, enterRoom, newCode } from '../room/home.ts'
-import { useLab } from '../store.ts'
+import { hasOwnData, useLab } from '../store.ts'
 import { classTexts } from './texts.ts'
 
 /** Storage key of the class that this tab has locked. If it reloads while nobody else is there, the room begins anew, and is locked again. */
@@ -69,7 +69,7 @@ export function keepClass({ setLocked, rename, misbehave }: ClassActions): void 
     if (opens) setLocked(true)
     if (opens && unnamed.test(self.name)) rename(classTexts.teacherName)
     const { run, lesson, screen, draft } = useLab.getState()
-    const hasBegun = run || lesson || screen === 'teach' || room.lesson || room.classes.length > 0 || Object.keys(draft).length > 0
+    const hasBegun = run || lesson || hasOwnData(screen) || room.lesson || room.classes.length > 0 || Object.keys(draft).length > 0
     if (!hasBegun && (opens || leadsClass(room) || isPupilIn(room) || isNobodyThere(room))) showScreen('class')
   })
   useLab.subscribe(({ room, screen }, before) => {

@@ -3,7 +3,7 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { type KeptRun, replayedRun } from '../../record/past-runs/kept-run.ts'
 import { Recording, ReplayCursor, type Speed, speeds } from '../../record/past-runs/recording.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
-import { type LabState, useLab } from '../store.ts'
+import { hasOwnData, type LabState, useLab } from '../store.ts'
 import { pastRunTexts } from './texts.ts'
 
 /**
@@ -16,7 +16,7 @@ export function openReplay(kept: KeptRun, metrics: MetricsStore, insight: Record
   if (isActive(run)) throw new Error(pastRunTexts.replay.busy)
   const cursor = new ReplayCursor(new Recording(metrics))
   useLab.setState({
-    screen: screen === 'teach' ? screen : 'dashboard',
+    screen: hasOwnData(screen) ? screen : 'dashboard',
     run: replayedRun(kept),
     metrics: cursor.metrics,
     metricsVersion: metricsVersion + 1,

@@ -63,8 +63,8 @@ export const pastRunTexts = {
     discardHint: 'The run cannot continue then. What it has measured stays in the “Runs” view',
     discarded: (name: string) => `“${name}” will not continue. What it has measured is in the “Runs” view.`,
     elsewhere: 'Another tab has already continued this run.',
-    dataMissing: (arePictures: boolean, before: number, now: number) =>
-      `This run learned from ${formatCount(before)} ${arePictures ? 'pictures' : 'passages of text'} of your own, and this tab has ${formatCount(now)}. Bring back the same ones to continue it.`,
+    dataMissing: (things: string, before: number, now: number) =>
+      `This run learned from ${formatCount(before)} ${things === 'passages' ? 'passages of text' : things} of your own, and this tab has ${formatCount(now)}. Bring back the same ones to continue it.`,
     notStored: (why: string) =>
       `This run will be lost if you close or reload this page, because it could not be stored: ${why}. “Save run” in the “Export” menu writes it to a file.`,
   },

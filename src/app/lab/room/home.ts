@@ -4,7 +4,7 @@
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import type { Tab } from '../../../cluster/index.ts'
+import type { About, Tab } from '../../../cluster/index.ts'
 import { secretStream } from '../../../engine/index.ts'
 import {
   ANNOUNCE_EVERY_MS,
@@ -18,7 +18,7 @@ import {
 import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
 import { browserStorage, type SmallStorage } from '../../base/storage.ts'
 import { isForAll } from '../lessons/place.ts'
-import { addToLog, type LabState, useLab } from '../store.ts'
+import { addToLog, hasOwnData, type LabState, useLab } from '../store.ts'
 import { type UrlState, writeUrl } from '../url-state.ts'
 import { LOOPBACK } from './invitation.ts'
 import { keepEqual } from './room-view.ts'
@@ -70,8 +70,8 @@ export function enterLink(link: URL): void {
 }
 
 /** What a person is doing that a stranger must not interrupt. */
-function occupationOf({ screen, lesson, room, replay, composing, view }: LabState): 'pictures' | 'itself' | null {
-  if (screen === 'teach') return 'pictures'
+function occupationOf({ screen, lesson, room, replay, composing, view }: LabState): About['keepsTo'] {
+  if (hasOwnData(screen)) return screen === 'teach' ? 'pictures' : 'table'
   const isInLesson = lesson?.lesson.simulated && !isForAll(lesson, room)
   return isInLesson || composing || view === 'assignment' || (replay && !replay.unasked) ? 'itself' : null
 }
@@ -80,10 +80,10 @@ function occupationOf({ screen, lesson, room, replay, composing, view }: LabStat
 export const keepsTo = (state: LabState): ReturnType<typeof occupationOf> =>
   isSomebodysHome(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other') ? occupationOf(state) : null
 
-/** Whether this tab may follow others who begin to collect pictures or texts: if nothing would be lost from its screen, or its teacher leads. */
+/** Whether this tab may follow others who begin to collect pictures, texts or tables: if nothing would be lost from its screen, or its teacher leads. */
 export function mayBeTakenAlong(state: LabState): boolean {
   const { room, run, replay, lesson, composing, screen } = state
-  const isFree = !isActive(run) && (!replay || replay.example) && !lesson && !composing && screen !== 'teach'
+  const isFree = !isActive(run) && (!replay || replay.example) && !lesson && !composing && !hasOwnData(screen)
   return !keepsTo(state) && (isFree || isSteered(room))
 }
 

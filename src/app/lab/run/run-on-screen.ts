@@ -73,6 +73,7 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
 /** Takes this tab along when somebody starts another activity, wherever in the page it is. */
 function showItsScreen({ config, simulation }: ShownRun): void {
   if (simulation || config.dataset === 'own') return
+  if (config.dataset === 'own-table') return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: 'table' }))
   useLab.setState(({ view, screen }) => ({
     screen: 'dashboard',
     view: screen === 'teach' && isText(config.dataset) ? 'predictions' : view,

@@ -3,8 +3,8 @@
  * Each callback has a channel of its own, so a job waits for its last call: otherwise its result could arrive first.
  */
 
-import { expose } from 'comlink'
-import { findLimit } from '../../../cluster/index.ts'
+import { expose, transfer } from 'comlink'
+import { aloneAndTogether, findLimit } from '../../../cluster/index.ts'
 import {
   buildModel,
   byteTable,
@@ -15,7 +15,10 @@ import {
   openBackend,
   ownFormatOf,
   prepareInOpfs,
+  type ReadOptions,
+  readTable,
   type Secret,
+  type Table,
   type TrainedModel,
 } from '../../../engine/index.ts'
 import { type DeviceSpeed, enginesHere, labLoop, measureDevice } from '../../../engine/speed/index.ts'
@@ -51,6 +54,22 @@ const TIMED_STEPS = 4
 
 const jobs = {
   findLimit,
+  aloneAndTogether,
+
+  async readTables(files: readonly File[], options: ReadOptions, tell: (fraction: number) => unknown) {
+    let told: unknown
+    const tables: Table[] = []
+    for (const file of files) {
+      const onProgress = (fraction: number) => {
+        told = tell((tables.length + fraction) / files.length)
+      }
+      tables.push(await readTable(file, file.name, { ...options, onProgress }).finally(() => told))
+    }
+    const cells = tables.flatMap(({ columns }) =>
+      columns.flatMap((column) => (column.kind === 'text' ? [] : [column.kind === 'category' ? column.codes : column.values])),
+    )
+    return transfer(tables, [...new Set(cells.map(({ buffer }) => buffer))])
+  },
 
   /** Continues a text for as long as `onWord` answers true. Returns how much the model gives away of the secret, if it wrote to the end. */
   async write({ trained, beginning, most, secret, ...options }: WritingOrder, onWord: (word: string) => boolean | Promise<boolean>) {

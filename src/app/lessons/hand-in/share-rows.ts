@@ -5,7 +5,7 @@ import { placeOf } from '../../lab/lessons/place.ts'
 import { openLesson } from '../../lab/lessons/visit.ts'
 import { leaveFront } from '../../lab/page-actions.ts'
 import { keepRun, keptRuns } from '../../lab/past-runs/kept-runs.ts'
-import { useLab } from '../../lab/store.ts'
+import { hasOwnData, useLab } from '../../lab/store.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { headerOf, importedRun, keptRunOf } from '../../record/past-runs/kept-run.ts'
 import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
@@ -53,7 +53,7 @@ async function takePart(shared: { id: string; code: string | null }, actions: Ac
   const { lesson, run, screen, room, replay } = useLab.getState()
   const isElsewhere =
     isActive(run) ||
-    screen === 'teach' ||
+    hasOwnData(screen) ||
     (!lesson && replay?.unasked === false) ||
     (lesson !== null && lesson.lesson.id !== place?.lesson.id)
   // Whoever is busy with something else is left alone, and so is a tab that sits out.

@@ -1,5 +1,5 @@
 import { watchReplay } from '../../../lab/past-runs/replay.ts'
-import { useLab } from '../../../lab/store.ts'
+import { hasOwnData, useLab } from '../../../lab/store.ts'
 import { importedRun } from '../../../record/past-runs/kept-run.ts'
 import { readMetrics } from '../../../record/past-runs/metrics-file.ts'
 import exampleUrl from './metrics.jsonl.gz?url'
@@ -11,6 +11,6 @@ export async function showExample(): Promise<void> {
   const { header, metrics } = await readMetrics(await answer.blob())
   // In the meantime, the user may have started something, or others may have come.
   const { run, view, screen, lesson, room } = useLab.getState()
-  if (run || lesson || view !== 'charts' || screen === 'teach' || room.tabs.length > 1) return
+  if (run || lesson || view !== 'charts' || hasOwnData(screen) || room.tabs.length > 1) return
   watchReplay(importedRun(header, metrics, 0), metrics, null, 'example')
 }

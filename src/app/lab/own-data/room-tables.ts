@@ -1,0 +1,109 @@
+/* The tables of the next run, as this page shows them: those of the room's tabs, or the parts of its own one while no other tab brings any. */
+
+import { create } from 'zustand'
+import { type RoomTables, RunRefused, type Tab } from '../../../cluster/index.ts'
+import {
+  agreeHere,
+  type ColumnChoice,
+  FEWEST_FOR_MASKS,
+  fitTables,
+  messageOf,
+  outlineOf,
+  type Table,
+  type TableLayout,
+} from '../../../engine/index.ts'
+import { showScreen } from '../page-actions.ts'
+import { mayBeTakenAlong } from '../room/home.ts'
+import { addToLog, useLab } from '../store.ts'
+import { refuse, useOwnTable } from './own-table.ts'
+import { tableTexts } from './table-texts.ts'
+
+export interface NextTables extends RoomTables {
+  isSimulated: boolean
+  /** whether a tab is asking for the sums, after which the run begins */
+  isAgreeing: boolean
+}
+
+export const useNextTables = create<NextTables>()(() => ({
+  tabs: [],
+  choice: null,
+  fit: null,
+  isMasked: false,
+  isSimulated: false,
+  isAgreeing: false,
+}))
+
+/** Tells the room the outline of this tab's table, and keeps `useNextTables` up to date. When another tab brings the room's first table, this one follows. */
+export function keepNextTables({ coordinator, tables, room }: Tab): void {
+  let parts: RoomTables['tabs'] = []
+  /** everything that the tables follow from, because most changes of a room concern other things */
+  let known = ''
+  const show = () => {
+    const { tabs: abouts, columns, assignment } = coordinator.getState()
+    const { asker } = tables
+    const names = room.getState().tabs.map(({ name }) => name)
+    const now = JSON.stringify([
+      columns,
+      assignment,
+      asker,
+      names,
+      [...abouts.values()].map(({ table, busy, keepsTo }) => [table, busy, keepsTo]),
+    ])
+    if (now === known) return
+    known = now
+    const ofRoom = tables.tables
+    const other = ofRoom.tabs.find(({ id }) => id !== room.selfId)
+    const before = useNextTables.getState()
+    const isSimulated = !other && parts.length > 1
+    const next = isSimulated ? simulatedTables(parts, ofRoom.choice) : ofRoom
+    useNextTables.setState({ ...next, isSimulated, isAgreeing: asker !== undefined })
+    if (!other || before.tabs.length > 0 || !mayBeTakenAlong(useLab.getState())) return
+    showScreen('table')
+    addToLog('info', tableTexts.begun(other.name))
+  }
+  coordinator.subscribe(show)
+  useOwnTable.subscribe(({ held, brought }, before) => {
+    if (held === before.held) return
+    parts = held.length > 1 ? held.map((table) => ({ id: '', name: table.name, outline: outlineOf(table) })) : []
+    known = ''
+    try {
+      tables.bring(brought)
+    } catch (error) {
+      refuse(messageOf(error))
+    }
+    show()
+  })
+  show()
+}
+
+function simulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
+  const fit = choice && fitTables(tabs, choice)
+  return { tabs, choice, fit, isMasked: (fit?.members.length ?? 0) >= FEWEST_FOR_MASKS && crypto.subtle !== undefined }
+}
+
+/**
+ * Agrees on the layout for a run: with the other tabs, or for this many simulated workers.
+ * @throws RunRefused, LabError `dataset`
+ */
+export async function layoutFor({ tables }: Tab, simulated: number | null): Promise<TableLayout> {
+  if (simulated === null) return tables.agree()
+  const { brought } = useOwnTable.getState()
+  const { choice } = useNextTables.getState()
+  if (!brought || !choice) throw new RunRefused(tableTexts.noTable)
+  return agreeHere(tablesIn(simulated) ?? [brought], choice).layout
+}
+
+/** The tables of a run's workers in this tab. Null for simulated workers that are not the owners, to whom the rows are dealt like images. */
+export function tablesIn(simulated: number | null): readonly Table[] | null {
+  const { held, brought } = useOwnTable.getState()
+  const { choice } = useNextTables.getState()
+  const fit =
+    choice && held.length > 1
+      ? fitTables(
+          held.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+          choice,
+        )
+      : null
+  if (fit && simulated === fit.members.length) return fit.members.map((position) => held[position])
+  return brought && (simulated ?? 1) === 1 ? [brought] : null
+}

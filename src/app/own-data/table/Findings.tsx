@@ -1,0 +1,94 @@
+import { Progress, Stack } from '@mantine/core'
+import { useEffect, useRef } from 'react'
+import type { TableFindings } from '../../../cluster/index.ts'
+import { predictsNumber } from '../../../engine/index.ts'
+import { formatCount } from '../../base/format.ts'
+import { Card } from '../../base/widgets/Card.tsx'
+import { tableTexts } from '../../lab/own-data/table-texts.ts'
+import { showScreen } from '../../lab/page-actions.ts'
+import { useLearned } from './learning.ts'
+
+const words = tableTexts.findings
+
+const MOST_COLUMNS_SHOWN = 6
+
+/** How good the model is alone and together, and which columns it relies on. */
+export function Findings() {
+  const { trained, findings } = useLearned()
+  const top = useRef<HTMLDivElement>(null)
+  const shown = useRef(trained)
+  // Narrow screens have the result below the button that was pressed.
+  useEffect(() => {
+    if (trained !== shown.current && !document.activeElement?.matches('input[type=text]')) top.current?.scrollIntoView({ block: 'start' })
+    shown.current = trained
+  }, [trained])
+  if (!trained) return <Card title={words.title} empty={words.empty} />
+  const known = findings === 'under way' ? null : findings
+  const isNumber = predictsNumber(trained.layout)
+  return (
+    <Stack ref={top} gap={12} className="table-findings">
+      {findings && (
+        <Card title={known?.all.alone === null ? words.titleAlone : words.title} gap={8}>
+          <p className="table-verdict" role="status">
+            {known ? words.verdict(known.all, trained.layout.label.name, isNumber, known.owners.length === 1) : words.comparing}
+          </p>
+          {known && <p className="dim">{words.basis(known.all, isNumber)}</p>}
+          {known && known.owners.length > 1 && <Owners owners={known.owners} isNumber={isNumber} />}
+          <button type="button" className="plain more" onClick={() => showScreen('dashboard')}>
+            {words.toDashboard}
+          </button>
+        </Card>
+      )}
+      {known && (
+        <Card title={words.columns} help={words.columnsHelp} gap={6}>
+          <Shares shares={known.columns.slice(0, MOST_COLUMNS_SHOWN)} whole={known.columns[0].share || 1} />
+        </Card>
+      )}
+    </Stack>
+  )
+}
+
+function Owners({ owners, isNumber }: { owners: TableFindings['owners']; isNumber: boolean }) {
+  return (
+    <div className="figures">
+      <table>
+        <thead>
+          <tr>
+            {Object.values(words.heads).map((head) => (
+              <th key={head} scope="col">
+                {head}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {owners.map(({ name, rows, alone, together }) => (
+            <tr key={name}>
+              <th scope="row">
+                <bdi>{name}</bdi>
+              </th>
+              <td>{formatCount(rows)}</td>
+              <td>{words.score(alone ?? Number.NaN, isNumber)}</td>
+              <td>{words.score(together, isNumber)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  )
+}
+
+/** Names with a bar each. @param whole the share that fills a bar */
+export function Shares({ shares, whole = 1 }: { shares: readonly { name: string; share: number }[]; whole?: number }) {
+  return (
+    <Stack component="ul" className="table-shares" gap={5}>
+      {shares.map(({ name, share }) => (
+        <li key={name}>
+          <bdi className="cut">{name}</bdi>
+          <Progress value={(100 * share) / whole} color="var(--accent)" aria-hidden="true" />
+          <span className="number">{words.share(share)}</span>
+        </li>
+      ))}
+    </Stack>
+  )
+}

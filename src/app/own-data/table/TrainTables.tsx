@@ -1,0 +1,105 @@
+import { Button, Checkbox, Group, Progress } from '@mantine/core'
+import { PlayIcon, SquareIcon } from 'lucide-react'
+import { useState } from 'react'
+import { isActive, isSteered } from '../../base/state.ts'
+import { useActions } from '../../lab/actions.ts'
+import { useOwnTable } from '../../lab/own-data/own-table.ts'
+import { useNextTables } from '../../lab/own-data/room-tables.ts'
+import { tableTexts } from '../../lab/own-data/table-texts.ts'
+import { teachTexts } from '../../lab/own-data/teach-texts.ts'
+import { useLab } from '../../lab/store.ts'
+import { useLearned } from './learning.ts'
+
+const words = tableTexts.train
+
+/** The button that starts training, its progress, and who takes part. */
+export function TrainTables() {
+  const actions = useActions()
+  const { tabs, fit, isAgreeing, isSimulated, isMasked } = useNextTables()
+  const run = useLab((state) => state.run)
+  const steered = useLab(({ room }) => isSteered(room))
+  const hasTable = useOwnTable(({ brought }) => brought !== null)
+  const isTrained = useLearned(({ trained }) => trained !== null)
+  const [hasHidden, setHidden] = useState(false)
+  const workers = fit?.members.length ?? 0
+  const active: boolean = isActive(run)
+  // A refusal appears as a notice.
+  const start = () => void actions.learnFromTables(hasHidden ? 'mlp' : 'logistic').catch(() => {})
+  const hiding = isSimulated
+    ? words.simulated
+    : isMasked
+      ? words.masked
+      : workers === 2
+        ? words.twoTables
+        : workers > 2
+          ? words.noMasks
+          : hasTable && words.lonely
+  return (
+    <section className="card table-training" aria-label={words.title}>
+      {/* One button for all of it, so that it keeps the keyboard's focus. */}
+      <Button
+        size="lg"
+        fullWidth
+        variant={active ? 'default' : 'filled'}
+        leftSection={active ? <SquareIcon /> : <PlayIcon />}
+        disabled={active ? steered && !run?.simulation : steered || !fit?.wanted}
+        aria-disabled={isAgreeing}
+        onClick={active ? actions.stop : isAgreeing ? undefined : start}
+      >
+        {active ? teachTexts.stop : isTrained ? words.again : workers > 1 ? words.together : words.alone}
+      </Button>
+      {active && <TrainingProgress />}
+      <div role="status">
+        {isAgreeing && <p>{words.agreeing}</p>}
+        {steered && <p className="dim">{teachTexts.steered}</p>}
+        {fit?.problem && <p className="problem">{fit.problem}</p>}
+        {run?.config.dataset === 'own-table' && run.phase === 'failed' && <p className="problem">{run.message}</p>}
+      </div>
+      {!steered && (
+        <Checkbox
+          label={words.hidden}
+          description={words.hiddenHelp}
+          checked={hasHidden}
+          onChange={({ currentTarget }) => setHidden(currentTarget.checked)}
+        />
+      )}
+      <h3>{words.owners}</h3>
+      <ul className="rows">
+        {tabs.map(({ id, name, outline }) => (
+          <Group component="li" key={id || name} justify="space-between" wrap="nowrap">
+            <bdi className="cut">{name}</bdi>
+            <span className="number dim">{words.rows(outline.rows)}</span>
+          </Group>
+        ))}
+      </ul>
+      {workers > 0 &&
+        fit?.outside.map((sentence) => (
+          <p key={sentence} className="note warn">
+            {sentence}
+          </p>
+        ))}
+      {!hasTable && <p className="dim">{words.watching}</p>}
+      {hiding && <p className="dim">{hiding}</p>}
+    </section>
+  )
+}
+
+function TrainingProgress() {
+  const run = useLab((state) => state.run)
+  const step = useLab(({ metrics }) => metrics.maxStep)
+  useLab((state) => state.metricsVersion)
+  if (!run) return null
+  const done = step / run.config.steps
+  return (
+    <>
+      <Progress size="lg" value={100 * done} aria-label={teachTexts.progress} />
+      <p>
+        {run.config.dataset !== 'own-table'
+          ? teachTexts.otherRun
+          : run.phase === 'preparing'
+            ? teachTexts.preparing
+            : words.training(run.workers.length, done)}
+      </p>
+    </>
+  )
+}

@@ -1,0 +1,81 @@
+/* What this page has learned from tables, and what it keeps of its own one for a reload. */
+
+import { create } from 'zustand'
+import { type Tab, type TableFindings, trainedIn } from '../../../cluster/index.ts'
+import { isTableModel, messageOf, sum, type TableModel } from '../../../engine/index.ts'
+import { isActive } from '../../base/state.ts'
+import { readSource, type TableSource, useOwnTable } from '../../lab/own-data/own-table.ts'
+import { keepNextTables, tablesIn } from '../../lab/own-data/room-tables.ts'
+import { TabShelf } from '../../lab/own-data/tab-shelf.ts'
+import { tableTexts } from '../../lab/own-data/table-texts.ts'
+import { showScreen } from '../../lab/page-actions.ts'
+import { useInsight } from '../../lab/predictions/insight-store.ts'
+import { addToLog, type ScreenName, useLab } from '../../lab/store.ts'
+import { inThread } from '../../lab/threads/job-thread.ts'
+
+interface Learned {
+  /** the model of the last finished run; null before */
+  trained: TableModel | null
+  /** null if this tab has only watched */
+  findings: TableFindings | 'under way' | null
+}
+
+export const useLearned = create<Learned>()(() => ({ trained: null, findings: null }))
+
+/** Takes the model of a run in which this tab did not train. */
+export const takeTableModel = (trained: TableModel): void => useLearned.setState({ trained, findings: null })
+
+export function keepTables(tab: Tab): void {
+  keepNextTables(tab)
+  void keepSource()
+  let comparing: AbortController | null = null
+  useLab.subscribe(({ run }, before) => {
+    if (run?.phase !== 'finished' || !isActive(before.run) || before.run.id !== run.id) return
+    const own = useInsight.getState()
+    const [last] = own.run === run.id ? own.models.values() : []
+    const trained = last && trainedIn(run.config, last.averaged)
+    if (!trained || !isTableModel(trained)) return
+    if (!run.simulation) tab.models.share(trained)
+    const tables = tablesIn(run.simulation ? run.config.workers : null)
+    useLearned.setState({ trained, findings: tables && 'under way' })
+    comparing?.abort()
+    comparing = new AbortController()
+    if (!tables) return
+    inThread((jobs) => jobs.aloneAndTogether(trained, run.config, tables), comparing.signal).then(
+      (findings) => useLearned.setState((now) => (now.trained === trained ? { findings } : {})),
+      (error: unknown) => {
+        useLearned.setState({ findings: null })
+        addToLog('error', tableTexts.findings.failed(messageOf(error)))
+      },
+    )
+  })
+}
+
+/** Larger files would take long to store, and fill the place that browsers give a page. */
+const MOST_KEPT_BYTES = 30_000_000
+
+export const isKept = ({ files }: TableSource): boolean => sum(files.map(({ size }) => size)) <= MOST_KEPT_BYTES
+
+/** Files are stored as bytes, because Safari's private windows store no File. */
+type KeptSource = Omit<TableSource, 'files'> & { files: { name: string; bytes: ArrayBuffer }[] }
+
+async function keepSource(): Promise<void> {
+  const shelf = new TabShelf<KeptSource>('tabswarm-own-table', tableTexts.yours)
+  const wasOnScreen = (history.state as { screen?: ScreenName } | null)?.screen === 'table'
+  if (wasOnScreen && !useLab.getState().lesson) showScreen('table')
+  let storing = Promise.resolve()
+  useOwnTable.subscribe(({ source }, before) => {
+    if (source === before.source) return
+    const store = async () => {
+      if (!source || !isKept(source)) return shelf.put(null)
+      const files = await Promise.all(source.files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })))
+      return shelf.put({ ...source, files })
+    }
+    // A file that has changed on the disk cannot be read again, and an older table must not come back in its place.
+    storing = storing.then(store).catch(() => shelf.put(null))
+  })
+  const kept = await shelf.get().catch(() => undefined)
+  const { source, progress } = useOwnTable.getState()
+  if (kept && !source && progress === null)
+    await readSource({ ...kept, files: kept.files.map(({ name, bytes }) => new File([bytes], name)) })
+}
