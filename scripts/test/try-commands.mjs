@@ -15,7 +15,10 @@ const cifarRecord = 1 + 32 * 32 * 3
  * @type {Record<string, (lab: InstalledLab) => unknown>}
  */
 const trials = {
-  simulate: (lab) => lab.finishes('simulate', ...tiny),
+  simulate(lab) {
+    lab.finishes('simulate', ...tiny)
+    lab.finishes('simulate', '--dataset', 'table:wine', '--workers', '2', '--steps', '5', '--out', 'tables')
+  },
   run(lab) {
     lab.finishes('run', ...tiny)
     lab.finishes('run', ...tiny, '--headless-workers')
@@ -31,6 +34,9 @@ const trials = {
   predict(lab) {
     copyFileSync(path.join(projectFolder, 'docs/first-screen.png'), lab.file('picture.png'))
     lab.says(/^picture\.png +\w+ \d/, 'predict', lab.model, 'picture.png')
+    writeFileSync(lab.file('wines.csv'), 'alcohol;hue\n13,5;1,1\n')
+    const [run] = readdirSync(lab.file('tables'))
+    lab.says(/^1 +(first|second|third) \d/, 'predict', path.join('tables', run, 'model.safetensors'), 'wines.csv')
   },
   write(lab) {
     lab.finishes('simulate', ...tiny, '--dataset', 'speeches', '--out', 'texts')

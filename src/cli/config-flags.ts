@@ -78,12 +78,14 @@ export function tellCorrected(draft: Draft): void {
 /**
  * The run that the flags describe. They change the configuration that --config names, or else the defaults.
  * @param options the options that commander parsed, by camel-case name
+ * @param beneath returns what takes the place of some defaults
  * @throws ConfigError naming flag, value and what is allowed
  */
-export async function configOfFlags(options: Record<string, unknown>): Promise<RunConfig> {
+export async function configOfFlags(options: Record<string, unknown>, beneath?: (chosen: Draft) => Draft): Promise<RunConfig> {
   const base = typeof options.config === 'string' ? await readConfigFile(options.config) : {}
   const flags = await withLines(flagsDraft(options))
-  const draft: Draft = { ...base, ...recipeOf(options), ...('steps' in flags && { epochs: '0' }), ...flags }
+  const chosen: Draft = { ...base, ...recipeOf(options), ...('steps' in flags && { epochs: '0' }), ...flags }
+  const draft = { ...beneath?.(chosen), ...chosen }
   try {
     if ('steps' in flags && 'epochs' in flags)
       throw new ConfigError([{ field: 'epochs', message: `got ${flags.epochs}, but --steps says already how long the run is` }])

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { type OpenedRun, openSavedRun, type RunSummary, SavedRunError } from '../cluster/index.ts'
 import { isOwnData } from '../engine/index.ts'
-import { numberIn } from '../form/index.ts'
+import { datasetFlagOf, numberIn } from '../form/index.ts'
 import { shellWord, shownCommand } from './paths.ts'
 import { openPieces } from './read-files.ts'
 import { MODEL_FILE, ResultsError, SAVE_MS, SAVED_RUN, summaryIn } from './results.ts'
@@ -60,13 +60,12 @@ async function finishedText(folder: string, ended: RunSummary, beside: Beside): 
   return `${isFinished} To train its model further: ${commandAnew(folder, ended, beside)} --from ${shellWord(model)}${steps}`
 }
 
-/** The command for a new run with the same settings. No file says where the user's own pictures or texts are, so that comes from the flags. */
-function commandAnew(
-  folder: string,
-  { config }: RunSummary,
-  { dataset = config.dataset === 'own' ? 'folder:PATH' : 'texts:PATH', owners }: Beside,
-): string {
-  const pictures = [`--dataset ${shellWord(String(dataset))}`, ...(owners === undefined ? [] : [`--owners ${shellWord(String(owners))}`])]
+/** The command for a new run with the same settings. No file says where the user's own pictures, texts or tables are, so that comes from the flags. */
+function commandAnew(folder: string, { config }: RunSummary, beside: Beside): string {
+  const given: Beside = { ...beside, dataset: beside.dataset ?? datasetFlagOf(config.dataset) }
+  const pictures = ['dataset', 'owners', 'missing', 'sheet'].flatMap((flag) =>
+    given[flag] === undefined ? [] : [`--${flag} ${shellWord(String(given[flag]))}`],
+  )
   return [
     `${shownCommand} simulate --config ${shellWord(path.join(folder, 'config.json'))}`,
     ...(isOwnData(config.dataset) ? pictures : []),

@@ -10,7 +10,7 @@ import { projectFolder, startFolder } from './paths.ts'
 /** Options that name a place to write to. All others name a file or folder that must exist. */
 const WRITTEN = ['--out', '--onnx', '--html', '--half', '--state', '--scratch']
 /** How `--dataset` names a place. */
-const OWN_DATA = /^(?:folder|texts):/
+const OWN_DATA = /^(?:folder|texts|table):/
 
 /**
  * The path of a default place, such as `results`. With `npm run lab` it lies in the project's folder, otherwise in the user's. Results that cannot be

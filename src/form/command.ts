@@ -8,6 +8,8 @@ import {
   joinNames,
   parseRunConfig,
   type RunConfig,
+  readLayout,
+  tableRecipe,
 } from '../engine/index.ts'
 import { activeFields, type Draft, draftOf, fieldValue, isAsked, scriptDefault, scriptDraft, toInput } from './draft.ts'
 import { flagOf } from './fields.ts'
@@ -19,8 +21,10 @@ import { recipeIn, recipeNames, recipes } from './recipes.ts'
  * Everything that shows such a command takes it from here: the dashboard, the page of a sweep, notebooks.
  */
 
-/** A folder that the user has to name, because the command line does not know people's own pictures and texts. */
-const OWN_DATA = { own: 'folder:PATH', 'own-texts': 'texts:PATH' }
+const OWN_DATA: Partial<Record<string, string>> = { own: 'folder:PATH', 'own-texts': 'texts:PATH', 'own-table': 'table:PATH' }
+
+/** What follows --dataset. The command line does not know people's own data, so the user has to name its place. */
+export const datasetFlagOf = (dataset: string): string => OWN_DATA[dataset] ?? dataset
 
 /** A run that was carried out, as far as is known how. */
 export interface PastRun {
@@ -46,10 +50,10 @@ export interface Repetition {
  */
 export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repetition {
   const draft = settingsOf(run, evaluations)
-  const words = Object.entries(flagsFor(draft)).flatMap(([path, value]) => {
+  const words = Object.entries(tableFlagsFor(run.config, draft) ?? flagsFor(draft)).flatMap(([path, value]) => {
     const flag = flagOf({ path })
     if (value === true) return [flag]
-    if (path === 'dataset') return [flag, OWN_DATA[value as keyof typeof OWN_DATA] ?? String(value)]
+    if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
     return PLAIN.test(String(value)) ? [flag, String(value)] : [`${flag}=${value}`]
   })
   return { words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words], note: noteOn(run, draft) }
@@ -57,9 +61,10 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
 
 /** The file of a sweep that repeats a run, and does the same with two more seeds. */
 export function sweepOf(run: PastRun): string {
-  const { seed: _, ...base } = flagsBeside({}, settingsOf(run, true))
+  const draft = settingsOf(run, true)
+  const { seed: _, ...base } = tableFlagsFor(run.config, draft) ?? flagsBeside({}, draft)
   const lines = Object.entries(base).map(([path, value]) => {
-    const text = path === 'dataset' ? (OWN_DATA[value as keyof typeof OWN_DATA] ?? value) : value
+    const text = path === 'dataset' ? datasetFlagOf(String(value)) : value
     // A text in JSON's quotes means the same in YAML.
     return `  ${path.replace(/\.id$/, '')}: ${PLAIN.test(String(text)) ? text : JSON.stringify(text)}\n`
   })
@@ -99,6 +104,8 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
     const [{ field, message }] = meaning.issues
     return `The lab refuses such runs today. ${flagOf({ path: field })}: ${issueText(field, message)}`
   }
+  if (config.dataset === 'own-table')
+    return 'The command has none of the tables: put their paths in place of PATH, in the order of the workers and with commas between them.'
   if (isOwnData(config.dataset))
     return `The command has none of the ${isText(config.dataset) ? 'texts' : 'pictures'}: put the path of their folder in place of PATH.`
   if (from) return `This run began with the trained model ${from}: put the path of that file after --from.`
@@ -116,6 +123,24 @@ function flagsFor(draft: Draft): Draft {
     ...flagsBeside(recipes[recipe], draft),
   }))
   return ways.reduce((best, one) => (Object.keys(one).length < Object.keys(best).length ? one : best))
+}
+
+/** For tables, flags begin with their recipe, and name columns in place of what the workers have agreed on. Null for other data. */
+function tableFlagsFor({ table, workers, partition }: RunConfig, draft: Draft): Draft | null {
+  const layout = readLayout(table)
+  if (!layout) return null
+  const { label, columns } = layout
+  const config = tableRecipe(layout, workers) as RunConfig
+  const recipe = draftOf({ ...config, backend: backendOf({ config }) })
+  return {
+    dataset: 'own-table',
+    label: label.name,
+    predict: label.kind === 'category' ? 'class' : 'number',
+    columns: joinNames(columns.map(({ name }) => name)),
+    // Only owners say how many workers there are.
+    ...(partition !== 'owners' && { workers: String(workers) }),
+    ...flagsBeside(recipe, draft),
+  }
 }
 
 /** The fewest flags beside a recipe. */

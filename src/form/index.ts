@@ -1,4 +1,4 @@
-export { commandOf, IN_CHECKOUT, type PastRun, repetitionOf, sweepOf } from './command.ts'
+export { commandOf, datasetFlagOf, IN_CHECKOUT, type PastRun, repetitionOf, sweepOf } from './command.ts'
 export type { DatasetStatus, DatasetStatuses } from './dataset-status.ts'
 export {
   activeFields,

@@ -157,7 +157,7 @@ function ModelItems({ run }: { run: ShownRun }) {
       <Menu.Item {...common} onClick={() => model && void savePage(model.name, model.trained)}>
         {hasText ? words.writingPage : words.namingPage}
       </Menu.Item>
-      {!hasText && (
+      {!hasText && run.config.dataset !== 'own-table' && (
         <Menu.Item {...common} onClick={() => save('onnx', writeOnnx)}>
           {words.onnx}
         </Menu.Item>

@@ -20,7 +20,10 @@ export function exportCommand(): Command {
     .description('Write the model that a run has left in another form')
     .argument('<file>', 'model.safetensors')
     .option('--onnx <file>', 'for onnxruntime and other programs')
-    .option('--html <file>', 'as a page that classifies by camera or from files, or continues texts, offline and without a server')
+    .option(
+      '--html <file>',
+      'as a page that classifies by camera or from files, continues texts, or has a form for a row of a table, offline and without a server',
+    )
     .option('--half <file>', 'as safetensors with 16-bit values: half as large, and rounded')
     .action(async (file: string, { onnx, html, half }: ExportFlags) => {
       if (!onnx && !html && !half)

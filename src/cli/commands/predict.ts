@@ -1,38 +1,37 @@
 import { Command } from 'commander'
-import { classify, cutOffLine, type ImageShape, imagesAt, leftOutLines } from '../../engine/index.ts'
+import { classify, cutOffLine, type ImageShape, imagesAt, isTableModel, leftOutLines } from '../../engine/index.ts'
 import { readPictures } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
+import { addReadingFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
+import { predictRows } from '../tables/predict-rows.ts'
 
 /** How many classes are named after the likeliest one. */
 const OTHERS = 2
 
 /** `lab predict model.safetensors IMAGES...`: classifies images with a trained model. */
 export function predictCommand(): Command {
-  return new Command('predict')
-    .description('Say what is in pictures, by the model that a run has left')
+  const command = new Command('predict')
+    .description('Say what is in pictures, or answer for the rows of a table, by the model that a run has left')
     .argument('<file>', 'model.safetensors')
-    .argument('<images...>', 'pictures in any common format')
-    .option('--json', 'print a line of JSON for each picture, with the probabilities of all classes')
-    .action(async (file: string, paths: string[], { json }: { json?: boolean }) => {
-      const trained = await readModel(file)
-      const { classNames, imageShape } = trained
-      const { files, images } = await readAll(paths, imageShape)
-      if (files.length === 0) return
-      const probabilities = await classify(trained, images)
-      const width = Math.max(...files.map(({ length }) => length))
-      for (const [i, path] of files.entries()) {
-        const classes = classNames.map((name, label) => ({ name, probability: probabilities[i * classNames.length + label] }))
-        const [first, ...others] = classes.toSorted((a, b) => b.probability - a.probability)
-        const line = json
-          ? JSON.stringify({
-              file: path,
-              class: first.name,
-              probabilities: Object.fromEntries(classes.map(({ name, probability }) => [name, probability])),
-            })
-          : `${path.padEnd(width)}  ${percent(first)}  (${others.slice(0, OTHERS).map(percent).join(', ')})`
-        process.stdout.write(`${line}\n`)
-      }
-    })
+    .argument('<files...>', 'pictures in any common format; for the model of a table, CSV or Excel files')
+    .option('--json', 'print a line of JSON for each picture or row, with the probabilities of all classes')
+  return addReadingFlags(command).action(async (file: string, paths: string[], flags: TableWords & { json?: boolean }) => {
+    const trained = await readModel(file)
+    const { classNames, imageShape } = trained
+    if (isTableModel(trained)) return predictRows(trained, paths, flags, (probabilities) => likeliestOf(classNames, probabilities))
+    refuseTableFlags(flags, 'allowed only with the model of a table')
+    const { files, images } = await readAll(paths, imageShape)
+    if (files.length === 0) return
+    const probabilities = await classify(trained, images)
+    const width = Math.max(...files.map(({ length }) => length))
+    for (const [i, path] of files.entries()) {
+      const own = probabilities.subarray(i * classNames.length, (i + 1) * classNames.length)
+      const { name, text } = likeliestOf(classNames, own)
+      const all = Object.fromEntries(classNames.map((one, label) => [one, own[label]]))
+      const line = flags.json ? JSON.stringify({ file: path, class: name, probabilities: all }) : `${path.padEnd(width)}  ${text}`
+      process.stdout.write(`${line}\n`)
+    }
+  })
 }
 
 /** Reads images for a model. Files that cannot be read are left out and reported to the user. */
@@ -48,6 +47,13 @@ async function readAll(paths: readonly string[], imageShape: ImageShape): Promis
     files: read.map((position) => paths[position]),
     images: imagesAt({ images, labels: new Uint8Array(paths.length) }, read).images,
   }
+}
+
+/** Returns the likeliest class, and a text that names it and the next ones. */
+function likeliestOf(classNames: readonly string[], probabilities: ArrayLike<number>): { name: string; text: string } {
+  const classes = classNames.map((name, label) => ({ name, probability: probabilities[label] }))
+  const [first, ...others] = classes.sort((a, b) => b.probability - a.probability)
+  return { name: first.name, text: `${percent(first)}  (${others.slice(0, OTHERS).map(percent).join(', ')})` }
 }
 
 const percent = ({ name, probability }: { name: string; probability: number }) => `${name} ${(100 * probability).toFixed(1)} %`

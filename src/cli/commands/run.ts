@@ -1,11 +1,13 @@
 import { availableParallelism } from 'node:os'
 import { Command } from 'commander'
+import { ConfigError, shown } from '../../engine/index.ts'
 import { addConfigFlags, configOfFlags } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { makeResultsFolder, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
 import { makeReady } from '../set-up.ts'
+import { TABLE } from '../tables/choice.ts'
 import { usualPlace } from '../user-paths.ts'
 
 interface RunFlags {
@@ -22,6 +24,13 @@ export function runCommand(): Command {
     .option('--out <folder>', 'folder for the results', usualPlace('results'))
     .option('--headless-workers', 'use workers without a browser instead of tabs: much less memory and time')
   return addConfigFlags(command).action(async (flags: Record<string, unknown> & RunFlags) => {
+    if (flags.dataset === 'own-table' || String(flags.dataset).startsWith(TABLE))
+      throw new ConfigError([
+        {
+          field: '--dataset',
+          message: `got ${shown(flags.dataset)}, but these tabs bring no tables; lab simulate takes table:FILE, and gives the same model`,
+        },
+      ])
     const config = await configOfFlags(flags)
     await makeResultsFolder(flags.out)
     if (!flags.headlessWorkers) await makeReady({ chromium: true, build: true })

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto'
 import { availableParallelism, freemem, totalmem } from 'node:os'
 import { Command } from 'commander'
-import type { MachineMemory } from '../../cluster/index.ts'
 import {
+  type MachineMemory,
   memoryLine,
   mostThreads,
   type SimulationResult,
@@ -40,6 +40,8 @@ import { type RunOfFolder, runOfFolder, withoutFolder } from '../pictures/index.
 import { readModel } from '../read-files.ts'
 import { MODEL_FILE, makeResultsFolder, type RecordedRun, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
+import { addTableFlags } from '../tables/choice.ts'
+import { runOfTables, withoutTables } from '../tables/run-of-tables.ts'
 import { runOfTexts, withoutTexts } from '../texts/index.ts'
 import { startThread } from '../threads/index.ts'
 import { usualPlace } from '../user-paths.ts'
@@ -65,8 +67,8 @@ export function simulateCommand(): Command {
     .option('--json', 'print the summary as JSON on the last line')
     .option('--out <folder>', 'folder for the results', usualPlace('results'))
     .option(
-      '--owners <file>',
-      'with --dataset folder:PATH (one subfolder of images per class): CSV file with the columns file and owner; each owner is a worker',
+      '--owners <file or column>',
+      'with --dataset folder:PATH (one subfolder of images per class): CSV file with the columns file and owner. With table:FILE: the column that says whose each row is. Each owner is a worker',
     )
     .option('--from <file>', 'continue from the model.safetensors of a run; the last layer starts fresh if the classes differ')
     .option('--resume <folder>', 'continue an interrupted run: its folder, or a file saved by the dashboard')
@@ -86,15 +88,18 @@ export function simulateCommand(): Command {
       'simulated chance of a message to be lost and sent again, which takes time; --drop-rate loses messages for good',
       parseNumber('--loss-rate', { min: 0, max: 0.99 }),
     )
-  return addConfigFlags(command).action(async (flags: Flags, self: Command) => {
+  return addConfigFlags(addTableFlags(command)).action(async (flags: Flags, self: Command) => {
     const run = await plannedRun(flags)
     const ownFolder = run.resumed?.folder
     if (!ownFolder) await makeResultsFolder(flags.out)
     else if (self.getOptionValueSource('out') === 'cli')
       throw new ConfigError([{ field: '--out', message: `got ${flags.out}, but the run goes on in its own folder, ${ownFolder}` }])
-    const summary = await carryOut(run, flags)
+    const { summary, findings } = await carryOut(run, flags)
     if (summary.status !== 'finished') process.exitCode = 130
-    process.stdout.write(flags.json ? `${JSON.stringify(summary)}\n` : `${resultTable(summary)}\n${await timeLines(summary, run.links)}`)
+    if (flags.json) process.stderr.write(findings)
+    process.stdout.write(
+      flags.json ? `${JSON.stringify(summary)}\n` : `${resultTable(summary)}\n${findings}${await timeLines(summary, run.links)}`,
+    )
   })
 }
 
@@ -107,7 +112,7 @@ interface PlannedRun {
   resumed?: InterruptedRun
   /** the model that --from names */
   trained: TrainedModel | null
-  /** the pictures of --dataset folder:PATH, or the texts of texts:PATH */
+  /** the pictures of --dataset folder:PATH, the texts of texts:PATH or the rows of table:PATH */
   pictures: RunOfFolder | null
 }
 
@@ -116,20 +121,24 @@ async function plannedRun(flags: Flags): Promise<PlannedRun> {
     throw new ConfigError([{ field: '--from', message: `got ${flags.from}, but --resume goes on with the models of its run` }])
   const resumed = flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
   const trained = flags.from === undefined ? null : await readModel(flags.from)
-  const pictures = (await runOfTexts(flags, { run: resumed, trained })) ?? (await runOfFolder(flags, { run: resumed, trained }))
+  const earlier = { run: resumed, trained }
+  const pictures = (await runOfTables(flags, earlier)) ?? (await runOfTexts(flags, earlier)) ?? (await runOfFolder(flags, earlier))
   const allFlags: Flags = {
     ...(trained && { model: trained.model, whitening: `${trained.whitening ?? false}` }),
     ...flags,
     ...pictures?.flags,
   }
-  const settings = resumed ? await savedSettings(resumed, allFlags) : { config: await newSettings(allFlags), links: linksOf(allFlags) }
+  const settings = resumed
+    ? await savedSettings(resumed, allFlags)
+    : { config: await newSettings(allFlags, pictures), links: linksOf(allFlags) }
+  if (settings.config.dataset === 'own-table' && !pictures) throw withoutTables
   if (isOwnData(settings.config.dataset) && !pictures) throw settings.config.dataset === 'own' ? withoutFolder : withoutTexts
   return { ...settings, resumed, trained, pictures }
 }
 
 /** Clients are played by a worker for each thread, unless a flag or a file says how many workers there are. */
-async function newSettings(flags: Flags): Promise<RunConfig> {
-  const config = await configOfFlags(flags)
+async function newSettings(flags: Flags, own: RunOfFolder | null): Promise<RunConfig> {
+  const config = await configOfFlags(flags, own?.beneath)
   const isChosen = flags.workers !== undefined || flags.config !== undefined
   return hasClients(config) && !isChosen
     ? { ...config, workers: Math.min(mostPlayers(config), flags.threads ?? availableParallelism()) }
@@ -153,8 +162,8 @@ async function savedSettings({ saved: { config, links } }: InterruptedRun, flags
   return { config, links }
 }
 
-/** Trains, and writes the results. */
-async function carryOut({ config, links, resumed, trained, pictures }: PlannedRun, flags: Flags): Promise<SimulationResult['summary']> {
+/** Trains, and writes the results. `findings` are lines about the model. */
+async function carryOut({ config, links, resumed, trained, pictures }: PlannedRun, flags: Flags) {
   const choice = await chooseBackend(config.backend)
   const threads = threadsFor(choice, config.workers, flags.threads)
   const signal = interruptSignal()
@@ -186,13 +195,21 @@ async function carryOut({ config, links, resumed, trained, pictures }: PlannedRu
   // Each thread opens the data set itself, so it must be prepared before they start.
   if (threads > 1 && !ownPictures && config.dataset !== 'shapes10') await openDataset(config.dataset)
   const place = { root: flags.out, files: pictures?.filesOf?.(config), model: flags.from }
-  return recordRun<RecordedRun & SimulationResult>({ ...place, from: resumed, links, progress, signal }, async (recorder) => {
-    const { summary } = await (threads > 1
-      ? simulateInThreads({ ...options, ...recorder, choice, threads, startThread })
-      : simulateHere({ ...options, ...recorder, backend: await openBackend(choice), openDataset }, flags.threads ?? availableParallelism()))
-    if (averaged) await tellSecret(config, averaged, (line) => progress.tell(line))
-    return { summary, attachments: averaged && { [MODEL_FILE]: writeSafetensors(trainedIn(config, averaged)) } }
-  })
+  const summary = await recordRun<RecordedRun & SimulationResult>(
+    { ...place, from: resumed, links, progress, signal },
+    async (recorder) => {
+      const { summary } = await (threads > 1
+        ? simulateInThreads({ ...options, ...recorder, choice, threads, startThread })
+        : simulateHere(
+            { ...options, ...recorder, backend: await openBackend(choice), openDataset },
+            flags.threads ?? availableParallelism(),
+          ))
+      if (averaged) await tellSecret(config, averaged, (line) => progress.tell(line))
+      return { summary, attachments: averaged && { [MODEL_FILE]: writeSafetensors(trainedIn(config, averaged)) } }
+    },
+  )
+  const lines = averaged && summary.status === 'finished' ? await pictures?.findings?.(trainedIn(config, averaged)) : []
+  return { summary, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
 }
 
 /** Simulates in this thread. Others compute parts of the batches if there is only one worker. */

@@ -36,6 +36,7 @@ import {
   tableText,
   work,
 } from '../sweep/index.ts'
+import { withTables } from '../sweep/of-tables.ts'
 import { usualPlace } from '../user-paths.ts'
 
 interface SweepFlags extends MachineFlags {
@@ -63,7 +64,11 @@ export function sweepCommand(): Command {
     .addCommand(showCommand())
     .addCommand(figureCommand())
   return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
-    const sweep = await readSweepFile(file)
+    const sweep = await withTables(await readSweepFile(file))
+    if (sweep.tables && flags.queue !== undefined)
+      throw new ConfigError([
+        { field: '--queue', message: 'not allowed for a sweep over tables, because their rows do not leave this machine' },
+      ])
     const folder = flags.out ?? usualPlace(path.join('results', sweep.name))
     const plan = await planIn(folder, sweep)
     for (const note of sweep.notes) process.stderr.write(`${note}\n`)

@@ -15,8 +15,9 @@ import {
   ownFormatOf,
   type RunConfig,
   shortened,
+  type TrainedModel,
 } from '../../engine/index.ts'
-import { numberIn } from '../../form/index.ts'
+import { type Draft, numberIn } from '../../form/index.ts'
 import { epochOf, givenSettings } from '../config-flags.ts'
 import { CLASSES_FILE, classLine, classTable, type Earlier, orderFor } from './class-order.ts'
 import { listFolder, type PictureFolder } from './folder.ts'
@@ -36,6 +37,10 @@ interface Reader {
 export interface RunOfFolder {
   /** the user's flags, and those that follow from the folder, such as the class names */
   flags: Record<string, unknown>
+  /** Returns settings that apply where those of the user say nothing. */
+  beneath?(chosen: Draft): Draft
+  /** Returns sentences about the model that the run has left. */
+  findings?(trained: TrainedModel): Promise<string[]>
   /** more files for the run's folder, by name */
   filesOf?(config: RunConfig): Record<string, string>
   /** Reads the pictures of each worker, by rank. Without owners, they are dealt to the workers. @throws LabError `dataset` for too few pictures */
@@ -82,7 +87,9 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
 /** @throws ConfigError for a table of owners, which only pictures have */
 export function refuseOwners({ owners }: Record<string, unknown>): void {
   if (owners !== undefined)
-    throw new ConfigError([{ field: '--owners', message: `got ${shortened(String(owners))}; allowed only with --dataset folder:PATH` }])
+    throw new ConfigError([
+      { field: '--owners', message: `got ${shortened(String(owners))}; allowed only with --dataset folder:PATH or table:FILE` },
+    ])
 }
 
 /** With owners, there are as many workers as these unless the user wants fewer. */

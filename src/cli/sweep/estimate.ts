@@ -1,9 +1,18 @@
 import { simulate } from '../../cluster/index.ts'
-import { chooseBackend, evaluationCount, isText, openBackend, parseRunConfig, type RunConfig } from '../../engine/index.ts'
+import {
+  chooseBackend,
+  evaluationCount,
+  FEWEST_ROWS,
+  isText,
+  openBackend,
+  parseRunConfig,
+  type RunConfig,
+  readLayout,
+  widthOf,
+} from '../../engine/index.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { imagesOf } from './outlook.ts'
-import type { SweepPlan } from './plan.ts'
-import { countRuns } from './plan.ts'
+import { countRuns, type SweepPlan } from './plan.ts'
 import { settingsText } from './table.ts'
 
 /** Evaluating a model on an image takes about a third of the time of learning from it. */
@@ -35,11 +44,15 @@ export async function estimateSeconds({ rows }: SweepPlan, threads: number, spee
  * test the averaged model once.
  */
 function workOf(config: RunConfig): number {
-  const { workers, testImages, heldOutImages } = config
+  const { workers, heldOutImages } = config
+  const layout = readLayout(config.table)
+  // A worker tests on the fifth of its own rows that it has set aside.
+  const testImages = layout ? layout.rows / 5 / workers : config.testImages
   return imagesOf(config) + evaluationCount(config) * (workers + 1) * (heldOutImages || testImages) * EVALUATING
 }
 
-async function imagesPerSecond({ dataset, model, batchSize, backend }: RunConfig): Promise<number> {
+async function imagesPerSecond(run: RunConfig): Promise<number> {
+  const { dataset, model, batchSize, backend, table } = run
   const small = {
     workers: 1,
     algorithm: { id: 'local' },
@@ -48,11 +61,14 @@ async function imagesPerSecond({ dataset, model, batchSize, backend }: RunConfig
     steps: STEPS,
     evaluateEvery: 0,
   }
-  // A model takes the same time for all images, and these two data sets are always there.
-  const config = parseRunConfig({ dataset: isText(dataset) ? dataset : 'shapes10', model, batchSize, backend, ...small })
+  // A model takes the same time for all images, and these two data sets are always there. Of tables, any rows will do.
+  const config = parseRunConfig({ dataset: isText(dataset) || table ? dataset : 'shapes10', table, model, batchSize, backend, ...small })
+  const layout = readLayout(table)
+  const rows = layout && { images: new Uint8Array(FEWEST_ROWS * widthOf(layout)), labels: new Uint8Array(FEWEST_ROWS) }
   const { summary } = await simulate({
     run: 'estimate',
     config,
+    ownPictures: rows ? [rows] : undefined,
     openDataset: ensureDataset,
     backend: await openBackend(await chooseBackend(backend)),
   })

@@ -65,7 +65,7 @@ const HELD_OUT_SHARE = 0.1
  * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planOfSweep({ name, base, axes, tune, ...file }: SweepFile, defaults = file.defaults ?? CONFIG_VERSION): SweepPlan {
+export function planOfSweep({ name, base, axes, tune, tables, ...file }: SweepFile, defaults = file.defaults ?? CONFIG_VERSION): SweepPlan {
   const isSeed = ({ options }: Axis) => options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
   const others = axes.filter((axis) => !isSeed(axis))
@@ -79,14 +79,16 @@ export function planOfSweep({ name, base, axes, tune, ...file }: SweepFile, defa
   const rows = new Map<string, PlannedRow>()
   /** Combines entries to a run; null if its configuration is invalid. */
   const planned = (entries: SweepEntry[], extra: Draft = {}): PlannedRun | null => {
-    const draft: Draft = { ...draftIn(entries), ...extra }
+    const chosen: Draft = { ...draftIn(entries), ...extra }
+    const { steps, ...beneath } = tables?.beneath(chosen) ?? {}
+    const draft: Draft = { ...beneath, ...(steps && !('epochs' in chosen) && { steps }), ...chosen }
     const config = complaints.check(entries, draft)
     if (!config) return null
     const active = new Set([...activeFields(draft).map((field) => field.path), ...Object.keys(ruleSettings(config))])
     for (const path of active) used.add(path)
     const varied = entries.slice(base.length).flatMap((entry) => Object.keys(entry.draft))
     return {
-      key: keyOf(config),
+      key: (tables?.keyOf ?? keyOf)(config),
       config,
       settings: settingsAt(
         config,
@@ -107,7 +109,8 @@ export function planOfSweep({ name, base, axes, tune, ...file }: SweepFile, defa
       const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
       const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => planned([...entries, ...seed], evaluated))
       if (!trial || runs.includes(null) || choices.has(trial.key)) continue
-      if (choices.size === 0) for (const one of correctedDefaults(withRuleNumbers(draftIn(entries)), since)) corrected.set(one.path, one)
+      if (choices.size === 0 && !tables)
+        for (const one of correctedDefaults(withRuleNumbers(draftIn(entries)), since)) corrected.set(one.path, one)
       const tuned = Object.fromEntries(Object.entries(trial.settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
       choices.set(trial.key, { tuned, trial, runs: runs.filter((run) => run !== null) })
     }
@@ -141,17 +144,20 @@ const usual: Readonly<Record<string, unknown>> = {
   testViews: 1,
   clientsPerRound: 10,
   localEpochs: 1,
+  table: '',
 }
 
 /**
  * A run's key, which does not depend on how the run was written. Settings that are off are left out, so that keys stay the same when a later
  * version of the lab adds settings.
+ * @param ofRows a hash of the rows of people's own tables
  */
-export function keyOf(config: RunConfig): string {
+export function keyOf(config: RunConfig, ofRows?: string): string {
   const { partition, classesPerWorker, optimizer, secret, secretShare, defence, defendAgainst, drawVersion } = config
   const { weighted, ...algorithm } = config.algorithm
   const effective = {
     ...config,
+    ...(ofRows && { ofRows }),
     algorithm: weighted && hasUnevenShards(config) ? config.algorithm : algorithm,
     // It has been converted to `steps`.
     epochs: 0,

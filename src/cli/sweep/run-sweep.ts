@@ -88,6 +88,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           signal,
           threads,
           parallel,
+          tables: sweep?.tables,
           folder: freight ? path.join(folder, 'under-way') : runsFolder(folder),
           isOver: () => isOver,
           onRestart: (message) => progress.say(message),

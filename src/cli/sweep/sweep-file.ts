@@ -7,11 +7,14 @@ import {
   type ConfigIssue,
   didYouMean,
   isVersion,
+  joinNames,
   shortened,
   TextError,
 } from '../../engine/index.ts'
 import { allFields, checkDraft, type Draft, numberIn, numberNote, runFields } from '../../form/index.ts'
 import { readTextFile } from '../read-files.ts'
+import { TABLE, type TableWords, tableWords } from '../tables/choice.ts'
+import type { TablesOfSweep } from './of-tables.ts'
 import { isRuleNumber } from './rule-numbers.ts'
 
 /** The settings at one place in the file, by their paths in a draft. */
@@ -39,6 +42,10 @@ export interface SweepFile {
   defaults?: number
   /** sentences for the user about numbers that could be read in two ways */
   notes: string[]
+  /** what `base` says about tables, if its data set is `table:PLACE` */
+  source?: { place: string; words: TableWords; placesOfWords: Record<string, string> }
+  /** these tables, once `withTables` has read them */
+  tables?: TablesOfSweep
 }
 
 /** Reading stops after this many errors, because nobody reads more at once. */
@@ -51,8 +58,11 @@ const fieldNames = [...paths].map((name) => name.replace(/\.id$/, ''))
 
 const isField = (name: string) => paths.has(name) || paths.has(`${name}.id`) || isRuleNumber(name)
 const isKnown = (name: string) => isField(name) || PARTS.includes(name)
+const isTableWord = (name: string) => tableWords.some((word) => word === name)
 const unknownField = (name: string) =>
-  `unknown field${/^\d/.test(name) ? '; a list has brackets, as in [1, 2, 3]' : didYouMean(name, fieldNames)}`
+  isTableWord(name)
+    ? 'allowed only in base, beside dataset: table:FILE'
+    : `unknown field${/^\d/.test(name) ? '; a list has brackets, as in [1, 2, 3]' : didYouMean(name, [...fieldNames, ...tableWords])}`
 
 /** Reads a sweep from a file. @throws ConfigError naming the places in the file, their values and what is allowed */
 export async function readSweepFile(file: string): Promise<SweepFile> {
@@ -101,9 +111,11 @@ class SweepReader {
         else this.complain(place, `unknown part; ${allowedNames(name, PARTS)}`)
       }
     const name = parts.get('name')
+    const { source, others } = this.sourceIn(this.pairsOf('base', parts))
     const sweep = {
       name: isScalar(name) ? String(name.value) : path.basename(this.file).replace(/\.ya?ml$/, ''),
-      base: this.pairsOf('base', parts).flatMap(({ name, place, value }) => this.entry(name, place, value) ?? []),
+      ...(source && { source }),
+      base: others.flatMap(({ name, place, value }) => this.entry(name, place, value) ?? []),
       axes: this.axesOf('axes', parts),
       tune: this.axesOf('tune', parts),
       defaults: this.defaultsOf(parts),
@@ -111,6 +123,21 @@ class SweepReader {
     }
     if (this.issues.length > 0) throw new ConfigError(this.issues)
     return sweep
+  }
+
+  /** Takes what says which tables to read, and how, out of the settings of `base`. */
+  private sourceIn(pairs: ReturnType<SweepReader['pairs']>): { source?: SweepFile['source']; others: typeof pairs } {
+    // The source, because the name of a column may look like a number.
+    const typed = (node: unknown) => (isScalar(node) ? withoutQuotes(String(node.source ?? node.value)) : '')
+    const dataset = pairs.find(({ name, value }) => name === 'dataset' && typed(value).startsWith(TABLE))
+    if (!dataset) return { others: pairs }
+    const own = pairs.filter(({ name }) => isTableWord(name))
+    const words = own.map(({ name, value }) => [name, isSeq(value) ? joinNames(value.items.map(typed)) : typed(value)])
+    const placesOfWords = Object.fromEntries(own.map(({ name, place }) => [name, place]))
+    return {
+      source: { place: typed(dataset.value).slice(TABLE.length), words: Object.fromEntries(words), placesOfWords },
+      others: pairs.filter((pair) => pair !== dataset && !own.includes(pair)),
+    }
   }
 
   private defaultsOf(parts: ReadonlyMap<string, Node | null>): number | undefined {
@@ -166,6 +193,10 @@ class SweepReader {
     }
     if (value !== null && !isScalar(value)) {
       this.complain(place, `got ${this.source(value)}; expected one value, or in axes a list such as [1, 2, 3]`)
+      return null
+    }
+    if (name === 'dataset' && /^(?:table:|own-table$)/.test(String(value?.value))) {
+      this.complain(place, `got ${value?.value}; a sweep can have one table, which base names: dataset: table:FILE`)
       return null
     }
     const note = numberNote(name, value?.source ?? '')

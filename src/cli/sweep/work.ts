@@ -21,6 +21,7 @@ import { ResultsError, recordRun, summaryIn } from '../results.ts'
 import { startThread } from '../threads/index.ts'
 import { QueueError } from './database.ts'
 import type { Freight } from './freight.ts'
+import type { TablesOfSweep } from './of-tables.ts'
 import type { Job, Progress, RunOutcome, SweepQueue, TakenJob } from './queue.ts'
 
 export interface WorkOptions {
@@ -29,6 +30,8 @@ export interface WorkOptions {
   folder: string
   /** null if the results are collected from the same folder */
   freight: Freight | null
+  /** those of the sweep, if it learns from people's own */
+  tables?: TablesOfSweep
   /** threads for all runs together */
   threads: number
   /** the most runs at a time */
@@ -129,7 +132,7 @@ async function renewRegularly(queue: SweepQueue, running: ReadonlyMap<string, Ru
 async function carryOut(
   job: TakenJob,
   { threads, progress }: Running,
-  { queue, folder: root, freight, signal, prepare, onRestart }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
+  { queue, folder: root, freight, tables, signal, prepare, onRestart }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
 ): Promise<void> {
   const { key } = job
   const folder = path.join(root, key)
@@ -150,7 +153,13 @@ async function carryOut(
   // The models of more workers would not fit into the processor's cache. A graphics card trains the clients of all workers at once.
   const workers = hasClients(job.config) && !isOnGpu(choice.name) ? threads : job.config.workers
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
-  if (config.dataset !== 'shapes10') await prepare(config.dataset)
+  const hasTables = config.dataset === 'own-table'
+  if (config.dataset !== 'shapes10' && !hasTables) await prepare(config.dataset)
+  const rows = () => {
+    // The queue may still have runs from before a file was changed.
+    if (tables?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other tables than those of the sweep')
+    return tables.rowsFor(config)
+  }
   progress.threads = Math.min(threads, mostThreads(choice, config.workers))
   const outcome = await outcomeOf(signal, () =>
     recordRun({ folder, from: saved && { folder, saved }, progress: quiet, signal }, (recorder) =>
@@ -158,6 +167,7 @@ async function carryOut(
         ...recorder,
         run: saved?.run ?? randomUUID(),
         config,
+        ownPictures: hasTables ? rows() : undefined,
         saved: saved?.worker,
         choice,
         threads: progress.threads,

@@ -14,6 +14,11 @@ const NEVER = -1e9
  * blue from 0 to 1. The output `probabilities` is [pictures, classes]. The metadata contains the names of the classes.
  */
 export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
+  if (trained.layout)
+    throw new LabError(
+      'model',
+      'the model of a table cannot be written as ONNX, because such a file could not read its cells; use the web page (--html) or lab predict',
+    )
   const { classNames, mean, std } = trained
   const model = modelOf(trained)
   const [height, width, channels] = model.imageShape

@@ -87,20 +87,22 @@ export function splitOwnPictures(
  * @param owners the owner of each picture, if that is known
  * @throws LabError `dataset` if there are too few pictures, or `partition` if they should be divided by owners that nobody knows
  */
-export function dealPictures(pictures: LabeledImages, config: RunConfig, owners?: Uint32Array): LabeledImages[] {
+export const dealPictures = (pictures: LabeledImages, config: RunConfig, owners?: Uint32Array): LabeledImages[] =>
+  dealtPositions(pictures.labels, config, owners).map((positions) => imagesAt(pictures, positions))
+
+/** Returns the positions of what `dealPictures` gives each worker. */
+export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: Uint32Array): number[][] {
   const { workers, partition: scheme, seed } = config
   const { classes, fewest, things } = expectedOf(config)
   // What is in a folder is called images.
   const found = things === 'pictures' ? 'images' : things
-  const total = pictures.labels.length
+  const total = labels.length
   if (total < fewest * workers)
     throw new LabError(
       'dataset',
       `${total} ${found} are too few for ${workers} workers, of which each needs ${fewest}. Add ${found}, or take fewer workers`,
     )
-  const ofClass = Array.from({ length: classes }, (_, label) =>
-    [...pictures.labels.keys()].filter((position) => pictures.labels[position] === label),
-  )
+  const ofClass = Array.from({ length: classes }, (_, label) => [...labels.keys()].filter((position) => labels[position] === label))
   const { pieces, counts } =
     scheme === 'owners'
       ? partitionByOwner(
@@ -118,7 +120,7 @@ export function dealPictures(pictures: LabeledImages, config: RunConfig, owners?
       'dataset',
       `partition: with ${scheme}, a worker would get ${least} of the ${total} ${found}, and each needs ${fewest}. Take fewer workers, shards that differ less, or another seed`,
     )
-  return dealt.map((positions) => imagesAt(pictures, positions))
+  return dealt
 }
 
 function ownerAt(position: number, owners: Uint32Array | undefined): number {

@@ -105,3 +105,9 @@ export async function importantColumns(trained: TableModel, table: Table): Promi
   const all = sum(changes) || 1
   return layout.columns.map(({ name }, i) => ({ name, share: changes[i] / all })).sort((a, b) => b.share - a.share)
 }
+
+/** Rounds a predicted number to the second digit of its column's deviation, because more digits would say nothing. */
+export function roundedFor(number: number, { label }: TableLayout): number {
+  const [, exponent] = ('deviation' in label ? label.deviation : 1).toExponential().split('e')
+  return Number(number.toFixed(Math.max(0, Math.min(100, 1 - Number(exponent)))))
+}

@@ -11,28 +11,46 @@ import type { Table } from './table.ts'
 /** With two workers, each could subtract its own part from the sum. */
 export const FEWEST_FOR_MASKS = 3
 
-const BATCH = 32
+/** Share of the rows that a run learns from. */
+const LEARNED = 0.8
+const LONGEST_EPOCH = 60_000
+/** From this many rows on, batches are larger: the noise of small ones would be more than that of the data. */
+const MANY_ROWS = 5_000
 
-/** The settings of a run that learns from the tables of this many workers. */
-export const tableRecipe = (layout: TableLayout | null, workers: number, masks = workers >= FEWEST_FOR_MASKS): RunConfigInput => ({
-  dataset: 'own-table',
-  table: layout ? JSON.stringify(layout) : '',
-  model: 'logistic',
-  algorithm: { id: 'pr-sgd-m', localSteps: 5 },
-  privacy: { id: masks ? 'masks' : 'none' },
-  workers,
-  batchSize: BATCH,
-  trainImages: 20 * BATCH * workers,
-  steps: 400,
-  learningRate: 0.02,
-  weightDecay: 0.002,
-  schedule: 'cosine',
-  augment: false,
-  evaluateEvery: 50,
-  evaluateAveraged: 'always',
-  // Graphics cards are no faster with so few weights, and round differently.
-  backend: 'simd',
-})
+/**
+ * The settings of a run that learns from the tables of this many workers. It comes close to the logistic or linear regression of all rows in one
+ * place, which docs/tables.md measures.
+ */
+export function tableRecipe(layout: TableLayout | null, workers: number, masks = workers >= FEWEST_FOR_MASKS): RunConfigInput {
+  const rows = Math.round(LEARNED * (layout?.rows ?? 0))
+  const batchSize = rows < MANY_ROWS ? 32 : 128
+  const classes = layout?.label.kind === 'category' ? layout.label.categories.length : 0
+  return {
+    dataset: 'own-table',
+    table: layout ? JSON.stringify(layout) : '',
+    partition: 'owners',
+    model: 'logistic',
+    // It weighs workers by their rows, so that every row counts the same.
+    algorithm: { id: 'fedavgm', localSteps: 5, outerBeta: 0.8 },
+    privacy: { id: masks ? 'masks' : 'none' },
+    workers,
+    batchSize,
+    trainImages: Math.max(workers * batchSize, Math.min(rows, LONGEST_EPOCH)),
+    steps: 400,
+    // Least squares diverge beyond 2 / curvature, and if all columns say the same, the curvature is their number.
+    learningRate: classes > 0 ? 0.1 : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
+    // A standard normal prior on each weight. With two classes only the difference of their weights counts, so each gets half the variance.
+    weightDecay: rounded((classes === 2 ? 2 : 1) / Math.max(rows, 10)),
+    schedule: 'cosine',
+    evaluateEvery: 50,
+    evaluateAveraged: 'always',
+    // Graphics cards are no faster with so few weights, and round differently.
+    backend: 'simd',
+  }
+}
+
+/** Settings are shown to people. */
+const rounded = (value: number) => Number(value.toPrecision(2))
 
 /**
  * Agrees on a layout for tables that are all here, with the same result as tabs that have one each.

@@ -1,0 +1,112 @@
+/* What the user says about a table: the flags, and which columns they mean. A sweep has the same words in its `base`. */
+
+import { type Command, Option } from 'commander'
+import {
+  allowedNames,
+  byNameIn,
+  type ColumnChoice,
+  ConfigError,
+  didYouMean,
+  joinNames,
+  keyOfName,
+  likelyLabel,
+  outlineOf,
+  shortName,
+  shown,
+  splitNames,
+  type Table,
+  type TableLayout,
+} from '../../engine/index.ts'
+import { offering } from '../flag-values.ts'
+
+export const TABLE = 'table:'
+
+/** What was typed for each flag. */
+export type TableWords = Partial<Record<(typeof tableWords)[number], string>>
+
+export const tableWords = ['label', 'predict', 'owners', 'ignore', 'columns', 'missing', 'sheet'] as const
+
+const PREDICTED = ['class', 'number']
+
+/** Adds the flags that say how to read a file. */
+export function addReadingFlags(command: Command, group?: string): Command {
+  const flags = [
+    new Option(
+      '--missing <words>',
+      'more words or numbers that mean a missing cell in a table, with commas between them: --missing=-999,unknown',
+    ),
+    new Option('--sheet <name>', 'sheet of an Excel file; default: the largest'),
+  ]
+  for (const flag of flags) command.addOption(group ? flag.helpGroup(group) : flag)
+  return command
+}
+
+/** Adds all flags but --owners, which folders have too. */
+export function addTableFlags(command: Command): Command {
+  const group = 'With --dataset table:FILE:'
+  const flags = [
+    new Option('--label <column>', 'the column to predict'),
+    offering(
+      new Option('--predict <what>', 'class or number; default: numbers with more than 10 values, or with decimals, are no classes'),
+      PREDICTED,
+    ),
+    new Option('--ignore <columns>', 'columns not to learn from, with commas between them. Names and numbers of rows are left out anyway'),
+    new Option('--columns <columns>', 'the only columns to learn from, even if they seem to number the rows'),
+  ]
+  for (const flag of flags) command.addOption(flag.helpGroup(group))
+  return addReadingFlags(command, group)
+}
+
+export const listIn = (text = ''): string[] => splitNames(text).filter((name) => name !== '')
+
+/** @throws ConfigError for flags that only tables have */
+export function refuseTableFlags(flags: Record<string, unknown>, allowed = 'allowed only with --dataset table:FILE'): void {
+  const given = tableWords.filter((word) => word !== 'owners' && flags[word] !== undefined)
+  if (given.length > 0)
+    throw new ConfigError(given.map((word) => ({ field: `--${word}`, message: `got ${shown(flags[word])}; ${allowed}` })))
+}
+
+/** What an earlier run has chosen, unless the user chooses another label. */
+export function wordsOfLayout({ label, columns }: TableLayout, typed: TableWords): TableWords {
+  if (typed.label !== undefined && keyOfName(typed.label) !== keyOfName(label.name)) return {}
+  const chosen = { label: label.name, predict: label.kind === 'category' ? 'class' : 'number' }
+  return { ...chosen, columns: joinNames(columns.map(({ name }) => name)) }
+}
+
+/** A message lists so many columns. */
+const MOST_LISTED = 40
+
+/**
+ * Returns the columns that the words mean. The column of owners is among the ignored ones.
+ * @throws ConfigError for a column that no table has
+ */
+export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnChoice {
+  const all = tables.flatMap(({ columns }) => columns)
+  const find = byNameIn(all)
+  const names = all.filter((column) => find(column.name) === column).map(({ name }) => shortName(name))
+  const allowed = `allowed: ${names.slice(0, MOST_LISTED).join(', ')}${names.length > MOST_LISTED ? ` and ${names.length - MOST_LISTED} more` : ''}`
+  const refuse = (word: keyof TableWords, message: string) => new ConfigError([{ field: `--${word}`, message }])
+  const column = (word: keyof TableWords, typed: string) => {
+    const found = find(typed)
+    if (!found) throw refuse(word, `got ${shown(typed)}; ${allowed}${didYouMean(typed, names)}`)
+    return shortName(found.name)
+  }
+  // The name of a single column may have a comma.
+  const several = (word: 'ignore' | 'columns', typed = words[word] ?? '') =>
+    (find(typed) ? [typed] : listIn(typed)).map((one) => column(word, one))
+
+  if (words.label === undefined) {
+    const likely = likelyLabel(outlineOf(tables[0]))
+    throw refuse('label', `expected the column to predict; ${allowed}${likely ? `. Did you mean ${likely}?` : ''}`)
+  }
+  const { predict } = words
+  if (predict !== undefined && !PREDICTED.includes(predict))
+    throw refuse('predict', `got ${shown(predict)}; ${allowedNames(predict, PREDICTED)}`)
+  const label = column('label', words.label)
+  const owners = words.owners === undefined ? [] : [column('owners', words.owners)]
+  const [ignored, kept] = [several('ignore'), several('columns')]
+  if (owners.includes(label)) throw refuse('owners', `got ${shown(label)}, which is the column to predict; allowed: any other`)
+  if (ignored.includes(label)) throw refuse('ignore', `got ${shown(label)}, which is the column to predict; allowed: any other`)
+  const others = words.columns === undefined ? [] : names.filter((name) => !kept.includes(name))
+  return { label, ...(predict && { isNumber: predict === 'number' }), ignored: [...owners, ...ignored, ...others], kept }
+}

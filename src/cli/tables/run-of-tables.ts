@@ -1,0 +1,128 @@
+/* What follows from `--dataset table:FILE` for a run: its settings, the rows of its workers, and what is said about its model at the end. */
+
+import {
+  CONFIG_VERSION,
+  ConfigError,
+  FEWEST_FOR_MASKS,
+  guessingScore,
+  hasMasks,
+  importantColumns,
+  MOST_WORKERS,
+  parseRunConfig,
+  predictsNumber,
+  type RunConfig,
+  readLayout,
+  scoreOn,
+  shown,
+  sum,
+  type Table,
+  type TableModel,
+  type TableScore,
+  tableRecipe,
+} from '../../engine/index.ts'
+import { checkDraft, type Draft, draftOf, numberIn } from '../../form/index.ts'
+import { givenSettings } from '../config-flags.ts'
+import type { Earlier } from '../pictures/class-order.ts'
+import type { RunOfFolder } from '../pictures/index.ts'
+import { progressLine } from '../progress.ts'
+import { type AgreedTables, agreeOn, type DealtRows, dealRows } from './agreed.ts'
+import { refuseTableFlags, TABLE, type TableWords, tableWords, wordsOfLayout } from './choice.ts'
+import { WHERE } from './files.ts'
+
+/** The error for `--dataset own-table` without a place. In tabs people add their own tables, but simulated workers need files. */
+export const withoutTables = new ConfigError([{ field: '--dataset', message: `expected table:PATH, ${WHERE}` }])
+
+/**
+ * Reads the tables that `--dataset table:PATH` names; null for other data sets.
+ * @param earlier what the run continues. Like the file of --config, it says which columns to use
+ * @throws LabError `dataset`, ConfigError
+ */
+export async function runOfTables(flags: Record<string, unknown>, { run, trained }: Earlier = {}): Promise<RunOfFolder | null> {
+  const { dataset } = flags
+  if (dataset === 'own-table' || dataset === TABLE) throw withoutTables
+  if (typeof dataset !== 'string' || !dataset.startsWith(TABLE)) {
+    refuseTableFlags(flags)
+    return null
+  }
+  const saved = run?.saved.config
+  const { given, numberOf } = await givenSettings(flags, saved)
+  const typed: TableWords = Object.fromEntries(tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])))
+  const fixed = trained?.layout ?? (flags.table === undefined ? null : readLayout(String(flags.table)))
+  const before = fixed ?? readLayout(String(given.table ?? ''))
+  const chosen = before ? wordsOfLayout(before, typed) : {}
+  const progress = progressLine('run')
+  const agreed = await agreeOn(
+    dataset.slice(TABLE.length),
+    { ...chosen, ...typed },
+    {
+      layout: fixed && chosen.label !== undefined ? fixed : undefined,
+      onProgress: (fraction) => progress.update('reading tables', fraction),
+    },
+  )
+  const table = JSON.stringify(agreed.layout)
+  for (const line of agreed.lines) progress.tell(line)
+  if (saved && (saved.table !== table || (saved.partition === 'owners' && !agreed.owners)))
+    throw new ConfigError([
+      {
+        field: '--dataset',
+        message: `got ${shown(dataset)}, but the run began with other rows, columns or owners. Name the same files, with the same --owners, --missing and --sheet`,
+      },
+    ])
+  const workers = numberOf('workers')
+  if (given.workers !== undefined && (given.partition ?? 'owners') === 'owners' && agreed.owners && workers > agreed.ownerCount) {
+    const message = `got ${workers}; allowed: at most ${agreed.ownerCount}, for so many own the rows. To deal all rows anew, add --partition iid`
+    throw new ConfigError([{ field: '--workers', message }])
+  }
+  let dealt: DealtRows
+  return {
+    // No earlier release had tables, so no default has been corrected for them.
+    flags: { ...(!saved && { defaults: CONFIG_VERSION, table }), ...flags, dataset: 'own-table' },
+    beneath: (draft) => recipeBeneath(agreed, draft),
+    async read(config, { tell }) {
+      if (!hasMasks(config) && config.workers >= FEWEST_FOR_MASKS && flags.privacy === undefined && flags.config === undefined && !saved)
+        tell('These settings do not go together with masks, so workers see what the others send.')
+      dealt = dealRows(agreed, config)
+      return dealt.shards
+    },
+    findings: (model) => findingLines(model as TableModel, dealt.setAside()),
+  }
+}
+
+/** Returns the settings for these tables, to lie beneath those that the user has chosen. Masks give way if they do not go together with them. */
+export function recipeBeneath({ layout, owners, ownerCount }: AgreedTables, chosen: Draft): Draft {
+  const usual = parseRunConfig({})
+  const partition = chosen.partition ?? (owners ? 'owners' : usual.partition)
+  const workers = numberIn('workers', String(chosen.workers ?? '')) ?? (owners && ownerCount <= MOST_WORKERS ? ownerCount : usual.workers)
+  const recipe = (masks?: boolean): Draft => ({ ...draftOf(tableRecipe(layout, workers, masks) as Partial<RunConfig>), partition })
+  const isRefused = (draft: Draft) => checkDraft({ ...draft, ...chosen }).config === null
+  return isRefused(recipe()) ? recipe(false) : recipe()
+}
+
+/** So many columns are named as the most important ones. */
+const MOST_NAMED = 8
+
+async function findingLines(trained: TableModel, aside: readonly Table[]): Promise<string[]> {
+  const { layout } = trained
+  const rows = sum(aside.map((table) => table.rows))
+  const some = aside.filter((table) => table.rows > 0)
+  const mean = (scores: readonly TableScore[]) => sum(scores.map(({ byRow }) => sum(byRow))) / rows
+  const scores: TableScore[] = []
+  for (const table of some) scores.push(await scoreOn(trained, table))
+  const [own, guessing] = [mean(scores), mean(some.map((table) => guessingScore(layout, table)))]
+  const percent = (share: number, digits = 1) => `${(100 * share).toFixed(digits)} %`
+  const rounded = (value: number) => Number(value.toPrecision(3)).toLocaleString('en-US', { maximumSignificantDigits: 3 })
+  const ofRows = `the ${rows.toLocaleString('en-US')} rows that were set aside`
+
+  // Owners may differ, so each counts with its rows.
+  const shares = new Map<string, number>()
+  for (const table of some)
+    for (const { name, share } of await importantColumns(trained, table))
+      shares.set(name, (shares.get(name) ?? 0) + (share * table.rows) / rows)
+  const important = [...shares].sort(([, a], [, b]) => b - a).slice(0, MOST_NAMED)
+  return [
+    predictsNumber(layout)
+      ? `On ${ofRows}, ${layout.label.name} is off by ${rounded(own)} on average; always guessing the mean: by ${rounded(guessing)}. The accuracy above is R².`
+      : `Of ${ofRows}, ${percent(own)} are right; always guessing the commonest class: ${percent(guessing)}.`,
+    `The model relies most on: ${important.map(([name, share]) => `${name} ${percent(share, 0)}`).join(', ')}. This does not say what causes what.`,
+  ]
+}

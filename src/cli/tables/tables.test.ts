@@ -1,0 +1,179 @@
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { agreeHere, encodeTable, exampleTables, parseRunConfig, readLayout, readTable, tableRecipe } from '../../engine/index.ts'
+import { repetitionOf, sweepOf } from '../../form/index.ts'
+import { simulateCommand } from '../commands/simulate.ts'
+import { configOfFlags } from '../config-flags.ts'
+import type { Earlier } from '../pictures/class-order.ts'
+import { keysIn, planOfSweep, readSweep, withTables } from '../sweep/index.ts'
+import { runOfTables } from './index.ts'
+
+const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-tables-'))
+afterAll(() => rmSync(root, { recursive: true }))
+
+function file(name: string, lines: readonly string[]): string {
+  const place = path.join(root, name)
+  mkdirSync(path.dirname(place), { recursive: true })
+  writeFileSync(place, lines.join('\n'))
+  return place
+}
+
+const [header, ...patients] = (await (await exampleTables[0].file()).text()).trim().split('\n')
+const ownLines = ['City', 'Hillside', 'Lakeview'].map((name) => [header, ...patients.filter((line) => line.includes(`,${name},`))])
+const own = ownLines.map((lines, i) => file(`own/${i + 9}.csv`, lines))
+const whole = file('whole.csv', [header, ...patients])
+
+async function planned(place: string, flags: Record<string, unknown> = {}, earlier?: Earlier) {
+  const run = await runOfTables({ dataset: `table:${place}`, ...flags }, earlier)
+  const config = await configOfFlags(run?.flags ?? {}, run?.beneath)
+  const lines: string[] = []
+  const shards = (await run?.read(config, { onProgress: () => {}, tell: (line) => lines.push(line) })) ?? []
+  return { config, shards, lines }
+}
+const label = 'readmitted'
+
+it('gives the settings and rows that tabs would have: from files, a folder, a column of owners and the example', async () => {
+  const tables = await Promise.all(ownLines.map((lines) => readTable(new Blob([lines.join('\n')]), 'tab')))
+  const { layout } = agreeHere(tables, { label })
+  const inTabs = {
+    config: parseRunConfig({ ...tableRecipe(layout, 3), evaluateBetweenRounds: false }),
+    shards: tables.map((table) => encodeTable(table, layout)),
+    lines: [],
+  }
+  expect(await planned(own.join(','), { label })).toEqual(inTabs)
+  expect(await planned(path.join(root, 'own'), { label: 'READMITTED' })).toEqual(inTabs)
+  expect(await planned(whole, { label, owners: 'hospital' })).toEqual(inTabs)
+  expect(await planned('hospitals')).toEqual(inTabs)
+  expect((await planned(own.toReversed().join(','), { label })).shards).toEqual(inTabs.shards.toReversed())
+})
+
+it.each([
+  [{ owners: undefined }, 4, 'dirichlet'],
+  [{ partition: 'iid', workers: '6' }, 6, 'iid'],
+  [{ workers: '2' }, 2, 'owners'],
+  [{ owners: 'No.' }, 4, 'owners'],
+])('deals the rows with %j', async (flags, workers, partition) => {
+  const { config, shards } = await planned(whole, { label, owners: 'hospital', ...flags })
+  expect(config).toMatchObject({ workers, partition })
+  expect([shards.length, shards.flatMap(({ labels }) => [...labels]).length]).toEqual([workers, patients.length])
+})
+
+it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { defence: 'median' }])(
+  'lets masks give way to %j',
+  async (flags) => {
+    const { config, lines } = await planned('hospitals', flags)
+    expect([config.privacy.id, ...lines]).toEqual(['none', expect.stringContaining('do not go together with masks')])
+    await expect(planned('hospitals', { ...flags, privacy: 'masks' })).rejects.toThrow('allowed with')
+  },
+)
+
+it.each([
+  [whole, {}, /--label: expected the column to predict; allowed: No\., hospital, .* Did you mean diagnosis\?/],
+  [whole, { label: 'readmited' }, /--label: got "readmited"; allowed: .* Did you mean readmitted\?/],
+  [whole, { label, ignore: 'sex,glucos' }, /--ignore: got "glucos".* Did you mean glucose\?/],
+  [whole, { label, owners: label }, /--owners: got "readmitted", which is the column to predict/],
+  [whole, { label, predict: 'number' }, /cannot be predicted as a number/],
+  [whole, { label, predict: 'clas' }, /--predict: got "clas"; allowed: class, number/],
+  [whole, { label, partition: 'owners' }, /nothing says whose these rows are/],
+  [own.join(','), { label, owners: 'hospital' }, /allowed only with a single table/],
+  ['hospitals', { workers: '4' }, /--workers: got 4; allowed: at most 3/],
+  ['hospital', {}, /there is no table "hospital".* Did you mean hospitals\?/],
+])('refuses mistake %#', async (place, flags, message) => {
+  await expect(planned(place, flags)).rejects.toThrow(message)
+})
+
+it('refuses the flags of tables with other data', async () => {
+  await expect(runOfTables({ dataset: 'shapes10', label })).rejects.toThrow('--label: got "readmitted"; allowed only with --dataset table:')
+})
+
+describe('a run that is repeated', () => {
+  const flags = { label: 'days in hospital', ignore: 'sex, age', algorithm: 'd-sum', seed: '5' }
+
+  it.each([{}, { partition: 'dirichlet', workers: '5' }])(
+    'follows from the command and the sweep that the dashboard shows, with %j',
+    async (more) => {
+      const { config, shards } = await planned('hospitals', { ...flags, ...more })
+      const { words } = repetitionOf({ config }, { evaluations: true })
+      const command = simulateCommand()
+      command.parseOptions(words.slice(1))
+      const { dataset, ...shown } = command.opts()
+      expect([dataset, words.join(' ').includes('deviation')]).toEqual(['table:PATH', false])
+      expect(await planned(own.join(','), shown)).toMatchObject({ config, shards })
+
+      const sweep = await withTables(readSweep('s.yaml', sweepOf({ config }).replace('PATH', 'hospitals')))
+      const last = planOfSweep(sweep).rows[0].choices[0].runs[2].config
+      expect([last, sweep.tables?.rowsFor(last)]).toEqual([config, shards])
+    },
+  )
+
+  it('takes its columns from --config', async () => {
+    const { config, shards } = await planned('hospitals', flags)
+    expect(await planned(own.join(','), { config: file('config.json', [JSON.stringify(config)]) })).toMatchObject({ config, shards })
+  })
+
+  it('is only resumed with the same rows', async () => {
+    const { config } = await planned('hospitals', flags)
+    const resume = (files: string[]) => runOfTables({ dataset: `table:${files}`, resume: 'run' }, { run: { saved: { config } } } as Earlier)
+    expect((await resume(own))?.flags).toEqual({ dataset: 'own-table', resume: 'run' })
+    await expect(resume(own.slice(1))).rejects.toThrow('the run began with other rows')
+  })
+})
+
+it('a sweep does not take the results of other owners for its own, and names the line of a wrong column', async () => {
+  const keys = async (base: string) =>
+    keysIn(planOfSweep(await withTables(readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`))))
+  expect(await keys(`${own}`)).toEqual(await keys('hospitals'))
+  expect(await keys(`${own}`)).not.toEqual(await keys(`${own.toReversed()}`))
+  await expect(withTables(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]'))).rejects.toThrow(
+    /s\.yaml:3:3 base\.ignore: got "ahs"/,
+  )
+  expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow('a sweep can have one table')
+})
+
+it('trains, says what it found, goes on from the model, answers for rows, and sweeps', { timeout: 240_000 }, () => {
+  const lab = (...words: string[]) => spawnSync(process.execPath, ['scripts/lab.mjs', ...words], { encoding: 'utf8' })
+  const out = path.join(root, 'results')
+  const lacking = file(
+    'lacking.csv',
+    ownLines[2].map((line, i) => (i === 0 ? line.replace('sex', 'gender') : line)),
+  )
+  const first = lab('simulate', '--dataset', `table:${[own[0], own[1], lacking]}`, '--label', label, '--threads', '1', '--out', out)
+  expect(first.stderr).toContain(`Not used: gender, which is in the table of ${lacking}, but not in that of ${own[0]} and ${own[1]}.`)
+  expect(first.stderr).toContain('Not used: No., which seems to number the rows.')
+  const [, reported] = /averaged model ([\d.]+) %/.exec(first.stdout) ?? []
+  const [, right, guessed] = /set aside, ([\d.]+) % are right; always guessing the commonest class: ([\d.]+) %/.exec(first.stdout) ?? []
+  expect(Number(right)).toBeCloseTo(Number(reported), 0)
+  expect(Number(right)).toBeGreaterThan(Number(guessed) + 20)
+  expect(first.stdout).toMatch(/relies most on: diagnosis \d+ %/)
+
+  const model = path.join(out, readdirSync(out)[0], 'model.safetensors')
+  const further = lab('simulate', '--dataset', `table:${own[0]}`, '--from', model, '--workers', '1', '--steps', '5', '--json', '--out', out)
+  const { config, accuracy } = JSON.parse(further.stdout)
+  expect([readLayout(config.table)?.rows, accuracy.averaged > 0.8]).toEqual([patients.length, true])
+
+  const rows = file('new.csv', ['Age;Diagnosis;creatinine', '90;HEART;1,9', '30;fracture;0,7', '60;gout;'])
+  const answered = lab('predict', model, rows, '--json')
+  expect(
+    answered.stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line)),
+  ).toMatchObject([{ row: 1, class: 'yes' }, { row: 2, class: 'no' }, { row: 3 }])
+  expect(answered.stderr).toMatch(/In diagnosis, these are new to the model, and count as unknown: gout/)
+  expect(lab('predict', model, file('other.csv', ['a,b', '1,2'])).stderr).toContain('has none of the columns that the model learned from')
+
+  const onnx = path.join(root, 'model.onnx')
+  expect([lab('export', model, '--onnx', onnx).stderr, existsSync(onnx)]).toEqual([
+    expect.stringContaining('cannot be written as ONNX'),
+    false,
+  ])
+  expect(lab('run', '--dataset', 'table:wine').stderr).toContain('lab simulate takes table:FILE')
+
+  const sweep = file('sweep.yaml', ['base: { dataset: "table:wine", steps: 50 }', 'axes: { algorithm: [fedavgm, d-sum] }'])
+  expect(lab('sweep', sweep, '--threads', '1', '--out', path.join(root, 'sweep')).stdout).toMatch(
+    /fedavgm +\| 1 +\| (9\d|100).*\n\| d-sum +\| 1 +\| (9\d|100)/,
+  )
+})
