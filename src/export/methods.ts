@@ -192,6 +192,6 @@ function averagedText(methods: readonly Method[]): string {
 const common = <Value>(values: readonly Value[]): Value | undefined => (new Set(values).size === 1 ? values[0] : undefined)
 
 function titleOf(dataset: string): string {
-  const own = { shapes10: 'Shapes-10', speeches: speeches.title, own: 'own pictures', 'own-texts': 'own texts' }
+  const own = { shapes10: 'Shapes-10', speeches: speeches.title, own: 'own pictures', 'own-texts': 'own texts', 'own-table': 'own tables' }
   return own[dataset as keyof typeof own] ?? Object.values(datasetFormats).find(({ name }) => name === dataset)?.title ?? dataset
 }

@@ -4,6 +4,7 @@ import { fieldAdvice } from '../../form/index.ts'
 import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '../base/format.ts'
 import { isActive, isSteered, type ShownRun } from '../base/state.ts'
 import { fieldLabel, shortLabel, stepsText } from '../base/texts/index.ts'
+import { inWordsOf } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { fewNames, freeTabs } from '../record/cluster-view.ts'
 import { isAgreement, latestResult } from '../record/metrics/latest.ts'
@@ -96,7 +97,7 @@ export function startSummary({ room, draft, simulated }: Pick<LabState, 'room' |
   return `Start: ${who}, ${shortLabel(model)} on ${shortLabel(dataset)}, ${stepsText(config, steps)}`
 }
 
-const dataOf = (dataset: unknown) => (isText(dataset) ? 'texts' : 'pictures')
+const dataOf = (dataset: unknown) => (isText(dataset) ? 'texts' : inWordsOf(dataset, 'pictures'))
 
 const exchanging = {
   neighbors: 'gossips with its neighbors',

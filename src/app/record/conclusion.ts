@@ -8,12 +8,16 @@ import {
   isOwnData,
   isText,
   partnersOf,
+  predictsNumber,
   type RunConfig,
+  readLayout,
   stepsPerRound,
+  type TableLayout,
 } from '../../engine/index.ts'
 import { classNamesOf } from '../base/datasets.ts'
-import { formatBits, formatBytes, formatCount, formatNumber } from '../base/format.ts'
-import { atStep, inPassages, stepsText } from '../base/texts/index.ts'
+import { formatBits, formatBytes, formatCount, formatNumber, isolated } from '../base/format.ts'
+import { atStep, stepsText } from '../base/texts/index.ts'
+import { inWordsOf } from '../base/texts/labels.ts'
 import { fewNames } from './cluster-view.ts'
 import { isAgreement, latestByClass, latestResult } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
@@ -51,13 +55,15 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
   if (end === 'stopped') {
     const reached = hasText
       ? `the workers are wrong by ${bits(evaluation.loss.mean)} bits a character on average`
-      : onAverage(evaluation.accuracy.mean)
+      : inWordsOf(config.dataset, onAverage(evaluation.accuracy.mean))
     return `Stopped after ${formatCount(Math.max(metrics.maxStep, evaluation.step))} of ${stepsText(config, config.steps)}. At ${atStep(config, evaluation.step)}, ${reached}.`
   }
   // In a room, the last evaluation of the others can arrive after the run has ended.
   if (evaluation.step < config.steps) return null
   if (hasText)
     return [comparisonOfText(run, evaluation, earlier) ?? resultOfText(run, evaluation), privacyLoss(config)].filter(Boolean).join(' ')
+  const layout = readLayout(config.table)
+  if (layout) return resultOfTable(run, evaluation, layout)
   const compared = comparison(run, evaluation, earlier)
   return [compared ?? result(run, evaluation), explanation(run, evaluation, compared !== null)].filter((part) => part !== null).join(' ')
 }
@@ -90,6 +96,16 @@ function result({ config, metrics }: EndedRun, { accuracy: { mean, worst, averag
     return `The averaged model names ${percent(averaged)} of new pictures right, for ${formatBytes(sentBytes)} sent by each worker.`
   const how = partnersOf(config) === 'nobody' ? 'Without exchanging anything' : config.attack === 'none' ? 'At the end' : 'Under attack'
   return `${how}, ${onAverage(mean)}, and the worst of them ${percent(worst)}.`
+}
+
+function resultOfTable({ config }: EndedRun, { accuracy: { mean, averaged }, sentBytes }: RunResult, layout: TableLayout): string {
+  const isCommon = haveCommonModel(config) && averaged !== null
+  const [share, label] = [percent(isCommon ? averaged : mean), `“${isolated(layout.label.name)}”`]
+  const who = isCommon ? 'The averaged model' : config.workers > 1 ? 'A worker’s own model' : 'The model'
+  const cost = sentBytes > 0 ? `, for ${formatBytes(sentBytes)} sent by each worker` : ''
+  return predictsNumber(layout)
+    ? `${who} explains ${share} of the variance of ${label} in new rows${cost}. For a number, this share (R²) stands in place of the accuracy.`
+    : `${who} gets ${label} right for ${share} of new rows${cost}.`
 }
 
 /** Below this many points, a difference between two single runs may be due to chance, however many images they are tested on. */
@@ -167,7 +183,7 @@ function comparisonOfText(run: EndedRun, { loss, sentBytes }: RunResult, earlier
   const now = (haveCommonModel(config) && loss.averaged) || loss.mean
   const before = (haveCommonModel(other.config) && other.figures.loss.averaged) || other.figures.loss.mean
   const price = priceText(run, sentBytes, other.figures)
-  const changed = inPassages(changeText(change), true)
+  const changed = inWordsOf(config.dataset, changeText(change))
   if (Math.abs(bitsPerCharacter(now - before)) < FEW_BITS)
     return `${changed}, the models are about as good${price}: ${bits(now)} and ${bits(before)} bits a character.`
   const whose = haveCommonModel(config) ? 'everyone’s model is' : 'the workers are'

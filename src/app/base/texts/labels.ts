@@ -1,4 +1,4 @@
-import { countedIn, datasetFormats, type RunConfig, type StepOrRound, settings, speeches } from '../../../engine/index.ts'
+import { countedIn, datasetFormats, isText, type RunConfig, type StepOrRound, settings, speeches } from '../../../engine/index.ts'
 import { formatCount } from '../format.ts'
 
 /** Names of parts of settings where splitting the schema's name into words is not good enough. Settings have their own in `engine/settings`. */
@@ -130,8 +130,9 @@ export const axisNames = <Names extends { steps: string }>(
   counted: StepOrRound,
 ): Names | (Omit<Names, 'steps'> & { steps: string }) => (counted === 'round' ? { ...names, steps: 'Rounds' } : names)
 
-/** Words a sentence about pictures for runs that learn from text, whose records are passages. */
-export function inPassages(sentence: string, hasText: boolean): string {
-  if (!hasText) return sentence
-  return sentence.replace(/\b(?:picture|image)(s?)\b/g, 'passage$1').replace(/\b(?:Picture|Image)(s?)\b/g, 'Passage$1')
+/** Words a sentence about pictures for the records of a data set: passages of text, or rows of a table. */
+export function inWordsOf(dataset: unknown, sentence: string): string {
+  const [word, capital] = isText(dataset) ? ['passage', 'Passage'] : dataset === 'own-table' ? ['row', 'Row'] : []
+  if (!word) return sentence
+  return sentence.replace(/\b(?:picture|image)(s?)\b/g, `${word}$1`).replace(/\b(?:Picture|Image)(s?)\b/g, `${capital}$1`)
 }

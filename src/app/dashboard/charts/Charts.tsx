@@ -1,4 +1,6 @@
+import { inWordsOf } from '../../base/texts/labels.ts'
 import { stepAt } from '../../lab/lessons/place.ts'
+import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
 import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
@@ -151,9 +153,9 @@ function TakeAlong() {
   return (
     <Group gap="6px 12px">
       <Button size="sm" variant="light" leftSection={<DownloadIcon />} onClick={() => void savePage(model.name, model.trained)}>
-        {chartTexts.takeAlong}
+        {inWordsOf(finished?.config.dataset, chartTexts.takeAlong)}
       </Button>
-      <span className="dim">{chartTexts.takeAlongHint}</span>
+      <span className="dim">{model.trained.layout ? tableTexts.takeAlongHint : chartTexts.takeAlongHint}</span>
     </Group>
   )
 }

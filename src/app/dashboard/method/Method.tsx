@@ -1,3 +1,4 @@
+import { inWordsOf } from '../../base/texts/labels.ts'
 import { changeMethod } from '../../lab/page-actions.ts'
 import './method.css'
 import 'katex/dist/katex.min.css'
@@ -12,7 +13,6 @@ import {
   equationsOf,
   findAlgorithm,
   hasClients,
-  isText,
   type RunConfig,
   resetCompressorOf,
   ruleOf,
@@ -20,7 +20,7 @@ import {
 } from '../../../engine/index.ts'
 import { allFields, type Draft, type FieldSpec, fieldsOf, fieldValue, runFields } from '../../../form/index.ts'
 import { formatPercent } from '../../base/format.ts'
-import { inPassages, optionLabel } from '../../base/texts/index.ts'
+import { optionLabel } from '../../base/texts/index.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { swarmTexts } from '../../lab/room/texts.ts'
@@ -229,7 +229,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
     meaning: methodTexts.ownNumber(line),
   }))
   const notions = [
-    { tex: 'F_i', meaning: inPassages(methodTexts.loss(config.batchSize, many ? 'client' : 'worker'), isText(config.dataset)) },
+    { tex: 'F_i', meaning: inWordsOf(config.dataset, methodTexts.loss(config.batchSize, many ? 'client' : 'worker')) },
     ...(many && has(String.raw`\localSteps`) ? [{ tex: 'K', meaning: methodTexts.clientSteps }] : []),
     ...(has('W_{ij}') ? [{ tex: 'W_{ij}', meaning: methodTexts.mixing(optionLabel(topology)) }] : []),
     ...compressed.map(({ letter, choice }) => ({

@@ -39,6 +39,7 @@ export function Predictions() {
     classes: classNamesOf(run.config, predictions ? Math.sqrt(predictions.confusion.length) : MOST_CLASSES),
     shape: imagesOf(run.config).imageShape,
   }
+  const hasPictures = run.config.dataset !== 'own-table'
   // Workers that play clients all have the same model.
   const haveOneModel = run.workers.length === 1 || hasClients(run.config)
   const alone = haveOneModel || predictions?.averagedConfusion === null
@@ -58,9 +59,9 @@ export function Predictions() {
         )}
         <span className="dim">{predictions ? words.after(atStep(run.config, predictions.step)) : words.noneYet}</span>
       </Group>
-      <Strip pictures={pictures.strip} predictions={predictions ?? undefined} rank={rank} alone={alone} {...about} />
+      {hasPictures && <Strip pictures={pictures.strip} predictions={predictions ?? undefined} rank={rank} alone={alone} {...about} />}
       {predictions && <ConfusionCard predictions={predictions} alone={alone} {...about} />}
-      <OwnPictures pictures={pictures.own} shard={run.shards?.[rank]} {...about} />
+      {hasPictures && <OwnPictures pictures={pictures.own} shard={run.shards?.[rank]} {...about} />}
     </div>
   )
 }

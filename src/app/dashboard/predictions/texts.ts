@@ -26,7 +26,7 @@ export const predictionTexts = {
   map: 'map of a matrix',
   takenForAxis: 'said →',
   actualAxis: 'actual ↓',
-  mapAxes: 'Rows: what the pictures show. Columns: what the model says.',
+  mapAxes: 'Rows: the true class. Columns: what the model says.',
   cell: (count: string, total: string, actual: string, predicted: string) =>
     actual === predicted
       ? `${count} of ${total} pictures of class ${actual} are recognized`

@@ -7,13 +7,14 @@ import {
   Switch,
   TextInput,
 } from '@mantine/core'
+import { inWordsOf } from '../../base/texts/labels.ts'
 import { setField } from '../../lab/page-actions.ts'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
-import { countedIn, describeRange, isText } from '../../../engine/index.ts'
+import { countedIn, describeRange } from '../../../engine/index.ts'
 import { type FieldSpec, fieldAdvice, fieldNote } from '../../../form/index.ts'
-import { fieldLabel, fieldUnit, inPassages, optionLabel } from '../../base/texts/index.ts'
+import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/index.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { algorithmChoices, goodForOf, isFound } from '../../lab/run/algorithm-choices.ts'
@@ -30,15 +31,15 @@ interface Props {
 /** One field of a run, with its label, its help and an error if the value is invalid. */
 export const FieldInput = memo(function FieldInput({ field, value, issue }: Props) {
   const { path } = field
-  const hasText = useLab(({ draft }) => isText(draft.dataset))
+  const dataset = useLab(({ draft }) => draft.dataset)
   const counted = useLab(({ draft }) => countedIn({ clients: Number(draft.clients) }))
   // The field that chooses between them speaks of both.
-  const help = inPassages(field.help, hasText && path !== 'dataset')
-  const label = inPassages(fieldLabel(path), hasText)
+  const help = path === 'dataset' ? field.help : inWordsOf(dataset, field.help)
+  const label = inWordsOf(dataset, fieldLabel(path))
   const range = field.kind === 'number' ? describeRange(field) : ''
   const error = issue && fieldAdvice(path, issue)
   const note = error ? null : fieldNote(path, value)
-  const unit = inPassages(fieldUnit(path, counted) ?? '', hasText)
+  const unit = inWordsOf(dataset, fieldUnit(path, counted) ?? '')
   const mark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
   const choice = {
     name: path,

@@ -1,4 +1,4 @@
-import { isText } from '../../../engine/index.ts'
+import { hasRows, isText } from '../../../engine/index.ts'
 import { recipeIn, withRecipe } from '../../../form/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -11,7 +11,7 @@ const words = runTexts.recipe
 /** Sets the network and how it is trained with one click. Once one of these settings has been changed, no recipe is marked. */
 export function RecipeChoice() {
   const draft = useLab((state) => state.draft)
-  if (isText(draft.dataset)) return null
+  if (isText(draft.dataset) || hasRows(draft)) return null
   return (
     <div className="field wide row">
       <Choice

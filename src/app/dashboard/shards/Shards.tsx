@@ -1,7 +1,8 @@
+import { hasClients, isText, predictsNumber, readLayout } from '../../../engine/index.ts'
+import { inWordsOf } from '../../base/texts/labels.ts'
 import './shards.css'
 import { Slider } from '@mantine/core'
 import { useEffect, useState } from 'react'
-import { hasClients, isText } from '../../../engine/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { formatCount, formatNumber, formatPercent } from '../../base/format.ts'
 import { atStep, shortLabel } from '../../base/texts/index.ts'
@@ -46,7 +47,14 @@ export function Shards() {
   const data = config?.dataset ?? drafted
   const next = !run && <span className="tag">{words.nextRun(typeof data === 'string' ? shortLabel(data) : undefined)}</span>
   if (!shards?.length || !config)
-    return <Card title={title} unit={next} help={help} empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)} />
+    return (
+      <Card
+        title={inWordsOf(data, title)}
+        unit={next}
+        help={inWordsOf(data, help)}
+        empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)}
+      />
+    )
   if (hasClients(config))
     return (
       <Card
@@ -63,8 +71,8 @@ export function Shards() {
         {deals && <AlphaSlider alpha={config.alpha} onSlide={deals} />}
       </Card>
     )
-  // What each worker can predict of an author says little, so there is no choice for texts.
-  const latest = run && !hasText ? latestByClass(metrics) : null
+  // What each worker can predict of an author or of the step of a number says little, so there is no choice for these.
+  const latest = run && !hasText && !predictsNumber(readLayout(config.table)) ? latestByClass(metrics) : null
   const named = wish === 'names' ? latest : null
   const classes = classNamesOf(config, shards[0].length)
   const facts = named
@@ -73,13 +81,13 @@ export function Shards() {
   return (
     <Card
       className="shards"
-      title={named ? words.namedTitle : title}
+      title={inWordsOf(data, named ? words.namedTitle : title)}
       unit={
         <>
-          {next} {facts.filter(Boolean).join(' · ')}
+          {next} {inWordsOf(data, facts.filter(Boolean).join(' · '))}
         </>
       }
-      help={help}
+      help={inWordsOf(data, help)}
       legend={latest && <Choice label={words.choice} options={words.choices} value={wish} onChange={setWish} />}
     >
       {hasText ? (

@@ -50,7 +50,13 @@ export function useDeal(): Deal {
     setBefore(run?.id ?? null)
     setDraft({ ...useLab.getState().draft, alpha: String(alpha) })
   }
-  const mayDeal = !active && !follows && config?.partition.startsWith('dirichlet') === true && (controls?.includes('alpha') ?? true)
+  // The rows of tables usually stay with their owners.
+  const mayDeal =
+    !active &&
+    !follows &&
+    config?.dataset !== 'own-table' &&
+    config?.partition.startsWith('dirichlet') === true &&
+    (controls?.includes('alpha') ?? true)
   return {
     run: shown,
     config,

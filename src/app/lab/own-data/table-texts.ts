@@ -13,6 +13,7 @@ export const tableTexts = {
   summary: 'Everyone brings a spreadsheet, and all get one model that has learned from them.',
   private: 'Your rows never leave this tab. Others see the names of your columns and categories.',
   begun: (name: string) => `${isolated(name)} has brought a table. Add yours to learn together.`,
+  takeAlongHint: 'Saves the model as a page with a form for a new row, which also works offline.',
   yours: 'your table',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
 

@@ -95,6 +95,7 @@ const keepEqual = (before: Snapshot, now: Snapshot) => (before.metrics === now.m
  */
 export function useRateText(): (imagesPerSecond: number) => string {
   const config = useLab(({ run }) => run?.config)
+  if (config?.dataset === 'own-table') return (rowsPerSecond) => formatRate(rowsPerSecond, 'rows')
   if (!config || !isText(config.dataset)) return formatRate
   const { imageShape, classNames } = imagesOf(config)
   const { positions } = buildModel(config.model, { imageShape, classes: classNames.length })

@@ -22,6 +22,7 @@ const choiceFields = [
   'dataset',
   'classNames',
   'pictureSize',
+  'table',
   'trainImages',
   'heldOutImages',
   'workers',

@@ -1,7 +1,7 @@
 import { Progress } from '@mantine/core'
-import { isText } from '../../../engine/index.ts'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
-import { atStep, inPassages } from '../../base/texts/index.ts'
+import { atStep } from '../../base/texts/index.ts'
+import { inWordsOf } from '../../base/texts/labels.ts'
 import { workerColor } from '../../base/theme.ts'
 import { TabLines, Tags } from '../../dashboard/room/TabLines.tsx'
 import { classTexts } from '../../lab/class/texts.ts'
@@ -120,8 +120,8 @@ interface ShardBarProps {
 
 /** A chart with one column per class, in the same place on every tile. Its height is the worker's number of images. */
 function ShardBar({ name, shard, most, classNames, color }: ShardBarProps) {
-  const hasText = useLab(({ run }) => isText(run?.config.dataset))
-  const label = inPassages(classTexts.shard(name, mostOf(shard, classNames, NAMED)), hasText)
+  const dataset = useLab(({ run }) => run?.config.dataset)
+  const label = inWordsOf(dataset, classTexts.shard(name, mostOf(shard, classNames, NAMED)))
   const width = 100 / shard.length
   return (
     <svg className="shard-bar" viewBox={`0 0 100 ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>

@@ -76,7 +76,7 @@ export function runTitle(config: RunConfig): string {
   const shards = { iid: 'IID', classes: `${classesPerWorker} classes each`, owners: 'by owner' }[partition as string] ?? `α ${alpha}`
   const gossip = partnersOf({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
   const who = hasClients(config) ? `${clients} clients` : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
-  return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), shards].join(', ')
+  return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), ...(dataset === 'own-table' ? [] : [shards])].join(', ')
 }
 
 /** The title of a method, or the name that somebody has given a typed rule. */

@@ -4,7 +4,8 @@ import { escapeText } from '../../../../export/index.ts'
 import { classNamesOf } from '../../../base/datasets.ts'
 import { fileNameOf } from '../../../base/download.ts'
 import { formatBytes, formatCount, formatDuration, formatNumber, formatPercent } from '../../../base/format.ts'
-import { atStep, inPassages } from '../../../base/texts/index.ts'
+import { atStep } from '../../../base/texts/index.ts'
+import { inWordsOf } from '../../../base/texts/labels.ts'
 import { pageTexts } from '../../../base/texts/page.ts'
 import { chartTexts } from '../../charts/texts.ts'
 import { latestByClass } from '../../metrics/latest.ts'
@@ -95,7 +96,7 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     [names.sha256, parametersSha256],
     [names.run, id],
   ]
-  return facts.flatMap(([name, value]): Facts => (value === null ? [] : [[inPassages(name, hasText), value]]))
+  return facts.flatMap(([name, value]): Facts => (value === null ? [] : [[inWordsOf(config.dataset, name), value]]))
 }
 
 function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['seats']): string {
