@@ -207,7 +207,7 @@ export function fitsLayout({ rows, columns: own }: Outline, { label, columns }: 
   return rows >= FEWEST_ROWS && hasClass && [label, ...columns].every(has)
 }
 
-const LABEL_NAME = /^(label|class|target|outcome|result|diagnosis|y)$/i
+const LABEL_NAME = /^(label|class|target|outcome|result|y)$/i
 
 /** Guesses which column people want to predict: one that is called so, or else the last that could be. */
 export function likelyLabel({ columns }: Outline): string | null {
