@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { buildModel, shapes10, type TrainedModel } from '../../engine/index.ts'
 import { config, freshWorld, type Page } from '../coordinator/coordinator-world.fixture.ts'
 import { trainedIn, writeSafetensors } from '../model-files/index.ts'
-import { ModelCourier, RecordingCourier } from './couriers.ts'
+import { ModelCourier, shareRecordings } from './couriers.ts'
 
 const world = freshWorld()
 const { size, stateSize } = buildModel('cnn-tiny', { ...shapes10.manifest, classes: 2 })
@@ -111,25 +111,23 @@ it('gives the model to a page of an older version, which does not ask for it', a
 
 function equipForRecordings({ room }: Page) {
   const heard: number[][] = []
-  const courier = new RecordingCourier(room, async (file) => {
+  const share = shareRecordings(room, async (file) => {
     heard.push([...file])
     return file[0] !== 13
   })
-  return { courier, heard, room }
+  return { share, heard, room }
 }
 
 it('brings the recording of one tab to all others, and removes a tab that sends nonsense', async () => {
   const pages = await world.join(3)
   const tabs = pages.map(equipForRecordings)
-  tabs[0].courier.share(new Uint8Array([1, 200]))
-  tabs[1].courier.share(new Uint8Array([2]))
+  tabs[0].share(new Uint8Array([1, 200]))
+  tabs[1].share(new Uint8Array([2]))
   await world.settle()
   expect(tabs[0].heard).toEqual([[2]])
-  // The sender hears its own again, and knows it.
-  expect(tabs[1].heard).toEqual([[1, 200], [2]])
+  expect(tabs[1].heard).toEqual([[1, 200]])
   expect(tabs[2].heard).toEqual([[1, 200], [2]])
-  tabs[1].courier.share(new Uint8Array([13]))
+  tabs[1].share(new Uint8Array([13]))
   await world.settle()
-  expect(tabs[2].heard).toHaveLength(2)
   expect(pages[0].room.getState().tabs.find(({ id }) => id === pages[1].id)?.link).not.toBe('open')
 })

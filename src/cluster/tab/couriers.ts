@@ -3,6 +3,7 @@ import { isOwnData, type TrainedModel } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
 import { type About, planOf, type RunCoordinator, type RunStatus } from '../coordinator/index.ts'
 import { readSafetensors, writeSafetensors } from '../model-files/index.ts'
+import { base64Of } from '../model-files/page.ts'
 
 /**
  * Brings the model of a finished run with own data to the tabs that did not train, also to those that come later. Each tab says whether
@@ -99,36 +100,18 @@ export class ModelCourier {
 /** Largest recording in bytes. As base64, it fits into a message. */
 export const MOST_RECORDING_BYTES = 350_000
 
-/** Tabs of older releases ignore it, like every kind of message that they do not know. */
-const message = z.object({ type: z.literal('recording'), file: z.base64().max(Math.ceil(MOST_RECORDING_BYTES / 3) * 4) })
+const recording = z.base64().max(Math.ceil(MOST_RECORDING_BYTES / 3) * 4)
 
 /**
- * Brings the recording of a simulated run, which only one tab has seen, to all others: to the host, and from there to everybody.
- * @see ModelCourier, which does the same with models
+ * Brings the recording of a simulated run, which only one tab has seen, to all others. Returns the function that sends one, of at most
+ * `MOST_RECORDING_BYTES`.
+ * @param take returns false for a file that no tab would send
  */
-export class RecordingCourier {
-  /** @param take returns false for a file that no tab would send */
-  constructor(
-    private readonly room: Room,
-    private readonly take: (file: Uint8Array<ArrayBuffer>) => Promise<boolean>,
-  ) {
-    room.onMessage((from, body) => void this.receive(from, body))
-  }
-
-  /** @param file at most `MOST_RECORDING_BYTES` long */
-  share(file: Uint8Array): void {
-    const { hostId, selfId } = this.room.getState()
-    const body = { type: 'recording', file: btoa(Array.from(file, (byte) => String.fromCharCode(byte)).join('')) }
-    if (hostId === selfId) this.room.broadcast(body)
-    else if (hostId) this.room.send(hostId, body)
-  }
-
-  private async receive(from: PeerId, body: unknown): Promise<void> {
-    if ((body as { type?: unknown } | null)?.type !== 'recording') return
-    const { data } = message.safeParse(body)
-    // The host reads what it passes on, so that nobody has to blame it for what others have sent.
-    if (!data || !(await this.take(Uint8Array.from(atob(data.file), (character) => character.charCodeAt(0)))))
-      return this.room.accuse(from, 'it sent a recording that makes no sense')
-    if (this.room.isHost) this.room.broadcast(data)
-  }
+export function shareRecordings(room: Room, take: (file: Uint8Array<ArrayBuffer>) => Promise<boolean>): (file: Uint8Array) => void {
+  const { send, listen } = room.channel('tabswarm:recording', recording)
+  listen(async (text, from) => {
+    const isRight = await take(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)))
+    if (!isRight && room.isHost) room.accuse(from, 'it sent a recording that makes no sense')
+  })
+  return (file) => send(base64Of(file))
 }

@@ -1,4 +1,4 @@
-export { MOST_RECORDING_BYTES, RecordingCourier } from './couriers.ts'
+export { MOST_RECORDING_BYTES, shareRecordings } from './couriers.ts'
 export type { Cores, Platform } from './platform.ts'
 export type { WorkerAlive, WorkerCommand, WorkerEvent } from './protocol.ts'
 export { bytesIn, type RunShelf } from './stored-simulation.ts'

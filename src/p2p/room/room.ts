@@ -27,6 +27,7 @@ import { Links, MAX_DIALING } from './links.ts'
 import { HostClaim, type KeepPlan } from './lock.ts'
 import { Membership } from './membership.ts'
 import { encodeMessage } from './messages.ts'
+import { type Channel, NamedChannels, type Schema } from './named-channels.ts'
 import { Failures, reasons, type Unreached } from './reach.ts'
 import type { RoomState } from './room-state.ts'
 import { type PeerSession, type RoomKey, roomKey } from './session.ts'
@@ -98,6 +99,8 @@ export class Room {
     loss: new Set<(id: PeerId, reason: string) => void>(),
     offense: new Set<(sentence: string) => void>(),
   }
+
+  private readonly named = new NamedChannels(this)
 
   constructor({ room, secret, name = '', signalling, storage, signal, maxTabs = MAX_TABS, maxDialing = MAX_DIALING }: RoomOptions) {
     const { id, former } = newIdentity(storage)
@@ -186,6 +189,11 @@ export class Room {
   /** The handler receives any JSON and must check it. On the host it comes from a tab of the room, and elsewhere from the host. */
   onMessage(handler: (from: PeerId, body: unknown) => void): () => void {
     return added(this.listeners.message, handler)
+  }
+
+  /** Returns a kind of message of its own, which goes from any tab to any other. @throws RangeError for a wrong name */
+  channel<Value>(name: string, schema: Schema<Value>): Channel<Value> {
+    return this.named.open(name, schema)
   }
 
   /** Sets which parts of the plan a tab may change that only stands in as host. By default, none. */

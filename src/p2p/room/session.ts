@@ -11,6 +11,7 @@ import type { LinkCounts } from '../wire/ledger.ts'
 import { Link, type LinkChannel } from '../wire/link.ts'
 import type { PeerId } from '../wire/types.ts'
 import { decodeMessage, encodeMessage, isOfNewKind, MAX_HELLO_BYTES, protocolOf, ROOM_PROTOCOL, type RoomMessage } from './messages.ts'
+import { Ration } from './ration.ts'
 import { reasons } from './reach.ts'
 import type { Certificates, Connection, Measurement } from './signalling.ts'
 
@@ -215,25 +216,6 @@ export class PeerSession {
       mac: proofOf(key, { ...statement, proverCertificate: '', verifierCertificate: '' }),
       bound: proofOf(key, { ...statement, proverCertificate, verifierCertificate }),
     }
-  }
-}
-
-/** Allows a number of messages per second. Unused ones are saved up to a limit. */
-class Ration {
-  private left: number
-  private atMs = performance.now()
-
-  constructor(private readonly limits: { perSecond: number; atOnce: number }) {
-    this.left = limits.atOnce
-  }
-
-  /** Returns false if nothing is left. */
-  take(): boolean {
-    const nowMs = performance.now()
-    const { perSecond, atOnce } = this.limits
-    this.left = Math.min(atOnce, this.left + ((nowMs - this.atMs) / 1000) * perSecond)
-    this.atMs = nowMs
-    return --this.left >= 0
   }
 }
 

@@ -1,4 +1,4 @@
-import { MOST_RECORDING_BYTES, RecordingCourier, type Tab } from '../../../cluster/index.ts'
+import { MOST_RECORDING_BYTES, shareRecordings, type Tab } from '../../../cluster/index.ts'
 import { isActive } from '../../base/state.ts'
 import type { LabActions } from '../../lab/actions.ts'
 import { placeOf } from '../../lab/lessons/place.ts'
@@ -27,7 +27,7 @@ type Actions = Pick<LabActions, 'start' | 'stop' | 'decide'>
 /** Takes part when the room shares the rows of an assignment. */
 export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): void {
   let endedAtMs = Number.NEGATIVE_INFINITY
-  const courier = new RecordingCourier(room, async (file) => {
+  const send = shareRecordings(room, async (file) => {
     const isWanted = useLab.getState().room.sharedRows !== null || performance.now() - endedAtMs < LATE_MS
     return !isWanted || takeRecording(file)
   })
@@ -44,7 +44,7 @@ export function keepSharedRows({ room, coordinator }: Tab, actions: Actions): vo
       }
     }
     const isRow = useRowsUnderWay.getState().row !== null
-    if (sharedRows && isRow && run?.phase === 'finished' && before.run?.phase !== 'finished') void share(courier)
+    if (sharedRows && isRow && run?.phase === 'finished' && before.run?.phase !== 'finished') void share(send)
   })
 }
 
@@ -66,14 +66,14 @@ async function takePart(shared: { id: string; code: string | null }, actions: Ac
 }
 
 /** Sends the run that has just finished to the others. */
-async function share(courier: RecordingCourier): Promise<void> {
+async function share(send: (file: Uint8Array) => void): Promise<void> {
   const { run, metrics, room } = useLab.getState()
   if (!run) return
   const header = headerOf(keptRunOf(run, metrics, room, Date.now()))
   const whole = await packMetrics(header, metrics)
-  if (whole.length <= MOST_RECORDING_BYTES) return courier.share(whole)
+  if (whole.length <= MOST_RECORDING_BYTES) return send(whole)
   const file = await packMetrics(header, withLastSteps(metrics))
-  if (file.length <= MOST_RECORDING_BYTES) courier.share(file)
+  if (file.length <= MOST_RECORDING_BYTES) send(file)
 }
 
 /** The metrics with only the last step of each worker, which says how far it came and what it has sent. Table and curves need no other. */
