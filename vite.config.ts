@@ -9,7 +9,7 @@ import { build } from 'esbuild'
 import { tsImport } from 'tsx/esm/api'
 import { defineConfig, type Plugin } from 'vite'
 import { plainRoot } from './src/cli/paths.ts'
-import { contentPolicy, securityHeaders } from './src/cli/server/headers.ts'
+import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
 
 /** `npm run dev`: signalling and data sets beside Vite's own pages and socket, on the same port. */
 function labServer(): Plugin {
@@ -26,7 +26,13 @@ function labServer(): Plugin {
       )
       const secret = await keptRoomSecret()
       const allow = Array.isArray(config.server.allowedHosts) ? config.server.allowedHosts : []
-      const lab = createLabApp(httpServer as Server, { datasets: datasetsFolder, built: null, settings: () => ({ secret }), allow })
+      const lab = createLabApp(httpServer as Server, {
+        datasets: datasetsFolder,
+        built: null,
+        settings: () => ({ secret }),
+        allow,
+        photos: true,
+      })
       httpServer.on('close', () => void lab.close())
       middlewares.use(lab.app)
     },
@@ -41,7 +47,7 @@ function staticHostFiles(): Plugin {
     name: 'tabswarm-static-host-files',
     generateBundle() {
       // Cloudflare Pages and Netlify send what stands there; GitHub Pages takes files as they are where there is a .nojekyll.
-      const headers = Object.entries(securityHeaders).map(([name, value]) => `  ${name}: ${value}\n`)
+      const headers = Object.entries(staticHeaders).map(([name, value]) => `  ${name}: ${value}\n`)
       this.emitFile({ type: 'asset', fileName: '_headers', source: `/*\n${headers.join('')}` })
       this.emitFile({ type: 'asset', fileName: '.nojekyll', source: '' })
       this.emitFile({ type: 'asset', fileName: 'tabswarm.json', source: `${JSON.stringify(staticHostSettings, null, 2)}\n` })
@@ -95,7 +101,7 @@ function policyInPages(): Plugin {
     name: 'tabswarm-policy-in-pages',
     apply: 'build',
     transformIndexHtml: () => [
-      { tag: 'meta', attrs: { 'http-equiv': 'Content-Security-Policy', content: contentPolicy }, injectTo: 'head-prepend' },
+      { tag: 'meta', attrs: { 'http-equiv': 'Content-Security-Policy', content: staticPolicy }, injectTo: 'head-prepend' },
     ],
   }
 }

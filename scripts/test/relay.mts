@@ -57,10 +57,14 @@ process.exit()
 
 /** Starts the lab, and waits until it can be opened. */
 async function startLab([program, ...args]: string[], flag: string): Promise<ChildProcess> {
-  const lab = spawn(program, [...args, process.execPath, 'scripts/lab.mjs', 'serve', flag, '--port', String(PORT), '--no-open'], {
-    cwd: root,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
+  const lab = spawn(
+    program,
+    [...args, process.execPath, 'scripts/lab.mjs', 'serve', flag, '--port', String(PORT), '--no-open', '--no-photo-network'],
+    {
+      cwd: root,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    },
+  )
   await new Promise<void>((resolve, reject) => {
     lab.stdout.on('data', (text) => String(text).includes('Tabswarm is at') && resolve())
     lab.once('exit', (code) => reject(new SetupError(`The lab ended with ${code}.`)))

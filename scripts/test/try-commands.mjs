@@ -148,7 +148,7 @@ export class InstalledLab {
   }
 
   whileServed(use) {
-    return this.whileRunning(['--port', '0', '--no-open'], /http:\S+/, use)
+    return this.whileRunning(['--port', '0', '--no-open', '--no-photo-network'], /http:\S+/, use)
   }
 }
 

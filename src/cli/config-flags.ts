@@ -48,7 +48,7 @@ export function addConfigFlags(command: Command): Command {
   addDefaultsFlag(command)
   const recipe = new Option(
     '--recipe <name>',
-    'settings that belong together, for what other flags leave out; fast: most accuracy in little time, on photos',
+    'settings that belong together, for what other flags leave out; fast: most accuracy in little time, on photos; photos: a small model behind the photo network, which --start-from photos also chooses',
   )
   command.addOption(offering(recipe.default(undefined, recipeNames[0]), [...recipeNames]))
   const seen = new Set<string>()
@@ -84,7 +84,7 @@ export function tellCorrected(draft: Draft): void {
 export async function configOfFlags(options: Record<string, unknown>, beneath?: (chosen: Draft) => Draft): Promise<RunConfig> {
   const base = typeof options.config === 'string' ? await readConfigFile(options.config) : {}
   const flags = await withLines(flagsDraft(options))
-  const chosen: Draft = { ...base, ...recipeOf(options), ...('steps' in flags && { epochs: '0' }), ...flags }
+  const chosen: Draft = { ...base, ...recipeOf(options, base), ...('steps' in flags && { epochs: '0' }), ...flags }
   const draft = { ...beneath?.(chosen), ...chosen }
   try {
     if ('steps' in flags && 'epochs' in flags)
@@ -105,7 +105,9 @@ export async function configOfFlags(options: Record<string, unknown>, beneath?: 
 }
 
 /** @throws ConfigError for a recipe that does not exist */
-function recipeOf({ recipe = recipeNames[0] }: Record<string, unknown>): Draft {
+function recipeOf({ startFrom, ...options }: Record<string, unknown>, base: Draft): Draft {
+  // Other defaults would keep the photo network busy for a quarter of an hour.
+  const { recipe = startFrom === 'photos' && base.startFrom !== 'photos' ? 'photos' : recipeNames[0] } = options
   const name = recipeNames.find((known) => known === recipe)
   if (!name) throw new ConfigError([{ field: '--recipe', message: `got ${shown(recipe)}; ${allowedNames(recipe, recipeNames)}` }])
   return recipes[name]

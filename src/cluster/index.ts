@@ -13,6 +13,7 @@ export {
 } from './metric-lines.ts'
 export * from './model-files/index.ts'
 export { mixingOf, spectralGapOf } from './partners.ts'
+export * from './photos/index.ts'
 export * from './quadratic/index.ts'
 export * from './reference/index.ts'
 export { type OnSave, withLast } from './regular-saves.ts'

@@ -48,6 +48,7 @@ import {
 import { crc32, Exchange, type ExchangeOptions, type PeerId, type Roster, type Stall, type Transport } from '../p2p/index.ts'
 import { cifar10Model } from './model-files/cifar10-model.ts'
 import { mixingOf, refuseMissingTopology, topologyFor } from './partners.ts'
+import type { RowsOf } from './photos/photo-rows.ts'
 import { loadWorkerData } from './worker-data.ts'
 import { WorkerDevice, withModel } from './worker-device.ts'
 
@@ -71,6 +72,8 @@ export interface RunWorkerOptions {
   /** Derives the noise of differential privacy from the seed too, so that a simulation can be repeated. By default nobody can predict the noise. */
   repeatable?: boolean
   openDataset: OpenDataset
+  /** For runs that start from the photo network. */
+  rowsOf?: RowsOf
   /** The pictures or passages of text that this worker brings to a run with own data. They are shown on its own page and sent nowhere else. */
   ownPictures?: LabeledImages
   backend: Backend
@@ -156,7 +159,7 @@ type NumberedOptions = RunWorkerOptions & { worker: number }
 async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const { config, worker, from, onProgress } = options
   onProgress?.('data', 0)
-  const data = await loadWorkerData({ ...options, onProgress: (fraction) => onProgress?.('data', fraction) })
+  const data = await loadWorkerData(options)
   const shard = withSecret(config, worker, taughtImages(config, worker, data.shard, data.classes))
   const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
   const model = buildModel(config.model, data, extrasOf(config))
@@ -223,7 +226,9 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     checksums: { shards: data.checksum, weights: crc32(new Uint8Array(start.parameters.buffer)) },
     selfTest,
   }
-  return { trainer, facts, shownImages: { strip: imagesAt(data.test, isShown ? strip : []), own: imagesAt(shard, isShown ? own : []) } }
+  const some = (part: 'test' | 'shard', { images, labels }: LabeledImages, positions: number[]) =>
+    imagesAt({ images: data.pictures?.[part].images ?? images, labels }, isShown ? positions : [])
+  return { trainer, facts, shownImages: { strip: some('test', data.test, strip), own: some('shard', shard, own) } }
 }
 
 function runWorkerOf(

@@ -17,7 +17,8 @@ import {
   yieldToMessages,
 } from '../engine/index.ts'
 import { type ClockState, createMemoryNetwork, type LinkModel, type MemoryNetwork, type Roster, type SimulatedClock } from '../p2p/index.ts'
-import { createRunWorker, type RunWorker, type Training, type TrainingFacts } from './run-worker.ts'
+import { type OpenLooks, type RowsOf, withRows } from './photos/photo-rows.ts'
+import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training, type TrainingFacts } from './run-worker.ts'
 import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
 import { mergedCounts, refuseMissingClass } from './worker-data.ts'
 
@@ -39,6 +40,8 @@ export interface SimulationOptions {
   run: string
   config: RunConfig
   openDataset: OpenDataset
+  /** For runs that start from the photo network. */
+  openLooks?: OpenLooks
   /** Pictures of each worker, by rank, as in RunWorkerOptions. Null for workers in other threads. */
   ownPictures?: readonly (LabeledImages | null)[]
   backend: Backend
@@ -92,7 +95,7 @@ export function simulate({ signal, ...options }: SimulationOptions): Promise<Sim
 export async function createSimulation(options: SimulationOptions): Promise<LocalSimulation> {
   const workers = new WorkersHere(options)
   try {
-    await workers.prepare()
+    await withRows(options, (rowsOf) => workers.prepare(rowsOf))
     return workers
   } catch (error) {
     workers.dispose()
@@ -124,20 +127,20 @@ class WorkersHere implements LocalSimulation {
     this.network = createMemoryNetwork(peersHere, { links, seed: config.seed, ports: portsElsewhere })
   }
 
-  async prepare(): Promise<void> {
+  async prepare(rowsOf: RowsOf): Promise<void> {
     const { config, signal } = this.options
     const openDataset = once(this.options.openDataset)
     for (const [index, rank] of this.ranks.entries()) {
       await yieldToMessages()
       signal?.throwIfAborted()
-      this.workers.push(await this.workerAt(rank, index, openDataset))
+      this.workers.push(await this.workerAt(rank, index, { openDataset, rowsOf }))
     }
     this.shards = mergedCounts(this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })))
     // A single worker may lack classes: that shows what it would gain from others.
     if (this.ranks.length === config.workers && config.workers > 1) refuseMissingClass(config, this.shards)
   }
 
-  private async workerAt(rank: number, index: number, openDataset: OpenDataset): Promise<RunWorker> {
+  private async workerAt(rank: number, index: number, sources: Pick<RunWorkerOptions, 'openDataset' | 'rowsOf'>): Promise<RunWorker> {
     const { run, config, backend, links, ownPictures, onEvent, onInsight, onPaused, onProgress } = this.options
     const self = this.roster.members[rank]
     const clock = this.network.clock(self)
@@ -151,7 +154,7 @@ class WorkersHere implements LocalSimulation {
       from,
       transport: this.network.transport(self),
       repeatable: true,
-      openDataset,
+      ...sources,
       ownPictures: ownPictures?.[rank] ?? undefined,
       backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
       onEvent: (event) => onEvent?.(event),

@@ -21,9 +21,11 @@ import {
   type RunConfig,
   shapes10,
   shifted,
+  shownImagesOf,
   splitOwnPictures,
 } from '../engine/index.ts'
 import { crc32 } from '../p2p/index.ts'
+import type { RowsOf } from './photos/photo-rows.ts'
 
 /** What a worker learns from and is evaluated on. */
 export interface WorkerData extends DataShape {
@@ -43,6 +45,8 @@ export interface WorkerData extends DataShape {
   counts: number[][]
   /** Checksum of what must be the same for all workers. */
   checksum: number
+  /** The pictures from which the photo network has made the rows of `shard` and `test`. */
+  pictures?: Pick<WorkerData, 'shard' | 'test'>
 }
 
 interface DataOptions {
@@ -50,14 +54,43 @@ interface DataOptions {
   worker: number
   openDataset: OpenDataset
   ownPictures?: LabeledImages
-  onProgress?(fraction: number): void
+  rowsOf?: RowsOf
+  onProgress?(stage: string, fraction: number): void
 }
 
 /** Loads a worker's shard of a common data set, or takes the pictures or texts that it brings. @throws LabError `dataset` or `partition` */
-export async function loadWorkerData({ config, worker, openDataset, ownPictures, onProgress }: DataOptions): Promise<WorkerData> {
+export async function loadWorkerData(options: DataOptions): Promise<WorkerData> {
+  const data = await loadImages(options)
+  return options.config.startFrom === 'photos' ? asRows(data, options) : data
+}
+
+async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOptions): Promise<WorkerData> {
+  if (!rowsOf) throw new Error('a run that starts from the photo network needs `rowsOf`')
+  const total = data.shard.labels.length + data.test.labels.length
+  const turned = async ({ images, labels, rows }: LabeledImages, before: number) => ({
+    labels,
+    images: rows ?? (await rowsOf(images, data.imageShape, (part) => onProgress?.('photos', (before + part * labels.length) / total))),
+  })
+  const shard = await turned(data.shard, 0)
+  const test = await turned(data.test, shard.labels.length)
+  const format = imagesOf(config)
+  const clients = data.clients && { ...data.clients, ...shard }
+  return {
+    ...data,
+    imageShape: format.imageShape,
+    table: byteTable(format),
+    shard,
+    clients,
+    test,
+    pictures: { shard: data.shard, test: data.test },
+  }
+}
+
+async function loadImages({ config, worker, openDataset, ownPictures, onProgress: tell }: DataOptions): Promise<WorkerData> {
+  const onProgress = (fraction: number) => tell?.('data', fraction)
   const { workers } = config
   if (isOwnData(config.dataset)) {
-    const format = imagesOf(config)
+    const format = shownImagesOf(config)
     const { imageShape, layout } = format
     if (config.dataset === 'own-table' && !layout) throw new LabError('dataset', 'table: the workers have not agreed on their columns yet')
     const classes = format.classNames.length

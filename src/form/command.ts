@@ -14,7 +14,7 @@ import {
 import { activeFields, type Draft, draftOf, fieldValue, isAsked, scriptDefault, scriptDraft, toInput } from './draft.ts'
 import { flagOf } from './fields.ts'
 import { issueText } from './issue-text.ts'
-import { recipeIn, recipeNames, recipes } from './recipes.ts'
+import { recipeIn, recipes } from './recipes.ts'
 
 /*
  * How a run is repeated on the command line: with the fewest flags that give the same model, which can be pasted into bash, zsh and PowerShell.
@@ -118,7 +118,9 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
 
 /** The fewest flags that mean the same as all of these settings, by path of the field, or `recipe`. */
 function flagsFor(draft: Draft): Draft {
-  const ways = (recipeIn(draft) === 'usual' ? (['usual'] as const) : recipeNames).map((recipe) => ({
+  const own = recipeIn(draft)
+  // The photo network brings its recipe along in any case.
+  const ways = (own === 'usual' || own === 'photos' ? [own] : (['usual', 'fast'] as const)).map((recipe) => ({
     ...(recipe !== 'usual' && { recipe }),
     ...flagsBeside(recipes[recipe], draft),
   }))

@@ -1,4 +1,4 @@
-import type { PictureCounts, RunPhase, RunState, ShownLesson, TaughtClass } from '../../cluster/index.ts'
+import type { About, PictureCounts, RunPhase, RunState, ShownLesson, TaughtClass } from '../../cluster/index.ts'
 import type { BackendChoice } from '../../engine/index.ts'
 import type { ByteCount, PeerId, TabInRoom } from '../../p2p/index.ts'
 import type { DeviceFacts, PeerFacts } from './reach.ts'
@@ -23,6 +23,8 @@ export interface ShownTab extends Omit<TabInRoom, 'about'> {
   passages: number | null
   /** how long it would take to learn from pictures of 64 x 64 pixels; null until that is measured */
   largePicturesSeconds: number | null
+  /** whether it has the photo network, and rows of all its pictures; absent for tabs of older releases */
+  photos?: About['photos']
   /** it runs in Node, without a browser */
   headless: boolean
   /** which run of that assignment it simulates now */

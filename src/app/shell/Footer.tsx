@@ -1,4 +1,5 @@
 import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
+import { hasRows, isText, type TrainedModel } from '../../engine/index.ts'
 import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
 import { showComposer } from '../lab/page-actions.ts'
@@ -7,7 +8,6 @@ import { useDisclosure } from '@mantine/hooks'
 import { DownloadIcon, EyeIcon, Share2Icon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { writeOnnx, writeSafetensors } from '../../cluster/index.ts'
-import { isText, type TrainedModel } from '../../engine/index.ts'
 import { download } from '../base/download.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { type Exportable, ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
@@ -157,7 +157,7 @@ function ModelItems({ run }: { run: ShownRun }) {
       <Menu.Item {...common} onClick={() => model && void savePage(model.name, model.trained)}>
         {hasText ? words.writingPage : words.namingPage}
       </Menu.Item>
-      {!hasText && run.config.dataset !== 'own-table' && (
+      {!hasText && !hasRows(run.config) && (
         <Menu.Item {...common} onClick={() => save('onnx', writeOnnx)}>
           {words.onnx}
         </Menu.Item>

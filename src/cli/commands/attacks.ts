@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command, Option } from 'commander'
-import { simulate } from '../../cluster/index.ts'
+import { picturesToLookAt, simulate } from '../../cluster/index.ts'
 import {
   algorithms,
   attackNames,
@@ -25,6 +25,7 @@ import { addDefaultsFlag, tellCorrected } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { listOf, parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
+import { looksFor } from '../pictures/index.ts'
 import { progressLine } from '../progress.ts'
 import { jsonText, makeResultsFolder, writeWhole } from '../results.ts'
 import { usualPlace } from '../user-paths.ts'
@@ -165,7 +166,14 @@ async function tableIn(file: string, config: RunConfig): Promise<AttackTable | n
 
 async function accuracyOf(config: RunConfig, backend: Backend, signal: AbortSignal): Promise<AttackedRun['accuracy']> {
   try {
-    const { summary } = await simulate({ run: randomUUID(), config, backend, openDataset: ensureDataset, signal })
+    const { summary } = await simulate({
+      run: randomUUID(),
+      config,
+      backend,
+      openDataset: ensureDataset,
+      openLooks: looksFor(picturesToLookAt(config), { signal }),
+      signal,
+    })
     return summary.accuracy && { mean: summary.accuracy.mean, worst: summary.accuracy.worst }
   } catch (error) {
     if (error instanceof LabError && error.kind === 'diverged') return null

@@ -1,7 +1,17 @@
 import path from 'node:path'
 import { Argument, Command } from 'commander'
-import { datasetFormats, type FormatName, fileFormatOf, formatNames, LabError, speeches } from '../../engine/index.ts'
-import { findFileDataset, findLocalSource, findUsualSource, openFileDataset, prepareDataset } from '../datasets/index.ts'
+import { datasetFormats, type FormatName, fileFormatOf, formatNames, LabError, photoNetwork, speeches } from '../../engine/index.ts'
+import {
+  ensurePhotoNetwork,
+  findFileDataset,
+  findLocalSource,
+  findUsualSource,
+  openFileDataset,
+  PHOTO_NETWORK,
+  prepareDataset,
+  preparePhotoNetwork,
+} from '../datasets/index.ts'
+import type { DatasetProgress } from '../datasets/prepare-dataset.ts'
 import { parseOneOf } from '../flag-values.ts'
 import { Interrupted, interruptSignal } from '../interrupt.ts'
 import { datasetsFolder } from '../paths.ts'
@@ -14,19 +24,19 @@ interface DatasetsOptions {
   force?: boolean
 }
 
-const names = [...formatNames, speeches.name]
+const names = [...formatNames, speeches.name, PHOTO_NETWORK]
 
 /** `lab datasets NAME`: prepares public/datasets/NAME. */
 export function datasetsCommand(): Command {
   return new Command('datasets')
-    .description('Prepare a data set: from a local copy, or by downloading the official files')
+    .description('Prepare a data set or the photo network: from a local copy, or by downloading the official files')
     .addArgument(new Argument('<name>', 'data set').choices(names).argParser(parseOneOf(names)))
     .option('--from <file-or-folder>', 'official archive, or the folder with the official files, or a folder that contains one')
     .option('--part', 'accept files with any number of images, and other data sets in the same format')
     .option('--skip-checksum', 'accept an archive that was packed again')
     .option('--force', 'prepare again, even if already done')
-    .action((name: FormatName | typeof speeches.name, options: DatasetsOptions, command: Command) =>
-      name === speeches.name ? showSpeeches(command) : prepare(name, options),
+    .action((name: FormatName | typeof speeches.name | typeof PHOTO_NETWORK, options: DatasetsOptions, command: Command) =>
+      name === speeches.name ? showSpeeches(command) : name === PHOTO_NETWORK ? preparePhotos(options) : prepare(name, options),
     )
 }
 
@@ -39,6 +49,20 @@ async function showSpeeches(command: Command): Promise<void> {
       `${given.long}: does not go with ${speeches.name}, which every start of the lab prepares if they are missing`,
     )
   progressLine(speeches.title).done(`ready (${(await openFileDataset(datasetsFolder, speeches.name)).manifest.source})`)
+}
+
+async function preparePhotos({ from, force, part, skipChecksum }: DatasetsOptions): Promise<void> {
+  if (part || skipChecksum)
+    throw new LabError(
+      'model',
+      `${part ? '--part' : '--skip-checksum'}: does not go with ${PHOTO_NETWORK}, which must be the same everywhere`,
+    )
+  const line = progressLine(photoNetwork.title)
+  const signal = interruptSignal()
+  const onProgress = ({ stage, fraction, detail }: DatasetProgress) => line.update(stage, fraction, detail)
+  const preparing = from || force ? preparePhotoNetwork({ from, signal, onProgress }) : ensurePhotoNetwork({ signal, onProgress })
+  await preparing.catch((error) => Promise.reject(signal.aborted ? new Interrupted() : error))
+  line.done(`ready (${photoNetwork.credit})`)
 }
 
 async function prepare(name: FormatName, options: DatasetsOptions): Promise<void> {

@@ -1,6 +1,6 @@
 import { Command } from 'commander'
-import { classify, cutOffLine, type ImageShape, imagesAt, isTableModel, leftOutLines } from '../../engine/index.ts'
-import { readPictures } from '../pictures/index.ts'
+import { classify, cutOffLine, type ImageShape, imagesAt, isTableModel, leftOutLines, pictureShapeOf } from '../../engine/index.ts'
+import { readPictures, rowsOfFiles } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
 import { addReadingFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
 import { predictRows } from '../tables/predict-rows.ts'
@@ -17,12 +17,12 @@ export function predictCommand(): Command {
     .option('--json', 'print a line of JSON for each picture or row, with the probabilities of all classes')
   return addReadingFlags(command).action(async (file: string, paths: string[], flags: TableWords & { json?: boolean }) => {
     const trained = await readModel(file)
-    const { classNames, imageShape } = trained
+    const { classNames } = trained
     if (isTableModel(trained)) return predictRows(trained, paths, flags, (probabilities) => likeliestOf(classNames, probabilities))
     refuseTableFlags(flags, 'allowed only with the model of a table')
-    const { files, images } = await readAll(paths, imageShape)
+    const { files, images } = await readAll(paths, pictureShapeOf(trained))
     if (files.length === 0) return
-    const probabilities = await classify(trained, images)
+    const probabilities = await classify(trained, trained.rowsFrom ? await rowsOfFiles(files) : images)
     const width = Math.max(...files.map(({ length }) => length))
     for (const [i, path] of files.entries()) {
       const own = probabilities.subarray(i * classNames.length, (i + 1) * classNames.length)

@@ -4,6 +4,7 @@ import { ConfigError, shown } from '../../engine/index.ts'
 import { addConfigFlags, configOfFlags } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { interruptSignal } from '../interrupt.ts'
+import { loadPhotoNetwork } from '../pictures/index.ts'
 import { makeResultsFolder, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
 import { makeReady } from '../set-up.ts'
@@ -41,6 +42,7 @@ export function runCommand(): Command {
         signal,
         onProgress: ({ stage, fraction, detail }) => progress.prepare(`${stage} ${detail ?? ''}`, fraction),
       })
+    if (config.startFrom === 'photos') await loadPhotoNetwork(signal)
     // Playwright and WebRTC are slow to load, and other commands do not need them.
     const train = flags.headlessWorkers
       ? (await import('../worker/run-headless.ts')).runHeadless

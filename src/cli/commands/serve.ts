@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
-import { cifarFormats } from '../../engine/index.ts'
+import { cifarFormats, photoNetwork } from '../../engine/index.ts'
 import { ICE_EXPECTED, parseIceServer } from '../../p2p/index.ts'
+import { PHOTO_NETWORK } from '../datasets/index.ts'
 import { parseNumber } from '../flag-values.ts'
 import { openBrowser } from '../open-browser.ts'
 import { progressLine } from '../progress.ts'
@@ -19,6 +20,7 @@ interface ServeOptions {
   ice?: string[]
   allow?: string[]
   open: boolean
+  photoNetwork: boolean
 }
 
 /** `lab serve`: serves the lab. `npm start` runs it too. */
@@ -41,6 +43,7 @@ export function serveCommand(): Command {
       'host name of a reverse proxy in front of the lab, or of pages elsewhere that use its signalling; may be repeated',
       collectName,
     )
+    .option('--no-photo-network', 'do not download the photo network (88 MB, once), nor offer it to pages')
     .option('--no-open', 'do not open a browser')
     .action(async (options: ServeOptions) => {
       await serve(options)
@@ -63,6 +66,7 @@ async function serve(options: ServeOptions): Promise<void> {
     ice,
     roomSecret: await keptRoomSecret(),
     relay,
+    photos: options.photoNetwork,
     allow: [...allow, ...(network || host ? ownNames() : []), ...(address ? [address] : [])],
     ...(network ? { host: network.host, certificate: network.certificate, publicHost: address ?? network.addresses[0] } : { host }),
   }).catch(async (error) => {
@@ -86,7 +90,7 @@ async function serve(options: ServeOptions): Promise<void> {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void close())
   })
   if (open) openBrowser(here)
-  void prepareInBackground(server)
+  void prepareInBackground(server, options.photoNetwork)
   await closed
 }
 
@@ -95,10 +99,14 @@ async function openRelay(addresses: readonly string[], port: number | undefined)
   return startRelay(addresses, port || null, () => process.stderr.write('The relay stopped unexpectedly. Restarting it.\n'))
 }
 
-async function prepareInBackground({ board }: LabServer): Promise<void> {
-  const line = progressLine(cifarFormats.cifar10.title)
-  const { state, message } = await board.prepare('cifar10', ({ stage, fraction, detail }) => line.update(stage, fraction, detail))
-  line.done(state === 'ready' ? `ready. ${message}` : message.replace(/^CIFAR-10 /, ''))
+async function prepareInBackground({ board }: LabServer, photos: boolean): Promise<void> {
+  const prepare = async (name: Parameters<typeof board.prepare>[0], title: string) => {
+    const line = progressLine(title)
+    const { state, message } = await board.prepare(name, ({ stage, fraction, detail }) => line.update(stage, fraction, detail))
+    line.done(state === 'ready' ? `ready. ${message}` : message.replace(/^(?:CIFAR-10|The photo network) /, ''))
+  }
+  // Both at once, because neither should wait for a slow download of the other.
+  await Promise.all([prepare('cifar10', cifarFormats.cifar10.title), photos && prepare(PHOTO_NETWORK, photoNetwork.title)])
 }
 
 const isOpen = (host: string | undefined) => host === '0.0.0.0' || host === '::'

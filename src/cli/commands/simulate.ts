@@ -5,6 +5,7 @@ import {
   type MachineMemory,
   memoryLine,
   mostThreads,
+  picturesToLookAt,
   type SimulationResult,
   simulate,
   simulateInThreads,
@@ -36,7 +37,7 @@ import { ensureDataset } from '../datasets/index.ts'
 import { parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { type InterruptedRun, readInterrupted } from '../interrupted-run.ts'
-import { type RunOfFolder, runOfFolder, withoutFolder } from '../pictures/index.ts'
+import { looksFor, type RunOfFolder, runOfFolder, withoutFolder } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
 import { MODEL_FILE, makeResultsFolder, type RecordedRun, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
@@ -125,6 +126,7 @@ async function plannedRun(flags: Flags): Promise<PlannedRun> {
   const pictures = (await runOfTables(flags, earlier)) ?? (await runOfTexts(flags, earlier)) ?? (await runOfFolder(flags, earlier))
   const allFlags: Flags = {
     ...(trained && { model: trained.model, whitening: `${trained.whitening ?? false}` }),
+    ...(trained?.rowsFrom && { startFrom: 'photos' }),
     ...flags,
     ...pictures?.flags,
   }
@@ -165,7 +167,7 @@ async function savedSettings({ saved: { config, links } }: InterruptedRun, flags
 /** Trains, and writes the results. `findings` are lines about the model. */
 async function carryOut({ config, links, resumed, trained, pictures }: PlannedRun, flags: Flags) {
   const choice = await chooseBackend(config.backend)
-  const threads = threadsFor(choice, config.workers, flags.threads)
+  const threads = threadsFor(choice, config, flags.threads)
   const signal = interruptSignal()
   const progress = new RunProgress(config)
   // What a run on the graphics card needs there is not known here.
@@ -175,9 +177,11 @@ async function carryOut({ config, links, resumed, trained, pictures }: PlannedRu
       signal,
       onProgress: ({ stage, fraction, detail }) => progress.prepare(`${stage} of ${name} ${detail ?? ''}`, fraction),
     })
+  const looking = { threads: flags.threads, signal, tell: (line: string) => progress.tell(line) }
+  const openLooks = looksFor(picturesToLookAt(config), looking)
   const ownPictures = await pictures?.read(config, {
+    ...looking,
     onProgress: (fraction, detail) => progress.prepare(isText(config.dataset) ? 'texts' : 'pictures', fraction, detail),
-    tell: (line) => progress.tell(line),
   })
   let averaged: Float32Array | null = null
   const options = {
@@ -201,7 +205,7 @@ async function carryOut({ config, links, resumed, trained, pictures }: PlannedRu
       const { summary } = await (threads > 1
         ? simulateInThreads({ ...options, ...recorder, choice, threads, startThread })
         : simulateHere(
-            { ...options, ...recorder, backend: await openBackend(choice), openDataset },
+            { ...options, ...recorder, backend: await openBackend(choice), openDataset, openLooks },
             flags.threads ?? availableParallelism(),
           ))
       if (averaged) await tellSecret(config, averaged, (line) => progress.tell(line))
@@ -234,10 +238,10 @@ async function tellSecret(config: RunConfig, averaged: Float32Array, tell: (line
 }
 
 /** How many threads to spread the workers over. A backend on the GPU uses one, because there is one GPU. */
-function threadsFor(choice: BackendChoice, workers: number, asked?: number): number {
+function threadsFor(choice: BackendChoice, config: RunConfig, asked?: number): number {
   if (isOnGpu(choice.name) && asked !== undefined && asked > 1)
     process.stderr.write(`--threads: got ${asked}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`)
-  return Math.min(asked ?? availableParallelism(), mostThreads(choice, workers))
+  return Math.min(asked ?? availableParallelism(), mostThreads(choice, config))
 }
 
 /** The network to simulate; undefined when no flag asks for one. */

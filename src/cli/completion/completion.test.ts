@@ -69,7 +69,7 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
     ],
     [
       ['datasets', ''],
-      [...formatNames, 'speeches'],
+      [...formatNames, 'speeches', 'photo-network'],
     ],
     [
       ['completion', ''],

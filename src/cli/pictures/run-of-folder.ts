@@ -21,13 +21,14 @@ import { type Draft, numberIn } from '../../form/index.ts'
 import { epochOf, givenSettings } from '../config-flags.ts'
 import { CLASSES_FILE, classLine, classTable, type Earlier, orderFor } from './class-order.ts'
 import { listFolder, type PictureFolder } from './folder.ts'
+import { type Looking, rowsOfFiles } from './looking.ts'
 import type { Owner } from './owners.ts'
 import { readPictures } from './read-pictures.ts'
 
 const FOLDER = 'folder:'
 
 /** Callbacks for the user while pictures are read. */
-interface Reader {
+interface Reader extends Looking {
   onProgress(fraction: number, detail: string): void
   /** Shows a sentence to the user. */
   tell(line: string): void
@@ -96,7 +97,8 @@ export function refuseOwners({ owners }: Record<string, unknown>): void {
 const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
   (wanted === undefined ? null : numberIn('workers', String(wanted))) ?? (owners && Math.min(owners.length, MOST_WORKERS))
 
-async function readFolder(pictures: PictureFolder, config: RunConfig, { onProgress, tell }: Reader): Promise<LabeledImages[]> {
+async function readFolder(pictures: PictureFolder, config: RunConfig, reader: Reader): Promise<LabeledImages[]> {
+  const { onProgress, tell } = reader
   const { folder, place, base, files, labels, classes, owners, leftOut, notes } = pictures
   const { classNames } = config
   if (classNames.length !== classes.length) {
@@ -107,17 +109,16 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, { onProgre
   tell(classLine(pictures, classNames))
   for (const note of notes) tell(note)
   const count = files.length.toLocaleString('en-US')
-  const { images, unreadable, cutOff } = await readPictures(
-    files.map((file) => path.join(place, base, file)),
-    ownFormatOf(config.pictureSize).imageShape,
-    (done) => onProgress(done / files.length, `${done.toLocaleString('en-US')} of ${count}`),
-  )
+  const paths = files.map((file) => path.join(place, base, file))
+  const report = (done: number) => onProgress(done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
+  const { images, unreadable, cutOff } = await readPictures(paths, ownFormatOf(config.pictureSize).imageShape, report)
+  const rows = config.startFrom === 'photos' ? await rowsOfFiles(paths, reader, report) : undefined
   const refused = [...unreadable].map(([position, why]): LeftOut => ({ file: path.posix.join(base, files[position]), why }))
   for (const line of leftOutLines([...leftOut, ...refused])) tell(line)
 
   if (cutOff.length > 0) tell(cutOffLine(cutOff.map((position) => path.posix.join(base, files[position]))))
 
-  const all = { images, labels }
+  const all = { images, labels, ...(rows && { rows }) }
   const isRead = (position: number) => !unreadable.has(position)
   const kept = [...files.keys()].filter(isRead)
   const readable = unreadable.size === 0 ? all : imagesAt(all, kept)

@@ -1,6 +1,14 @@
-import { datasetFormats, type FormatName, formatNames, speeches } from '../../engine/index.ts'
+import { datasetFormats, type FormatName, formatNames, messageOf, photoNetwork, speeches } from '../../engine/index.ts'
 import type { DatasetStatus, DatasetStatuses } from '../../form/index.ts'
-import { type DatasetProgress, findFileDataset, findUsualSource, prepareDataset } from '../datasets/index.ts'
+import {
+  type DatasetProgress,
+  findFileDataset,
+  findUsualSource,
+  hasPhotoNetwork,
+  PHOTO_NETWORK,
+  prepareDataset,
+  preparePhotoNetwork,
+} from '../datasets/index.ts'
 import { shownCommand } from '../paths.ts'
 
 const stageTexts: Record<DatasetProgress['stage'], string> = {
@@ -11,20 +19,29 @@ const stageTexts: Record<DatasetProgress['stage'], string> = {
   store: 'storing',
 }
 
+/** What a server can prepare. The photo network lies among the data sets, and pages follow it like one. */
+type Preparable = FormatName | typeof PHOTO_NETWORK
+
 const shapes10: DatasetStatus = { title: 'Shapes-10', state: 'ready', fraction: 1, message: 'Built in; nothing to download.' }
 
 /** Knows which data sets are prepared, and prepares missing ones in the background. */
 export class DatasetBoard {
   /** Progress or failure of data sets that are not ready yet. */
-  private readonly notes = new Map<FormatName, DatasetStatus>()
+  private readonly notes = new Map<Preparable, DatasetStatus>()
   private readonly aborting = new AbortController()
   private readonly running = new Set<Promise<unknown>>()
 
-  constructor(private readonly root: string) {}
+  /** @param photos whether pages are offered the photo network */
+  constructor(
+    private readonly root: string,
+    private readonly photos = false,
+  ) {}
 
   /** Checks the folder each time, because `lab datasets` may have prepared a data set in the meantime. */
   async statuses(): Promise<DatasetStatuses> {
-    const entries = await Promise.all(formatNames.map(async (name) => [name, await this.statusOf(name)] as const))
+    const entries = await Promise.all(
+      ([...formatNames, PHOTO_NETWORK] as const).map(async (name) => [name, await this.statusOf(name)] as const),
+    )
     return { shapes10, speeches: await this.statusOfSpeeches(), ...Object.fromEntries(entries) }
   }
 
@@ -41,12 +58,17 @@ export class DatasetBoard {
     }
   }
 
-  private async statusOf(name: FormatName): Promise<DatasetStatus> {
-    const { title } = datasetFormats[name]
+  async statusOf(name: Preparable): Promise<DatasetStatus> {
+    const { title } = name === PHOTO_NETWORK ? photoNetwork : datasetFormats[name]
+    if (name === PHOTO_NETWORK && !this.photos)
+      return { title, state: 'unavailable', fraction: 0, message: 'The lab was started without it.' }
     const note = this.notes.get(name)
     if (note?.state === 'preparing') return note
-    const ready = await findFileDataset(this.root, name)
-    if (ready) return { title, state: 'ready', fraction: 1, message: `From ${ready.manifest.source}.` }
+    const source =
+      name === PHOTO_NETWORK
+        ? (await hasPhotoNetwork(this.root)) && photoNetwork.page
+        : (await findFileDataset(this.root, name))?.manifest.source
+    if (source) return { title, state: 'ready', fraction: 1, message: `From ${source}.` }
     return note ?? { title, state: 'unavailable', fraction: 0, message: `Not prepared; run: ${shownCommand} datasets ${name}` }
   }
 
@@ -54,14 +76,28 @@ export class DatasetBoard {
    * Prepares a data set if it is missing. Never rejects: an error becomes the data set's status.
    * @param onProgress reports progress to the terminal as well
    */
-  async prepare(name: FormatName, onProgress?: (progress: DatasetProgress) => void): Promise<DatasetStatus> {
+  async prepare(name: Preparable, onProgress?: (progress: DatasetProgress) => void): Promise<DatasetStatus> {
     const present = await this.statusOf(name)
     if (present.state !== 'unavailable') return present
-    const work = this.prepareMissing(name, onProgress)
+    const work = name === PHOTO_NETWORK ? this.preparePhotos(onProgress) : this.prepareMissing(name, onProgress)
     this.running.add(work)
     await work
     this.running.delete(work)
     return this.statusOf(name)
+  }
+
+  private async preparePhotos(tell?: (progress: DatasetProgress) => void): Promise<void> {
+    const { title } = photoNetwork
+    const note = (status: Omit<DatasetStatus, 'title'>) => this.notes.set(PHOTO_NETWORK, { title, ...status })
+    const onProgress = (progress: DatasetProgress) => {
+      tell?.(progress)
+      note(underWay(title, progress, true))
+    }
+    note({ state: 'preparing', fraction: 0, message: `${title}: ${stageTexts.download}.` })
+    await preparePhotoNetwork({ root: this.root, signal: this.aborting.signal, onProgress }).then(
+      () => this.notes.delete(PHOTO_NETWORK),
+      (error) => note({ state: 'unavailable', fraction: 0, message: messageOf(error) }),
+    )
   }
 
   private async prepareMissing(name: FormatName, onProgress?: (progress: DatasetProgress) => void): Promise<void> {
@@ -79,12 +115,7 @@ export class DatasetBoard {
         signal: this.aborting.signal,
         onProgress: (progress) => {
           onProgress?.(progress)
-          const detail = progress.detail ? ` (${progress.detail})` : ''
-          note({
-            state: 'preparing',
-            fraction: overall(progress, downloading),
-            message: `${title}: ${stageTexts[progress.stage]}${detail}.`,
-          })
+          note(underWay(title, progress, downloading))
         },
       })
       this.notes.delete(name)
@@ -102,6 +133,11 @@ export class DatasetBoard {
     this.aborting.abort()
     await Promise.all(this.running)
   }
+}
+
+function underWay(title: string, progress: DatasetProgress, downloading: boolean): Omit<DatasetStatus, 'title'> {
+  const detail = progress.detail ? ` (${progress.detail})` : ''
+  return { state: 'preparing', fraction: overall(progress, downloading), message: `${title}: ${stageTexts[progress.stage]}${detail}.` }
 }
 
 /** Progress over all stages, weighted by the time that they typically take. A download takes longer than everything else. */

@@ -5,7 +5,7 @@
  * inline styles. `ws:` and `wss:` allow a PeerServer on another host, which a page's address can name. Chromium now and then loads images that are
  * `data:` links a second time as connections; nothing leaves the page with them.
  */
-export const contentPolicy = [
+const contentPolicy = [
   "default-src 'none'",
   "script-src 'self' 'wasm-unsafe-eval'",
   "worker-src 'self'",
@@ -17,6 +17,12 @@ export const contentPolicy = [
   "form-action 'none'",
 ].join('; ')
 
+/** Pages on a static host may also get the photo network from Hugging Face, which sends downloads on to other hosts of its own. */
+export const staticPolicy = contentPolicy.replace(
+  "connect-src 'self'",
+  '$& https://huggingface.co https://*.huggingface.co https://*.hf.co',
+)
+
 /** Headers of every response. `frame-ancestors` is only here, because browsers ignore it in a page's `<meta>` element. */
 export const securityHeaders = {
   'Content-Security-Policy': `${contentPolicy}; frame-ancestors 'none'`,
@@ -24,3 +30,5 @@ export const securityHeaders = {
   'Referrer-Policy': 'no-referrer',
   'X-Content-Type-Options': 'nosniff',
 }
+
+export const staticHeaders = { ...securityHeaders, 'Content-Security-Policy': `${staticPolicy}; frame-ancestors 'none'` }

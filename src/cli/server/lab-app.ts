@@ -3,9 +3,10 @@ import { isIP } from 'node:net'
 import path from 'node:path'
 import express, { type ErrorRequestHandler, type Express, Router } from 'express'
 import compressedStatic from 'express-static-gzip'
-import { FOLLOWED_SWEEP } from '../../cluster/index.ts'
-import { speeches } from '../../engine/index.ts'
+import { FOLLOWED_SWEEP, NOT_YET } from '../../cluster/index.ts'
+import { photoNetwork, speeches } from '../../engine/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
+import { PHOTO_NETWORK } from '../datasets/index.ts'
 import { ownDatasetsFolder } from '../paths.ts'
 import { DatasetBoard } from './dataset-board.ts'
 import { securityHeaders } from './headers.ts'
@@ -29,13 +30,15 @@ export interface LabAppOptions {
   allow?: readonly string[]
   /** folder of a sweep whose results `sweep.html` shows */
   sweep?: string
+  /** whether pages are offered the photo network, once it is in the folder of data sets; default: no */
+  photos?: boolean
 }
 
 /** Everything that the lab serves on one HTTP server: signalling, data sets and their status, and the built pages. */
-export function createLabApp(server: Server, { datasets, built, settings = () => ({}), allow = [], sweep }: LabAppOptions): LabApp {
+export function createLabApp(server: Server, { datasets, built, settings = () => ({}), allow = [], sweep, photos }: LabAppOptions): LabApp {
   const app = express()
   app.disable('x-powered-by')
-  const board = new DatasetBoard(datasets)
+  const board = new DatasetBoard(datasets, photos)
   app.use((request, response, next) => {
     const refusal = refusalOf(request, allow)
     if (refusal !== null) return void response.status(403).type('text').send(refusal)
@@ -118,6 +121,11 @@ function datasetRoutes(root: string, board: DatasetBoard): Router {
   const router = Router()
   router.get('/api/datasets', async (_request, response) => {
     response.set('Cache-Control', 'no-store').json(await board.statuses())
+  })
+  router.get(`/datasets/${photoNetwork.packed.path}`, async (_request, response, next) => {
+    const { state, message } = await board.statusOf(PHOTO_NETWORK)
+    if (state === 'ready') next()
+    else response.status(NOT_YET).set('Cache-Control', 'no-store').type('text').send(message)
   })
   // `no-store`, because the browser's cache would let only one tab at a time read a file.
   const setHeaders = (response: ServerResponse) => response.setHeader('Cache-Control', 'no-store')

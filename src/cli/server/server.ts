@@ -35,6 +35,8 @@ export interface ServerOptions {
   allow?: readonly string[]
   /** folder of a sweep whose results `sweep.html` shows */
   sweep?: string
+  /** whether pages are offered the photo network, once it is in the folder of data sets; default: no */
+  photos?: boolean
   /** secret of rooms whose address contains none; default: a new one */
   roomSecret?: string
 }
@@ -66,7 +68,7 @@ class ServerError extends Error {
  */
 export async function startServer(options: ServerOptions = {}): Promise<LabServer> {
   const { port = 0, extraPorts = 0, host = '127.0.0.1', datasets = datasetsFolder, built = builtLabFolder, certificate } = options
-  const { ice, publicHost, relay, allow, sweep, roomSecret = newRoomSecret() } = options
+  const { ice, publicHost, relay, allow, sweep, photos, roomSecret = newRoomSecret() } = options
   const server = createServer()
   const both = certificate ? acceptBoth(server, certificate, relay?.port) : null
   const door = both?.door ?? server
@@ -78,7 +80,7 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
-  const lab = createLabApp(server, { datasets, built, settings, allow, sweep })
+  const lab = createLabApp(server, { datasets, built, settings, allow, sweep, photos })
   server.on('request', lab.app)
   server.on('upgrade', (request, socket) => {
     if (!request.url?.startsWith(PEER_PATH)) socket.destroy()

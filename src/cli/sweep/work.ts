@@ -15,7 +15,7 @@ import {
   mostPlayers,
   type RunConfig,
 } from '../../engine/index.ts'
-import { ensureDataset } from '../datasets/index.ts'
+import { ensureDataset, ensurePhotoNetwork, PHOTO_NETWORK } from '../datasets/index.ts'
 import { savedIn } from '../interrupted-run.ts'
 import { ResultsError, recordRun, summaryIn } from '../results.ts'
 import { startThread } from '../threads/index.ts'
@@ -72,7 +72,7 @@ export async function work(options: WorkOptions): Promise<void> {
   const renewing = renewRegularly(queue, running, over.signal).catch(fail)
   const datasets = new Map<string, Promise<unknown>>()
   const prepare = (name: string) => {
-    const preparing = datasets.get(name) ?? ensureDataset(name, { signal })
+    const preparing = datasets.get(name) ?? (name === PHOTO_NETWORK ? ensurePhotoNetwork({ signal }) : ensureDataset(name, { signal }))
     datasets.set(name, preparing)
     // After a failure, the next run tries again.
     preparing.catch(() => datasets.delete(name))
@@ -155,12 +155,13 @@ async function carryOut(
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
   const hasTables = config.dataset === 'own-table'
   if (config.dataset !== 'shapes10' && !hasTables) await prepare(config.dataset)
+  if (config.startFrom === 'photos') await prepare(PHOTO_NETWORK)
   const rows = () => {
     // The queue may still have runs from before a file was changed.
     if (tables?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other tables than those of the sweep')
     return tables.rowsFor(config)
   }
-  progress.threads = Math.min(threads, mostThreads(choice, config.workers))
+  progress.threads = Math.min(threads, mostThreads(choice, config))
   const outcome = await outcomeOf(signal, () =>
     recordRun({ folder, from: saved && { folder, saved }, progress: quiet, signal }, (recorder) =>
       simulateInThreads({

@@ -26,7 +26,7 @@ interface TabRun {
 /** Opens `config.workers` tabs in a new room, and trains. @throws TabRunError; the signal's reason if it fires before training */
 export async function runInTabs(config: RunConfig, progress: RunProgress, recorder: RunRecorder): Promise<TabRun> {
   const { signal } = recorder
-  const server = await startServer()
+  const server = await startServer({ photos: config.startFrom === 'photos' })
   try {
     // After Ctrl-C the browser stays open, so that the results so far can be read.
     const browser = await launchChromium({ outlivesSignals: true })

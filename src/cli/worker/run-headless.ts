@@ -22,7 +22,7 @@ class HeadlessRunError extends Error {
  * @throws HeadlessRunError; the signal's reason if it fires before training
  */
 export async function runHeadless(config: RunConfig, progress: RunProgress, recorder: RunRecorder): Promise<RecordedRun> {
-  const server = await startServer()
+  const server = await startServer({ photos: config.startFrom === 'photos' })
   const broken = new AbortController()
   const invitation = await readInvitation(server.url, () => {}, recorder.signal)
   const workers = startWorkers({

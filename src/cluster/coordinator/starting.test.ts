@@ -37,6 +37,7 @@ describe('starting', () => {
         pictures: [],
         passages: null,
         largePicturesSeconds: null,
+        photos: 'missing',
         row: null,
         model: null,
         headless: false,

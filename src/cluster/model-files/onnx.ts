@@ -12,12 +12,18 @@ const NEVER = -1e9
 /**
  * Writes a model as an ONNX file for onnxruntime and other programs. The input `pixels` is [pictures, channels, height, width], with red, green and
  * blue from 0 to 1. The output `probabilities` is [pictures, classes]. The metadata contains the names of the classes.
+ * @throws LabError `model` for a model of rows
  */
 export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   if (trained.layout)
     throw new LabError(
       'model',
       'the model of a table cannot be written as ONNX, because such a file could not read its cells; use the web page (--html) or lab predict',
+    )
+  if (trained.rowsFrom)
+    throw new LabError(
+      'model',
+      'this model needs the photo network, which the lab cannot write as ONNX; use the web page (--html) or lab predict',
     )
   const { classNames, mean, std } = trained
   const model = modelOf(trained)

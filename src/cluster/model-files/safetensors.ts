@@ -12,6 +12,7 @@ import {
   LabError,
   modelNames,
   modelOf,
+  photoNetwork,
   readLayout,
   splitNames,
   type TrainedModel,
@@ -29,6 +30,7 @@ const QUOTED_VERSION = '2'
 
 const numbers = z.string().transform((text) => text.split(',').map(Number))
 const namesSchema = z.array(z.string().min(1)).min(1).max(256)
+const rowsFromSchema = z.literal(photoNetwork.name).optional()
 const metadataSchema = z
   .object({
     version: z.literal(QUOTED_VERSION).optional(),
@@ -38,6 +40,7 @@ const metadataSchema = z
       .transform(() => true)
       .optional(),
     kind: z.enum(['text', 'rows']).optional(),
+    rowsFrom: rowsFromSchema,
     table: z
       .string()
       .refine((json) => readLayout(json) !== null)
@@ -50,12 +53,19 @@ const metadataSchema = z
   .transform(({ version, classNames, ...others }) => ({ ...others, classNames: version ? splitNames(classNames) : classNames.split(',') }))
   .pipe(
     z
-      .object({ model: z.enum(modelNames), whitening: z.boolean().optional(), classNames: namesSchema, table: z.string().optional() })
+      .object({
+        model: z.enum(modelNames),
+        whitening: z.boolean().optional(),
+        classNames: namesSchema,
+        table: z.string().optional(),
+        rowsFrom: rowsFromSchema,
+      })
       .and(imagesSchema),
   )
   .transform(({ table, ...others }) =>
     table ? { ...others, ...imagesOf({ dataset: 'own-table', classNames: [], pictureSize: 32, table }) } : others,
   )
+  .refine(({ rowsFrom, kind, imageShape }) => !rowsFrom || (kind === 'rows' && String(imageShape) === `1,${photoNetwork.width},1`))
   // A model of pictures has to choose, but one of text may have learned from a single author.
   .refine(({ model, classNames }) => classNames.length > 1 || isTextModel(model))
 
@@ -66,7 +76,7 @@ const headerSchema = z.record(
 
 /** Writes a model to a file, with metadata that describes how to use it. `half` rounds the values to 16 bits, for half the size. */
 export function writeSafetensors(trained: TrainedModel, half = false): Uint8Array<ArrayBuffer> {
-  const { model, whitening, kind, layout, classNames, weights, imageShape, mean, std } = trained
+  const { model, whitening, kind, layout, rowsFrom, classNames, weights, imageShape, mean, std } = trained
   const bytesEach = half ? 2 : 4
   const names = joinNames(classNames, ',')
   const version = names === classNames.join(',') ? {} : { version: QUOTED_VERSION }
@@ -77,6 +87,7 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
       model,
       ...(whitening && { whitening: 'true' }),
       ...(kind === 'rows' && { kind }),
+      ...(rowsFrom && { rowsFrom }),
       ...(layout && { table: JSON.stringify(layout) }),
       classNames: names,
       imageShape: `${imageShape}`,

@@ -16,9 +16,12 @@ import {
 } from '../../engine/index.ts'
 import { DirectLinks, Ledger, type PeerId, type Transport } from '../../p2p/index.ts'
 import { memoryLine } from '../limits/index.ts'
+import { fetchPhotoNetwork } from '../photos/fetch-network.ts'
+import { type OpenLooks, withRows } from '../photos/photo-rows.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training } from '../run-worker.ts'
 import { allSaved, createSimulation, type SimulatedWorkerState } from '../simulation.ts'
 import { createThreadedSimulation, mostThreads, startBatchHelpers } from '../threads/index.ts'
+import { lookInThreads, MOST_LOOKING } from '../threads/look-in-threads.ts'
 import { lossyTransport, noTrouble, stragglingBackend } from '../trouble.ts'
 import type { Platform } from './platform.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
@@ -235,14 +238,14 @@ export class TrainingWorker {
       if (!stored || stored.isPausedByUser) shared.onPaused?.(step)
     }
     const options = { ...shared, onPaused, saved, ownPictures, signal: place.stopping.signal }
-    const cores = await this.platform.takeCores(Math.min(this.mostThreads, mostThreads(choice, config.workers)))
+    const cores = await this.platform.takeCores(Math.min(this.mostThreads, mostThreads(choice, config)))
     const threads = Math.max(1, cores.count)
     try {
       if (!isOnGpu(choice.name)) await memoryLine(config, threads, this.platform.memory)
       const simulation =
         threads > 1
           ? await createThreadedSimulation({ ...options, choice, threads, startThread: this.platform.threadsIn(datasetsUrl) })
-          : await createSimulation(options)
+          : await createSimulation({ ...options, openLooks: this.looksFrom(datasetsUrl) })
       if (shelf)
         stored = new StoredSimulation(simulation, { run: id, config }, shelf, {
           onStored: (step) => this.post({ type: 'stored', run: id, step }),
@@ -291,7 +294,7 @@ export class TrainingWorker {
       },
     }
     const from = joins ? await this.states.find(run, worker) : command.restored ? await place.restored : null
-    const runWorker = await createRunWorker({
+    const options: RunWorkerOptions = {
       ...shared,
       worker,
       ownPictures: command.ownPictures,
@@ -312,7 +315,9 @@ export class TrainingWorker {
       transport: lossyTransport(transport, () => this.trouble),
       renewRoster: (message) => this.post({ type: 'renewRoster', run: shared.run, message }),
       onStalled: (stall) => this.post({ type: 'stalled', run: shared.run, stall }),
-    })
+    }
+    const looking = { openLooks: this.looksFrom(command.datasetsUrl), signal: place.stopping.signal }
+    const runWorker = await withRows(looking, (rowsOf) => createRunWorker({ ...options, rowsOf }))
     place.changeRoster = (roster, message) => runWorker.changeRoster(roster, message)
     place.save = async () => [await runWorker.save()]
     // The ports have arrived once all workers are ready.
@@ -347,6 +352,27 @@ export class TrainingWorker {
         helpers.end()
         cores.giveBack()
       },
+    }
+  }
+
+  /** Opens the photo network on the cores that other tabs leave to this one. */
+  private looksFrom(datasetsUrl: string): OpenLooks {
+    return async () => {
+      const packed = await fetchPhotoNetwork(datasetsUrl)
+      // Only devices with little memory say how much they have.
+      const cores = await this.platform.takeCores(Math.min(this.mostThreads, this.platform.memory ? 2 : MOST_LOOKING))
+      const open = lookInThreads(async () => packed, cores.count, this.platform.threadsIn(datasetsUrl))
+      const { looks, end } = await open().catch((error) => {
+        cores.giveBack()
+        throw error
+      })
+      return {
+        looks,
+        end() {
+          end()
+          cores.giveBack()
+        },
+      }
     }
   }
 

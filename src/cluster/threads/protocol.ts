@@ -4,7 +4,7 @@ import type { TrainingFacts } from '../run-worker.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
 import type { SimulatedTime } from '../whole-run.ts'
 
-/** Commands to a thread. It computes either some of a simulation's workers or parts of a worker's batches, never both. */
+/** Commands to a thread. It computes only one of these: some of a simulation's workers, parts of a worker's batches, or the rows of pictures. */
 export type ThreadCommand =
   | {
       type: 'prepare'
@@ -21,6 +21,8 @@ export type ThreadCommand =
   | { type: 'run' }
   /** From now on, `helpWithBatches` uses the port, with this backend. */
   | { type: 'help'; backend: BackendChoice['name'] }
+  /** From now on, `answerPictures` uses the port, with this photo network. */
+  | { type: 'look'; packed: Uint8Array }
   /** As in Simulation. The answer is `limited`, at once. */
   | { type: 'runUntil'; step: number | null }
   | { type: 'restore'; worker: SimulatedWorkerState }

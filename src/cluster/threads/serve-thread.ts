@@ -4,7 +4,9 @@
  */
 
 import { helpWithBatches, LabError, type MetricEvent, type OpenDataset, openBackend } from '../../engine/index.ts'
+import type { OpenLooks } from '../photos/photo-rows.ts'
 import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation.ts'
+import { answerPictures } from './look-in-threads.ts'
 import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 
 /** Events are collected for this long, because their receiver shares the processor with the workers. */
@@ -12,8 +14,8 @@ const BATCH_MS = 100
 
 type PrepareCommand = Extract<ThreadCommand, { type: 'prepare' }>
 
-export function serveThread(port: MessagePort, openDataset: OpenDataset): void {
-  const server = new ThreadServer(port, openDataset)
+export function serveThread(port: MessagePort, openDataset: OpenDataset, openLooks?: OpenLooks): void {
+  const server = new ThreadServer(port, openDataset, openLooks)
   port.onmessage = ({ data }: MessageEvent<ThreadCommand>) => server.take(data)
 }
 
@@ -28,6 +30,7 @@ class ThreadServer {
   constructor(
     private readonly port: MessagePort,
     private readonly openDataset: OpenDataset,
+    private readonly openLooks?: OpenLooks,
   ) {}
 
   /** Reports what fails in the run. A command that makes no sense is a fault of the lab, which ends the thread. */
@@ -53,6 +56,8 @@ class ThreadServer {
         return this.onRestored(command.worker)
       case 'help':
         return helpWithBatches(this.port, command.backend)
+      case 'look':
+        return answerPictures(this.port, command.packed)
       case 'stop':
         return this.simulation?.stop()
       default:
@@ -66,6 +71,7 @@ class ThreadServer {
       saved: restored ? (rank) => this.askForWorker(rank) : undefined,
       backend: await openBackend(choice),
       openDataset: this.openDataset,
+      openLooks: this.openLooks,
       onEvent: (event) => {
         this.batch.push(event)
         if (performance.now() - this.postedAtMs >= BATCH_MS) this.postBatch()

@@ -1,6 +1,6 @@
 /* A simulation that uses all cores of a processor: its workers are spread over several threads. */
 
-import { type BackendChoice, isOnGpu } from '../../engine/index.ts'
+import { type BackendChoice, isOnGpu, type RunConfig } from '../../engine/index.ts'
 import type { TrainingFacts } from '../run-worker.ts'
 import { type SimulatedWorkerState, type Simulation, type SimulationOptions, savedWorker } from '../simulation.ts'
 import { type SimulatedTime, type SimulationResult, type WholeRunOptions, wholeRun } from '../whole-run.ts'
@@ -8,7 +8,7 @@ import { mergedCounts, refuseMissingClass } from '../worker-data.ts'
 import type { ThreadCommand } from './protocol.ts'
 import { type StartThread, ThreadLink, type ThreadListener } from './thread-link.ts'
 
-export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'openDataset' | 'ports'> {
+export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'openDataset' | 'openLooks' | 'ports'> {
   /** The backend that each thread opens for itself. */
   choice: BackendChoice
   /** Number of threads, from 1 to config.workers. */
@@ -16,8 +16,12 @@ export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'back
   startThread: StartThread
 }
 
-/** Returns the largest useful number of threads. A single one keeps a graphics device busy. */
-export const mostThreads = ({ name }: BackendChoice, workers: number): number => (isOnGpu(name) ? 1 : workers)
+/**
+ * Returns the largest useful number of threads. A single one keeps a graphics device busy. Behind the photo network there is little to train, and
+ * each thread would look at all test images.
+ */
+export const mostThreads = ({ name }: BackendChoice, { workers, startFrom }: Pick<RunConfig, 'workers' | 'startFrom'>): number =>
+  isOnGpu(name) || startFrom === 'photos' ? 1 : workers
 
 /**
  * Runs a simulation like `simulate`, with the workers spread over threads. Summary, bytes and bits are the same for any number of threads.

@@ -1,3 +1,4 @@
+import { photoNetwork } from '../photos/network.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { ImageFormat } from './dataset.ts'
 import { classNamesOf, readLayout, type TableLayout, widthOf } from './layout.ts'
@@ -9,20 +10,23 @@ import { shapes10 } from './shapes10.ts'
 import { speeches } from './speeches.ts'
 
 /** The settings that decide what images a run has. */
-export type ImagesChoice = Pick<RunConfig, 'dataset' | 'classNames' | 'pictureSize'> & Partial<Pick<RunConfig, 'table'>>
+export type ImagesChoice = Pick<RunConfig, 'dataset' | 'classNames' | 'pictureSize'> & Partial<Pick<RunConfig, 'table' | 'startFrom'>>
 
 /** What a run's model learns from and tells apart. */
 export interface ImagesOfRun extends ImageFormat {
   classNames: string[]
   /** how the cells of a table become rows; absent for other data */
   layout?: TableLayout
+  /** the published network that turns pictures into rows; absent for other data */
+  rowsFrom?: typeof photoNetwork.name
 }
 
 /** Whether a run's model learns from rows of numbers. */
-export const hasRows = ({ dataset }: { dataset?: unknown; startFrom?: unknown }): boolean => dataset === 'own-table'
+export const hasRows = ({ dataset, startFrom }: { dataset?: unknown; startFrom?: unknown }): boolean =>
+  dataset === 'own-table' || startFrom === 'photos'
 
 /** Returns what is known about a run's images before its data set is opened. */
-export function imagesOf({ dataset, classNames, pictureSize, table }: ImagesChoice): ImagesOfRun {
+export function imagesOf({ dataset, classNames, pictureSize, table, startFrom }: ImagesChoice): ImagesOfRun {
   if (dataset === 'own-table') return rowsOf(readLayout(table))
   const known = {
     ...datasetFormats,
@@ -32,9 +36,13 @@ export function imagesOf({ dataset, classNames, pictureSize, table }: ImagesChoi
     // In a room, nobody says who has written a text, so all texts are one class.
     'own-texts': { ...textFormat, classNames: classNames.length > 0 ? classNames : ['own texts'] },
   }[dataset]
+  if (startFrom === 'photos') return { ...rowFormat(photoNetwork.width), classNames: known.classNames, rowsFrom: photoNetwork.name }
   const { kind, imageShape, mean, std } = known
   return { classNames: known.classNames, ...(kind && { kind }), imageShape, mean, std }
 }
+
+/** Returns what workers load and pages show. That differs from `imagesOf` only where the photo network turns these pictures into rows. */
+export const shownImagesOf = (choice: ImagesChoice): ImagesOfRun => imagesOf({ ...choice, startFrom: 'scratch' })
 
 /** Until the workers have agreed on their tables, the smallest one stands in for them. */
 const rowsOf = (layout: TableLayout | null): ImagesOfRun =>

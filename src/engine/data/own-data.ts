@@ -5,7 +5,7 @@ import { randomStream, shuffle } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { imagesAt } from '../trainer/insight.ts'
 import { imageBytes, recordsIn } from './dataset.ts'
-import { type ImagesChoice, imagesOf } from './images-of-run.ts'
+import { type ImagesChoice, shownImagesOf } from './images-of-run.ts'
 import { partitionByOwner } from './owners.ts'
 import { partition } from './partition.ts'
 import type { LabeledImages } from './shard.ts'
@@ -19,7 +19,7 @@ const SET_ASIDE = 1 / 5
 
 /** What a run expects of the data that workers bring. A passage of text is an image, as in passages.ts. */
 function expectedOf(config: ImagesChoice) {
-  const { classNames, kind, imageShape } = imagesOf(config)
+  const { classNames, kind, imageShape } = shownImagesOf(config)
   return {
     classes: classNames.length,
     hasText: kind === 'text',
@@ -76,7 +76,7 @@ export function splitOwnPictures(
   const isAside = setAside(labels, config, rank)
   const split = (aside: boolean) =>
     imagesAt(
-      { images, labels },
+      { ...pictures, images, labels },
       [...labels.keys()].filter((position) => isAside.has(position) === aside),
     )
   return { shard: split(false), test: split(true) }

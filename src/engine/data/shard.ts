@@ -10,6 +10,8 @@ import { datasetFormats, isFormatName } from './sets/index.ts'
 export interface LabeledImages {
   images: Uint8Array
   labels: Uint8Array
+  /** what the photo network has made of own pictures, if it has seen them already */
+  rows?: Uint8Array
 }
 
 export interface PartitionChoice {

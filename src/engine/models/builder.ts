@@ -99,8 +99,8 @@ export class ModelBuilder {
   }
 
   /** Normalization over the last axis, with scale and bias for each position on it. */
-  layerNorm(name: string, x: Wire): Wire {
-    return this.node(name, { op: 'layer-norm', epsilon: EPSILON, ...this.affine(name, this.width(x)) }, [x], this.shapeOf(x))
+  layerNorm(name: string, x: Wire, epsilon = EPSILON): Wire {
+    return this.node(name, { op: 'layer-norm', epsilon, ...this.affine(name, this.width(x)) }, [x], this.shapeOf(x))
   }
 
   relu(name: string, x: Wire): Wire {

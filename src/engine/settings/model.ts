@@ -6,7 +6,7 @@ import { isTextModel } from '../models/gpt.ts'
 import { type ModelExtras, type ModelName, modelNames, textModelNames } from '../models/index.ts'
 import { rowModelNames } from '../models/rows.ts'
 import { isText } from '../text-runs.ts'
-import { type Setting, unlessImages } from './setting.ts'
+import { type Issue, type Setting, unlessImages } from './setting.ts'
 
 /* Which network a run trains, and from where it starts. */
 
@@ -28,7 +28,7 @@ export function withUsualModel(settings: unknown): unknown {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) return settings
   return (settings as { model?: unknown }).model === undefined ? { ...settings, model: modelsFor(settings)[0] } : settings
 }
-const startNames = ['cifar10', 'scratch'] as const
+const startNames = ['cifar10', 'scratch', 'photos'] as const
 
 /** Models that are also available trained on CIFAR-10. */
 const trainedModels: readonly string[] = ['cnn']
@@ -43,6 +43,13 @@ interface StartChoice {
 /** Whether there is a trained model to start from. */
 export const hasTrainedStart = ({ dataset, model, pictureSize, whitening }: StartChoice): boolean =>
   dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && !whitening
+
+function wrongForPhotos({ dataset, shift, whitening }: StartChoice & { shift: string }): string | Issue[] | null {
+  if (isText(dataset) || hasRows({ dataset })) return `allowed with ${dataset}: scratch; the photo network looks at pictures`
+  if (whitening) return [{ field: 'whitening', message: 'allowed with the photo network: false; its rows have no pixels to whiten' }]
+  if (dataset !== 'own' || shift === 'none') return null
+  return [{ field: 'shift', message: 'allowed with own pictures and the photo network: none; it sees them before they are divided' }]
+}
 
 /** What a run asks of its network beside the network's own layers. */
 export function extrasOf(run: {
@@ -104,10 +111,11 @@ export const model = {
       .enum(startNames)
       .optional()
       .describe(
-        'Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors',
+        'Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. photos, for any images: a published network (DINOv2) turns each one into a row of numbers, from which a small model learns',
       ),
     group: 'Data',
     whyIdle: (chosen) =>
+      chosen('startFrom') === 'photos' ||
       hasTrainedStart({
         dataset: chosen('dataset'),
         model: chosen('model'),
@@ -115,11 +123,13 @@ export const model = {
         whitening: chosen('whitening') === 'true',
       })
         ? null
-        : 'a trained model is there for own pictures only, with --model cnn, --picture-size 32 and without --whitening; allowed: scratch',
+        : 'a trained model is there for own pictures only, with --model cnn, --picture-size 32 and without --whitening; allowed: scratch, photos',
     idleValues: ['scratch'],
-    wrong: (run: StartChoice & { startFrom?: string }) =>
-      run.startFrom !== 'cifar10' || hasTrainedStart(run)
+    wrong: (run: StartChoice & { startFrom?: string; shift: string }) => {
+      if (run.startFrom === 'photos') return wrongForPhotos(run)
+      return run.startFrom !== 'cifar10' || hasTrainedStart(run)
         ? null
-        : `allowed: scratch; cifar10 is for own pictures of ${pictureSizes[0]} x ${pictureSizes[0]} pixels with the model ${trainedModels.join(', ')}`,
+        : `allowed: scratch, photos; cifar10 is for own pictures of ${pictureSizes[0]} x ${pictureSizes[0]} pixels with the model ${trainedModels.join(', ')}`
+    },
   },
 } satisfies Record<string, Setting>

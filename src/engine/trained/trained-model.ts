@@ -1,8 +1,9 @@
-import { pictureSizes } from '../data/dataset.ts'
+import { type ImageShape, pictureSizes } from '../data/dataset.ts'
 import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
 import { predictsNumber, type TableLayout } from '../data/layout.ts'
 import { LabError, shortened } from '../errors.ts'
 import { buildModel, initialParameters, isTextModel, type Model, type Parameter, type StateSlot } from '../models/index.ts'
+import { photoNetwork } from '../photos/network.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { Snapshot } from '../trainer/worker-state.ts'
 
@@ -21,6 +22,10 @@ export const modelOf = ({ model, imageShape, classNames, whitening, layout }: Om
     { imageShape, classes: classNames.length },
     { ...(predictsNumber(layout) && { number: true }), ...(whitening && { whitening }) },
   )
+
+/** The shape in which a model should be shown pictures. */
+export const pictureShapeOf = ({ rowsFrom, imageShape }: TrainedModel): ImageShape =>
+  rowsFrom ? photoNetwork.input.imageShape : imageShape
 
 export interface Tensor {
   name: string
@@ -65,7 +70,12 @@ function otherSize({ imageShape: [height, width, channels] }: TrainedModel, { da
  * @throws LabError `model` if the images have another shape
  */
 export function startingFrom(trained: TrainedModel, config: RunConfig): Snapshot {
-  const { imageShape, classNames, layout } = imagesOf(config)
+  const { imageShape, classNames, layout, rowsFrom } = imagesOf(config)
+  if (rowsFrom !== trained.rowsFrom)
+    throw new LabError(
+      'model',
+      `startFrom: got ${config.startFrom}, but the trained model has learned ${trained.rowsFrom ? 'behind the photo network; allowed: photos' : 'without the photo network; allowed: scratch'}`,
+    )
   if (inputsOf(layout) !== inputsOf(trained.layout))
     throw new LabError(
       'model',

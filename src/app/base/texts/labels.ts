@@ -43,6 +43,7 @@ const optionLabels: Record<string, string> = {
   'own-table': 'Your own table',
   mlp: 'One hidden layer',
   scratch: 'scratch',
+  photos: 'the photo network',
   iid: 'even (IID)',
   dirichlet: 'skewed by class (Dirichlet)',
   'dirichlet-uneven': 'skewed, shards of uneven size',

@@ -1,7 +1,7 @@
+import { countedIn, hasClients, shownImagesOf } from '../../../engine/index.ts'
 import './predictions.css'
 import { Group, NativeSelect } from '@mantine/core'
 import { useMemo, useState } from 'react'
-import { countedIn, hasClients, imagesOf } from '../../../engine/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/index.ts'
@@ -37,7 +37,7 @@ export function Predictions() {
   const about = {
     name: nameOf(rank),
     classes: classNamesOf(run.config, predictions ? Math.sqrt(predictions.confusion.length) : MOST_CLASSES),
-    shape: imagesOf(run.config).imageShape,
+    shape: shownImagesOf(run.config).imageShape,
   }
   const hasPictures = run.config.dataset !== 'own-table'
   // Workers that play clients all have the same model.

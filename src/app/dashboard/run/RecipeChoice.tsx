@@ -1,5 +1,6 @@
-import { hasRows, isText } from '../../../engine/index.ts'
-import { recipeIn, withRecipe } from '../../../form/index.ts'
+import { lookingLine, MOST_LOOKING, picturesToLookAt } from '../../../cluster/index.ts'
+import { asSentence, isOwnData, isText } from '../../../engine/index.ts'
+import { checkDraft, recipeIn, withRecipe } from '../../../form/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { setDraft } from '../../lab/page-actions.ts'
@@ -11,16 +12,28 @@ const words = runTexts.recipe
 /** Sets the network and how it is trained with one click. Once one of these settings has been changed, no recipe is marked. */
 export function RecipeChoice() {
   const draft = useLab((state) => state.draft)
-  if (isText(draft.dataset) || hasRows(draft)) return null
+  if (isText(draft.dataset) || draft.dataset === 'own-table') return null
   return (
-    <div className="field wide row">
-      <Choice
-        label={words.label}
-        options={words.options}
-        value={recipeIn(draft)}
-        onChange={(name) => setDraft(withRecipe(useLab.getState().draft, name))}
-      />
-      <HelpMark label={words.label} help={words.help} />
-    </div>
+    <>
+      <div className="field wide row">
+        <Choice
+          label={words.label}
+          options={words.options}
+          value={recipeIn(draft)}
+          onChange={(name) => setDraft(withRecipe(useLab.getState().draft, name))}
+        />
+        <HelpMark label={words.label} help={words.help} />
+      </div>
+      <LookingTime />
+    </>
   )
+}
+
+/** Says before the start how long the photo network will take. Own pictures have their rows already. */
+function LookingTime() {
+  const draft = useLab((state) => state.draft)
+  const cores = useLab((state) => Math.min(state.cores, MOST_LOOKING))
+  const config = draft.startFrom === 'photos' ? checkDraft(draft).config : null
+  if (!config || isOwnData(config.dataset)) return null
+  return <p className="wide small dim">{asSentence(lookingLine(picturesToLookAt(config), cores))}</p>
 }

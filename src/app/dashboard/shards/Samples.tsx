@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'react'
-import { type ImageShape, imagesOf, isOwnData } from '../../../engine/index.ts'
+import { type ImageShape, isOwnData, shownImagesOf } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { MOST_SAMPLES, type PlannedPartition, sampledShards, samplesFor } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
@@ -51,7 +51,7 @@ export function useSamples({ config, run }: Deal, wanted: boolean): SamplesOfDea
     let isCurrent = true
     const fetchSamples = () =>
       sampledShards(partition).then(
-        (images) => isCurrent && setSamples(linksTo(images, imagesOf(partition).imageShape)),
+        (images) => isCurrent && setSamples(linksTo(images, shownImagesOf(partition).imageShape)),
         // The table says what is missing, and does without images.
         () => isCurrent && setSamples(none),
       )
@@ -71,9 +71,9 @@ export function useOwnSamples(run: string | undefined, config: PlannedPartition 
   const recorded = useLab(({ replay }) => replay?.insight?.pictures)
   const live = useInsight(({ run: of, insight }) => (of === run ? insight.pictures : nobody))
   const pictures = recorded ?? live
-  const key = JSON.stringify(config && imagesOf(config))
+  const key = JSON.stringify(config && shownImagesOf(config))
   return useMemo(() => {
-    const format: ReturnType<typeof imagesOf> | null = JSON.parse(key)
+    const format: ReturnType<typeof shownImagesOf> | null = JSON.parse(key)
     if (!format) return none
     const byRank: Uint8Array[][][] = []
     for (const { rank, own } of pictures.values()) byRank[rank] = byClass(own, format.classNames.length)

@@ -4,6 +4,8 @@ const duration = (seconds: number) =>
   seconds < 90 ? `${Math.ceil(seconds)} ${seconds <= 1 ? 'second' : 'seconds'}` : `${Math.round(seconds / 60)} minutes`
 const listed = (names: readonly string[]) => new Intl.ListFormat('en').format(names)
 
+const some = (tabs: readonly string[]) => (tabs.length > 3 ? `${tabs.length} tabs` : listed(tabs))
+
 /** “Teach it together”: a model of everybody's own pictures. */
 export const teachTexts = {
   title: 'Teach it together',
@@ -105,6 +107,21 @@ export const teachTexts = {
     `${name} has only ${pictures(count)}. With ${enough} or more, the model learns it better.`,
   watch: (fewest: number) => `This tab has fewer than ${fewest} pictures, so it will only watch, and get the model at the end.`,
 
+  photos: {
+    use: 'Start from the photo network',
+    help: 'It has seen millions of photos, so ten of each class are often enough. It looks at yours in this tab. DINOv2 by Meta AI, Apache License 2.0.',
+    loading: (got: number, bytes: number) =>
+      `Getting the photo network, only this once: ${Math.floor(got / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
+    onItsWay: 'The lab is still downloading the photo network, with which models learn from far fewer pictures. You can train without it.',
+    missing: 'This tab lacks the photo network, with which models learn from far fewer pictures.',
+    again: 'Try again',
+    looking: (count: number) => `The photo network has ${pictures(count)} left to look at.`,
+    cancel: 'Cancel',
+    begins: (self: boolean, others: readonly string[]) =>
+      `Training begins when the photo network has seen all pictures in ${some([...(self ? ['this tab'] : []), ...others])}.`,
+    lacking: (names: readonly string[]) =>
+      `The photo network is missing in ${some(names)}, so the model starts from scratch and needs more pictures.`,
+  },
   closely: 'Look closely',
   usualSize: 'The model learns from 32 x 32 pixels of each picture. If things are small in your pictures, let it look closely.',
   closeSize: (seconds: number) =>

@@ -1,10 +1,11 @@
 import { create } from 'zustand'
-import { trainedIn, writePage } from '../../../cluster/index.ts'
+import { fetchPhotoNetwork, trainedIn, writePage } from '../../../cluster/index.ts'
 import { type Insight, type LearningClients, messageOf, type TrainedModel } from '../../../engine/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
 import { noInsight, type RecordedInsight, type TextSample, withInsight, withText } from '../../record/predictions/recorded-insight.ts'
+import { datasetsUrl } from '../own-data/photo-rows.ts'
 import { teachTexts } from '../own-data/teach-texts.ts'
 import { addToLog, useLab } from '../store.ts'
 
@@ -77,7 +78,8 @@ export async function savePage(name: string, trained: TrainedModel): Promise<voi
   try {
     const answer = await fetch(new URL('classifier.html', document.baseURI))
     if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
-    download(`${name}.html`, new Blob([writePage(await answer.text(), trained)]))
+    const network = trained.rowsFrom && (await fetchPhotoNetwork(datasetsUrl()))
+    download(`${name}.html`, new Blob([writePage(await answer.text(), trained, network)]))
   } catch (error) {
     addToLog('error', teachTexts.noPage(messageOf(error)))
   }

@@ -1,5 +1,5 @@
-import { cifarFormats, type RunConfig } from '../../../engine/index.ts'
-import { changed, type Draft, draftOf, recipes } from '../../../form/index.ts'
+import { cifarFormats, hasRows, isText, type RunConfig } from '../../../engine/index.ts'
+import { changed, type Draft, draftOf, recipes, withRecipe } from '../../../form/index.ts'
 import { isActive } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
@@ -92,7 +92,8 @@ export function prepareWriting(from: 'speeches' | 'own-texts'): void {
 function settingsFor(dataset: string | boolean | undefined, draft: Draft): Draft {
   const protection = String(draft['privacy.id'] ?? 'none')
   // The fast recipe mixes the pictures of a batch, which noise cannot hide.
-  if (typeof dataset === 'string' && Object.hasOwn(cifarFormats, dataset)) return protection.includes('noise') ? {} : recipes.fast
+  if (typeof dataset === 'string' && Object.hasOwn(cifarFormats, dataset))
+    return protection.includes('noise') || draft.startFrom === 'photos' ? {} : recipes.fast
   const settings = [textSettings, ownTextSettings].find((settings) => settings.dataset === dataset)
   if (!settings) return {}
   const { partition, 'compressor.id': compressor, ...others } = settings
@@ -109,6 +110,8 @@ function settingsFor(dataset: string | boolean | undefined, draft: Draft): Draft
 export function withField(draft: Draft, path: string, value: string | boolean): Draft {
   const next = changed(draft, path, value)
   if (path !== 'dataset' || value === draft.dataset) return next
+  if (draft.startFrom === 'photos' && (isText(value) || hasRows({ dataset: value })))
+    return withField(withRecipe(draft, 'usual'), path, value)
   const [before, after] = [settingsFor(draft.dataset, draft), settingsFor(value, draft)]
   const kept = Object.entries(next).filter(([name, typed]) => name === 'dataset' || typed !== before[name])
   return { ...Object.fromEntries(kept), ...after }

@@ -24,8 +24,8 @@ export const runTexts = {
   },
   recipe: {
     label: 'Recipe',
-    options: { usual: 'Simple', fast: 'Fast on photos' },
-    help: 'Sets the network and how it is trained. The fast one learns most from photos in little time; the simple one is easier to understand and to compare. You can change each of the settings afterwards',
+    options: { usual: 'Simple', fast: 'Fast on photos', photos: 'Good start' },
+    help: 'Sets the network and how it is trained. The fast one learns most from photos in little time; the simple one is easier to understand and to compare. With a good start, a published network (DINOv2 by Meta AI, Apache License 2.0) looks at the pictures first, and workers train only a small model behind it. You can change each of the settings afterwards',
   },
   nextStart: 'Changes apply to the next run.',
   advanced: (changed: number) => (changed === 0 ? 'Advanced' : `Advanced (${changed} changed)`),

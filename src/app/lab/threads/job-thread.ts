@@ -6,7 +6,7 @@ import type { Jobs, WritingOrder } from './jobs.ts'
 type Job<Result> = (jobs: Remote<Jobs>) => Promise<Result>
 
 /** Starts a thread for the functions in `jobs.ts`. Comlink would wait forever for one that fails to load or dies, so its jobs reject then. */
-function startThread() {
+export function startThread() {
   const thread = new Worker(new URL('./jobs.ts', import.meta.url), { type: 'module' })
   const jobs = wrap<Jobs>(thread)
   const broken = new Promise<never>((_, reject) => {

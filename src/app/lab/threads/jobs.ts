@@ -4,15 +4,18 @@
  */
 
 import { expose, transfer } from 'comlink'
-import { aloneAndTogether, findLimit } from '../../../cluster/index.ts'
+import { aloneAndTogether, fetchPhotoNetwork, findLimit } from '../../../cluster/index.ts'
 import {
   buildModel,
   byteTable,
   chooseBackend,
+  type ImageShape,
   imageBytes,
+  type Look,
   type ModelName,
   type OpfsProgress,
   openBackend,
+  openPhotoNetwork,
   ownFormatOf,
   prepareInOpfs,
   type ReadOptions,
@@ -52,6 +55,8 @@ export interface MeasureRequest {
 /** As many as show the usual speed. The first step also compiles. */
 const TIMED_STEPS = 4
 
+let look: Look
+
 const jobs = {
   findLimit,
   aloneAndTogether,
@@ -70,6 +75,20 @@ const jobs = {
     )
     return transfer(tables, [...new Set(cells.map(({ buffer }) => buffer))])
   },
+
+  /** Gets the photo network and opens it for `look`. Tells of each percent of a download. */
+  async openPhotos(datasetsUrl: string, tell: (got: number, bytes: number) => unknown) {
+    let told: unknown
+    let percent = -1
+    const onBytes = (got: number, bytes: number) => {
+      const now = Math.floor((100 * got) / bytes)
+      if (now !== percent) told = tell(got, bytes)
+      percent = now
+    }
+    look = await openPhotoNetwork(await fetchPhotoNetwork(datasetsUrl, onBytes).finally(() => told))
+  },
+
+  look: (picture: Uint8Array, shape: ImageShape) => look(picture, shape),
 
   /** Continues a text for as long as `onWord` answers true. Returns how much the model gives away of the secret, if it wrote to the end. */
   async write({ trained, beginning, most, secret, ...options }: WritingOrder, onWord: (word: string) => boolean | Promise<boolean>) {

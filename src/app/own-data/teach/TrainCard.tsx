@@ -1,4 +1,4 @@
-import { Button, Checkbox, Progress, Stack } from '@mantine/core'
+import { Button, Checkbox, Loader, Progress, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { pictureSizes } from '../../../engine/index.ts'
@@ -7,11 +7,14 @@ import { isActive, isSteered } from '../../base/state.ts'
 import { PhoneNote } from '../../dashboard/run/PhoneNote.tsx'
 import { useActions } from '../../lab/actions.ts'
 import { friendsIn } from '../../lab/own-data/friends.ts'
+import { usePhotos } from '../../lab/own-data/photo-rows.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { latestResult } from '../../record/metrics/latest.ts'
+import { mayUsePhotos, photosSaid } from './looking.ts'
+import { PhotoNote } from './PhotoNote.tsx'
 import { forgetOpened, useTaught } from './taught-models.ts'
-import { adviceOn, pictureSizeIn, teachingRun } from './teaching-run.ts'
+import { adviceOn, photoAdviceOn, photoRun, pictureSizeIn, teachingRun } from './teaching-run.ts'
 
 /** The button that starts training, its progress, and what would improve the model. */
 export function TrainCard({ onStart }: { onStart(): void }) {
@@ -45,32 +48,51 @@ function Start({ onStart }: { onStart(): void }) {
   const isTaught = run?.config.dataset === 'own' && run.phase === 'finished'
   // Until somebody chooses here, the room's next run looks as closely as its last one.
   const [chosen, choose] = useState<boolean | null>(null)
-  const closely = chosen ?? run?.config.pictureSize === 64
+  const closely = chosen ?? (run?.config.pictureSize === 64 && run.config.startFrom !== 'photos')
+  const here = usePhotos(photosSaid)
+  const { lacking, busy } = photoAdviceOn(room)
+  const canUsePhotos = mayUsePhotos(room) && here !== 'missing' && lacking.length === 0
+  const [wantsPhotos, wantPhotos] = useState(true)
+  const withPhotos = opened ? opened.trained.rowsFrom !== undefined : canUsePhotos && wantsPhotos
+  // Training waits for the pictures that tabs are still looking at, and then begins by itself.
+  const [isAsked, ask] = useState(false)
+  const mustWait = withPhotos && (here === 'busy' || busy.length > 0)
   const { size, text } = pictureSizeIn(room, closely)
   const start = () => {
     onStart()
-    const config = teachingRun(
-      room.classes.map(({ name }) => name),
-      workers,
-      // A model from a file goes on with pictures of the size that it knows.
-      opened ? (pictureSizes.find((size) => size === opened.trained.imageShape[0]) ?? 32) : size,
-    )
+    const names = room.classes.map(({ name }) => name)
+    // A model from a file goes on with pictures of the size that it knows.
+    const knownSize = opened && (pictureSizes.find((size) => size === opened.trained.imageShape[0]) ?? 32)
+    const config = withPhotos ? photoRun(names, workers) : teachingRun(names, workers, knownSize ?? size)
     const started = opened
-      ? actions.startFrom(opened.trained, { ...config, model: opened.trained.model, startFrom: 'scratch', workers })
+      ? actions.startFrom(opened.trained, { startFrom: 'scratch', ...config, model: opened.trained.model, workers })
       : actions.start({ ...config, workers }, friendsIn(room).length > 0)
     // A refusal appears as a notice.
     started.then(forgetOpened, () => {})
   }
+  useEffect(() => {
+    if (!isAsked || mustWait) return
+    ask(false)
+    if (missing === null && !steered) start()
+  })
   return (
     <>
-      <Button size="lg" fullWidth leftSection={<PlayIcon />} disabled={missing !== null || steered} onClick={start}>
-        {isTaught ? words.trainAgain : workers > 1 ? words.trainTogether : words.train}
+      <Button
+        size="lg"
+        fullWidth
+        leftSection={isAsked ? <Loader size={18} aria-hidden="true" /> : <PlayIcon />}
+        disabled={missing !== null || steered}
+        variant={isAsked ? 'default' : undefined}
+        onClick={() => (mustWait ? ask(!isAsked) : start())}
+      >
+        {isAsked ? words.photos.cancel : isTaught ? words.trainAgain : workers > 1 ? words.trainTogether : words.train}
       </Button>
       <div role="status">
         {isTaught && <Outcome />}
         {run?.config.dataset === 'own' && run.phase === 'failed' && <p className="problem">{run.message}</p>}
         {steered && <p className="dim">{words.steered}</p>}
         {missing && <p>{missing}</p>}
+        {isAsked && <p>{words.photos.begins(here === 'busy', busy)}</p>}
         {opened && (
           <p>
             {words.goesOn(opened.name)}{' '}
@@ -81,7 +103,18 @@ function Start({ onStart }: { onStart(): void }) {
         )}
       </div>
       {isTaught && <ToTrial />}
-      {!missing && !opened && !steered && (
+      {mayUsePhotos(room) && <PhotoNote />}
+      {withPhotos && <Looking />}
+      {here !== 'missing' && lacking.length > 0 && !missing && <p className="dim">{words.photos.lacking(lacking)}</p>}
+      {canUsePhotos && !opened && !steered && (
+        <Checkbox
+          label={words.photos.use}
+          description={words.photos.help}
+          checked={wantsPhotos}
+          onChange={({ currentTarget }) => wantPhotos(currentTarget.checked)}
+        />
+      )}
+      {!missing && !opened && !steered && !withPhotos && (
         <Checkbox
           label={words.closely}
           description={text}
@@ -98,6 +131,11 @@ function Start({ onStart }: { onStart(): void }) {
       )}
     </>
   )
+}
+
+function Looking() {
+  const waiting = usePhotos(({ network, waiting }) => (network.phase === 'ready' ? waiting : 0))
+  return waiting > 0 && <p className="dim">{words.photos.looking(waiting)}</p>
 }
 
 /** A button that scrolls to the trial of the model, which narrow screens show far below. */

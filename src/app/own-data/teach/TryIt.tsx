@@ -2,9 +2,11 @@ import { Button, FileButton, Group, Progress, SimpleGrid, Stack, Tooltip } from 
 import { CameraIcon, DownloadIcon, ImageIcon, PencilIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { writeOnnx, writeSafetensors } from '../../../cluster/index.ts'
-import { type ImageShape, imageBytes, messageOf, type TrainedModel } from '../../../engine/index.ts'
+import { type ImageShape, imageBytes, messageOf, pictureShapeOf, shapeOf, type TrainedModel } from '../../../engine/index.ts'
 import { download } from '../../base/download.ts'
 import { Picture } from '../../base/widgets/Picture.tsx'
+import { largestPicture } from '../../lab/own-data/own-pictures.ts'
+import { usePhotos } from '../../lab/own-data/photo-rows.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import { savePage } from '../../lab/predictions/insight-store.ts'
@@ -13,6 +15,7 @@ import { Camera } from './Camera.tsx'
 import { cardOf, saveCard } from './card.ts'
 import { DrawingPad } from './DrawingPad.tsx'
 import { OpenModel } from './OpenModel.tsx'
+import { PhotoNote } from './PhotoNote.tsx'
 import { readPicture, tellLeftOut, whyUnreadable } from './picture-files.ts'
 import { type Answers, answersOf, type TaughtModels, useTaught } from './taught-models.ts'
 import { useCamera } from './use-camera.ts'
@@ -31,9 +34,12 @@ export function TryIt({ camera, onCamera }: Props) {
   const [taken, setPicture] = useState<Uint8Array | null>(null)
   const [drawing, setDrawing] = useState(false)
   // Another model may need images of another shape.
-  const shape = models?.together.imageShape
-  const picture = shape && taken?.length === imageBytes(shape) ? taken : null
-  const answers = useAnswers(models, picture)
+  const shape = models ? pictureShapeOf(models.together) : undefined
+  const hasPhotos = models?.together.rowsFrom !== undefined
+  // The photo network takes any size.
+  const picture = shape && (hasPhotos || taken?.length === imageBytes(shape)) ? taken : null
+  const lacksNetwork = usePhotos(({ network }) => hasPhotos && network.phase === 'missing')
+  const answers = useAnswers(lacksNetwork ? null : models, picture)
   const take = async (file: File | null) => {
     if (!file || !shape) return
     onCamera(false)
@@ -83,10 +89,16 @@ export function TryIt({ camera, onCamera }: Props) {
           {camera ? (
             <TrialCamera shape={shape} onPicture={setPicture} />
           ) : drawing ? (
-            <DrawingPad label={words.paper} things={models.together.classNames} size={shape[0]} onChange={setPicture} />
+            <DrawingPad
+              label={words.paper}
+              things={models.together.classNames}
+              size={hasPhotos ? largestPicture : shape[0]}
+              onChange={setPicture}
+            />
           ) : (
-            picture && <Picture bytes={picture} shape={shape} label={words.shown} />
+            picture && <Picture bytes={picture} shape={hasPhotos ? shapeOf(picture) : shape} label={words.shown} />
           )}
+          {hasPhotos && <PhotoNote />}
           <AllAnswers models={models} answers={answers} aloneProgress={aloneProgress} live={camera} />
           <TakeAlong trained={models.together} shown={picture && answers?.together ? { picture, probabilities: answers.together } : null} />
         </>
@@ -100,20 +112,29 @@ export function TryIt({ camera, onCamera }: Props) {
   )
 }
 
-/** The answers of all models for a picture; null until they are computed. */
+/**
+ * The answers of all models for a picture; null until they are computed. A camera may bring pictures faster than a slow device answers, so only the
+ * newest one waits.
+ */
 function useAnswers(models: TaughtModels | null, picture: Uint8Array | null): Answers | null {
   const [answers, setAnswers] = useState<Answers | null>(null)
+  const wanted = useRef<Parameters<typeof answersOf> | null>(null)
+  const isAsking = useRef(false)
   useEffect(() => {
-    let isCurrent = true
-    if (models && picture) {
-      answersOf(models, picture).then(
-        (answers) => isCurrent && setAnswers(answers),
+    wanted.current = models && picture && [models, picture]
+    if (!wanted.current) setAnswers(null)
+    const ask = async () => {
+      const asked = wanted.current
+      if (!asked || isAsking.current) return
+      isAsking.current = true
+      await answersOf(...asked).then(
+        (answers) => wanted.current?.[0] === asked[0] && setAnswers(answers),
         (error: unknown) => addToLog('error', words.noAnswer(messageOf(error))),
       )
-    } else setAnswers(null)
-    return () => {
-      isCurrent = false
+      isAsking.current = false
+      if (wanted.current !== asked) void ask()
     }
+    void ask()
   }, [models, picture])
   return answers
 }
@@ -241,9 +262,11 @@ function TakeAlong({ trained, shown }: TakeAlongProps) {
           </Button>
         </Tooltip>
       )}
-      <Button variant="default" leftSection={<DownloadIcon />} onClick={() => save('onnx', writeOnnx(trained))}>
-        ONNX
-      </Button>
+      {!trained.rowsFrom && (
+        <Button variant="default" leftSection={<DownloadIcon />} onClick={() => save('onnx', writeOnnx(trained))}>
+          ONNX
+        </Button>
+      )}
       <Button variant="default" leftSection={<DownloadIcon />} onClick={() => save('safetensors', writeSafetensors(trained))}>
         safetensors
       </Button>

@@ -1,4 +1,4 @@
-import type { ImageShape, TrainedModel } from '../../../engine/index.ts'
+import { type ImageShape, shapeOf, type TrainedModel } from '../../../engine/index.ts'
 import { download } from '../../base/download.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { bitmapUrl } from '../../dashboard/shards/bitmap.ts'
@@ -28,7 +28,7 @@ export interface CardContent {
 /** What the card of this tab says, when its model has given these probabilities for the picture. */
 export function cardOf(
   { room, run }: Pick<LabState, 'room' | 'run'>,
-  { classNames, imageShape }: Pick<TrainedModel, 'classNames' | 'imageShape'>,
+  { classNames, imageShape, rowsFrom }: Pick<TrainedModel, 'classNames' | 'imageShape' | 'rowsFrom'>,
   { picture, probabilities }: { picture: Uint8Array; probabilities: Float32Array },
 ): CardContent {
   const self = room.tabs.find((tab) => tab.self)
@@ -40,7 +40,7 @@ export function cardOf(
     taught: room.classes.filter(({ key, name }) => keys.includes(key) && classNames.includes(name)).map(({ name }) => name),
     others: run?.workers.filter(({ id }) => id !== own).length ?? 0,
     picture,
-    shape: imageShape,
+    shape: rowsFrom ? shapeOf(picture) : imageShape,
     answer: classNames[probabilities.indexOf(Math.max(...probabilities))],
   }
 }

@@ -18,7 +18,7 @@ it('keeps pictures in the largest size that they fill, from which the smaller on
   }
   const large = await pictureOf(256)
   const kept = await readPicture(large, keptForm)
-  expect(shapeOf(kept)).toEqual([64, 64, 3])
+  expect(shapeOf(kept)).toEqual([128, 128, 3])
   const small = await readPicture(large, (...source) => shrunk(...source, [32, 32, 3]))
   const differences = atSize(kept, 32).map((value, i) => Math.abs(value - small[i]))
   expect(Math.max(...differences)).toBeLessThan(3)

@@ -11,7 +11,7 @@ import {
   type SideFile,
   unpackZip,
 } from '../../../engine/index.ts'
-import { keptForm } from '../../lab/own-data/own-pictures.ts'
+import { keptForm, largestPicture } from '../../lab/own-data/own-pictures.ts'
 import { addToLog } from '../../lab/store.ts'
 
 export interface DroppedPictures {
@@ -26,6 +26,11 @@ export interface DroppedPictures {
 
 /** The mark at the end of a JPEG file. Browsers show a file that lacks it, but make no bitmap of it. */
 const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
+
+/** Of more pictures, the versions for the photo network would take too much memory: 49 KB each. */
+const MOST_SHARPER = 1_000
+
+type Shrink = (source: CanvasImageSource, width: number, height: number) => Uint8Array
 
 /** Replaces ZIP files by what is in them. @throws LabError `dataset` for a damaged one */
 export async function withoutZips(files: readonly File[]): Promise<File[]> {
@@ -47,13 +52,14 @@ export async function withoutZips(files: readonly File[]): Promise<File[]> {
  */
 export async function readPictures(files: readonly File[], onProgress?: (done: number) => void): Promise<DroppedPictures> {
   const read: DroppedPictures = { pictures: [], leftOut: [], beside: [], cutOff: [] }
+  const shrink: Shrink = (...source) => keptForm(...source, files.length > MOST_SHARPER ? largestPicture : undefined)
   for (const [i, file] of files.entries()) {
     const path = pathOf(file)
     if (isOfSystem(path)) read.leftOut.push({ file: path, why: 'no image' })
     else if (mayNameClasses(path)) read.beside.push({ file: path, text: async () => decodeText(new Uint8Array(await file.arrayBuffer())) })
     else {
       try {
-        read.pictures.push({ path, bytes: await readPicture(file, keptForm, () => read.cutOff.push(path)) })
+        read.pictures.push({ path, bytes: await readPicture(file, shrink, () => read.cutOff.push(path)) })
       } catch (error) {
         read.leftOut.push({ file: path, why: await whyUnreadable(file, error) })
       }
@@ -67,7 +73,7 @@ export async function readPictures(files: readonly File[], onProgress?: (done: n
  * @param shrink makes a small version, as `keptForm` does
  * @param onCutOff called if the file lacks its end. If most of the picture is missing, it cannot be read
  */
-export async function readPicture(file: Blob, shrink: typeof keptForm, onCutOff?: () => void): Promise<Uint8Array> {
+export async function readPicture(file: Blob, shrink: Shrink, onCutOff?: () => void): Promise<Uint8Array> {
   let isCutOff = false
   const bitmap = await createImageBitmap(file).catch((error) => {
     isCutOff = true

@@ -1,6 +1,7 @@
 import { create } from 'zustand'
 import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
 import { classify, type TrainedModel } from '../../../engine/index.ts'
+import { rowOf } from '../../lab/own-data/photo-rows.ts'
 
 /** The models that “Teach it together” has trained. */
 export interface TaughtModels {
@@ -32,7 +33,8 @@ export const forgetOpened = (): void => useTaught.setState({ opened: null })
 /** The answers of all models for one picture: a probability for each class. */
 export type Answers = Record<'together' | 'own' | 'alone', Float32Array | null>
 
-export async function answersOf({ together, own, alone }: TaughtModels, images: Uint8Array): Promise<Answers> {
+export async function answersOf({ together, own, alone }: TaughtModels, picture: Uint8Array): Promise<Answers> {
+  const images = together.rowsFrom ? await rowOf(picture) : picture
   const ask = async (weights: Float32Array | null) => weights && (await classify({ ...together, weights }, images))
   return { together: await ask(together.weights), own: await ask(own), alone: await ask(alone) }
 }

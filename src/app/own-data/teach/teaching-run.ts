@@ -28,6 +28,31 @@ export const teachingRun = (classNames: string[], workers: number, pictureSize: 
   evaluateAveraged: 'always',
 })
 
+/** The same behind the photo network. Pictures are large for tabs that have to look at theirs when the run begins. */
+export const photoRun = (classNames: string[], workers: number): RunConfigInput => ({
+  ...teachingRun(classNames, workers, 64),
+  startFrom: 'photos',
+  model: 'logistic',
+})
+
+/** Whether the room's next run can start from the photo network. */
+export interface PhotoAdvice {
+  /** the other tabs that stand in the way */
+  lacking: string[]
+  /** the other tabs that would train, and are still getting the network or showing it their pictures */
+  busy: string[]
+}
+
+export function photoAdviceOn({ tabs }: LabState['room']): PhotoAdvice {
+  const others = tabs.filter(({ self }) => !self)
+  const namesOf = (some: typeof tabs) => some.map(({ name }) => name)
+  return {
+    // Tabs of older releases say nothing, and could not even watch.
+    lacking: namesOf(others.filter((tab) => tab.photos === undefined || (learns(tab) && tab.photos === 'missing'))),
+    busy: namesOf(others.filter((tab) => learns(tab) && tab.photos === 'busy')),
+  }
+}
+
 export interface TeachingAdvice {
   /** number of tabs and simulated friends that would train */
   workers: number
@@ -39,9 +64,10 @@ export interface TeachingAdvice {
 
 const total = (pictures: { count: number }[]) => pictures.reduce((sum, { count }) => sum + count, 0)
 
+const learns = ({ pictures, busy, sitsOut }: Person) => total(pictures) >= FEWEST_PICTURES && !busy && !sitsOut
+
 /** Who would train: the tabs with enough pictures, and simulated friends. */
-const learners = (room: LabState['room']): Person[] =>
-  [...room.tabs, ...friendsIn(room)].filter(({ pictures, busy, sitsOut }) => total(pictures) >= FEWEST_PICTURES && !busy && !sitsOut)
+const learners = (room: LabState['room']): Person[] => [...room.tabs, ...friendsIn(room)].filter(learns)
 
 /**
  * Decides from how many pixels of each picture the room learns, and says so. All tabs must learn from the same, so the slowest decides whether they can

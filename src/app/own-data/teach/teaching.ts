@@ -5,6 +5,7 @@ import { atMostEvery } from '../../base/at-most-every.ts'
 import { isActive, type ShownRoom, type ShownRun } from '../../base/state.ts'
 import { friendsIn } from '../../lab/own-data/friends.ts'
 import { addPictures, countsOf, ownPicturesFor, useOwnPictures } from '../../lab/own-data/own-pictures.ts'
+import { rows, usePhotos } from '../../lab/own-data/photo-rows.ts'
 import { TabShelf } from '../../lab/own-data/tab-shelf.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { leaveFront, showScreen } from '../../lab/page-actions.ts'
@@ -13,6 +14,7 @@ import { mayBeTakenAlong } from '../../lab/room/home.ts'
 import type { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { addToLog, type LabState, useLab } from '../../lab/store.ts'
 import { inThread } from '../../lab/threads/job-thread.ts'
+import { keepLooking, photosSaid } from './looking.ts'
 import { type KeptModels, packModels, unpackModels, useTaught } from './taught-models.ts'
 import { teachingWork } from './teaching-run.ts'
 
@@ -35,7 +37,10 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
   })
 
   const kept = await keptPictures().catch(() => undefined)
-  for (const { key, bytes } of kept?.pictures ?? []) addPictures(key, [bytes])
+  for (const { key, bytes, row } of kept?.pictures ?? []) {
+    if (row) rows.set(bytes, row)
+    addPictures(key, [bytes])
+  }
   // Earlier releases led every browser to the lobby.
   const isHere = ({ name, isHome }: ShownRoom) => kept?.room === name || (isHome && kept?.room === DEFAULT_ROOM)
   if (kept && isHere(useLab.getState().room)) {
@@ -44,13 +49,13 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     if (kept.classes.length > 0) leaveFront()
   }
   const report = atMostEvery(REPORT_EVERY_MS, () => {
-    coordinator.say({ pictures: countsOf(useOwnPictures.getState().pictures, useLab.getState().room.classes) })
+    coordinator.say({ pictures: countsOf(useOwnPictures.getState().pictures, useLab.getState().room.classes), photos: photosSaid() })
   })
   const keep = () => {
     const { name, classes } = useLab.getState().room
     const { pictures } = useOwnPictures.getState()
     const { models } = useTaught.getState()
-    const own = pictures.map(({ key, bytes }) => ({ key, bytes }))
+    const own = pictures.map(({ key, bytes }) => ({ key, bytes, row: rows.get(bytes) }))
     void keepPictures({ room: name, classes, pictures: own, ...(models && { models: packModels(models) }) })
   }
   let pause: ReturnType<typeof setTimeout> | undefined
@@ -60,7 +65,10 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     pause = setTimeout(keep, REPORT_EVERY_MS)
     report()
   }
+  // This comes first, so that the room hears of new pictures and of the wait for their rows together.
+  keepLooking()
   useOwnPictures.subscribe(reportSoon)
+  usePhotos.subscribe((now, before) => photosSaid(now) !== photosSaid(before) && reportSoon())
   // Every evaluation of a run brings new models. Only the last ones are stored, because all pictures are written with them.
   useTaught.subscribe(({ models }, before) => models !== before.models && !isActive(useLab.getState().run) && keep())
   useLab.subscribe(({ run }, before) => before.run?.config.dataset === 'own' && isActive(before.run) && !isActive(run) && keep())
@@ -162,7 +170,8 @@ interface KeptPictures {
   /** the room that has the classes */
   room: string
   classes: readonly TaughtClass[]
-  pictures: readonly { key: string; bytes: Uint8Array }[]
+  /** `row` is absent until the photo network has seen the picture */
+  pictures: readonly { key: string; bytes: Uint8Array; row?: Uint8Array }[]
   /** undefined before the first model */
   models?: KeptModels
 }

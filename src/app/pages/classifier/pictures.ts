@@ -1,4 +1,6 @@
-import { classify, type TrainedModel } from '../../../engine/trained/index.ts'
+import type { PageModel } from '../../../cluster/index.ts'
+import { type Look, openPhotoNetwork, photoNetwork, pictureShapeOf, pictureSizes, shapeOf, sleep } from '../../../engine/index.ts'
+import { classify } from '../../../engine/trained/index.ts'
 import { type Line, PEN, pictureOf, pointsOf } from '../../base/pen.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
 
@@ -47,15 +49,27 @@ function addRows(classNames: readonly string[]): (probabilities: Float32Array, l
   }
 }
 
+/** Opens the photo network that is written into the page, and names its makers. */
+function openNetwork(base64: string): Promise<Look> {
+  const { credit, page, license } = photoNetwork
+  find('#network').textContent = `A published network looks at each picture first: ${credit}. ${page} ${license}`
+  const letters = atob(base64)
+  const packed = new Uint8Array(letters.length)
+  for (let i = 0; i < letters.length; i++) packed[i] = letters.charCodeAt(i)
+  return openPhotoNetwork(packed)
+}
+
 /** Classifies pictures from the camera, from files, dropped on the page, or drawn there. */
-export function classifyPictures(trained: TrainedModel): void {
-  const { classNames, imageShape } = trained
+export function classifyPictures(trained: PageModel): void {
+  const { classNames, network } = trained
+  const imageShape = pictureShapeOf(trained)
+  const looking = network ? openNetwork(network) : null
   const showProbabilities = addRows(classNames)
   find('#pictures').hidden = false
   let cameraUse = 0
 
   const answer = async (picture: Uint8Array) => {
-    const probabilities = await classify(trained, picture)
+    const probabilities = await classify(trained, looking ? await (await looking)(picture, shapeOf(picture)) : picture)
     const likeliest = [...classNames.keys()].sort((a, b) => probabilities[b] - probabilities[a])
     showProbabilities(probabilities, likeliest)
     const [first, second] = likeliest
@@ -79,7 +93,7 @@ export function classifyPictures(trained: TrainedModel): void {
     draw.textContent = 'New drawing'
     message.textContent = 'Draw on the paper.'
     drawOnPaper(async (lines) => {
-      message.textContent = await answer(pictureOf(lines, imageShape[0]))
+      message.textContent = await answer(pictureOf(lines, looking ? pictureSizes[1] : imageShape[0]))
     })
   }
 
@@ -113,8 +127,10 @@ export function classifyPictures(trained: TrainedModel): void {
     message.textContent = ''
     const own = cameraUse
     while (own === cameraUse) {
+      const next = sleep(LOOK_EVERY_MS)
       await answer(shrunk(video, video.videoWidth, video.videoHeight, imageShape))
-      await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS))
+      // However long an answer takes, the page gets a moment for clicks.
+      await Promise.all([next, sleep(10)])
     }
   }
   file.onchange = () => {

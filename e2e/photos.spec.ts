@@ -1,0 +1,91 @@
+import { pathToFileURL } from 'node:url'
+import type { Page } from '@playwright/test'
+import sharp from 'sharp'
+import { ensureDataset, ensurePhotoNetwork, findFileDataset, findUsualSource } from '../src/cli/datasets/index.ts'
+import { datasetsFolder } from '../src/cli/paths.ts'
+import { startServer } from '../src/cli/server/index.ts'
+import { cifarFormats, messageOf, photoNetwork, sum } from '../src/engine/index.ts'
+import { test as base, expect } from './lab-fixture.ts'
+import { press } from './people.ts'
+
+const test = base.extend({
+  // biome-ignore lint/correctness/noEmptyPattern: Playwright wants the destructuring
+  server: async ({}, use) => {
+    const server = await startServer({ photos: true })
+    await use(server)
+    await server.close()
+  },
+})
+
+const THINGS = ['airplane', 'frog', 'horse']
+const TAUGHT = 10
+const TRIED = 5
+
+const said = (page: Page) => page.locator('.answer[data-main=true] .answer-said')
+
+/** The first photos of each of these classes of CIFAR-10, as files of a size that cameras give. */
+async function cifarPhotos(names: string[], count: number) {
+  const dataset = await ensureDataset('cifar10')
+  const { classNames, trainClassCounts } = dataset.manifest
+  const photo = async (name: string, i: number) => {
+    const pixels = await dataset.trainImages(sum(trainClassCounts.slice(0, classNames.indexOf(name))) + i, 1)
+    const buffer = await sharp(pixels, { raw: { width: 32, height: 32, channels: 3 } })
+      .resize(480)
+      .png()
+      .toBuffer()
+    return { name: `${name}${i}.png`, mimeType: 'image/png', buffer }
+  }
+  return Promise.all(names.map((name) => Promise.all(Array.from({ length: count }, (_, i) => photo(name, i)))))
+}
+
+test('five tabs teach three things with ten photos each, behind the photo network', async ({ context, openTabs }, info) => {
+  const cifar = (await findFileDataset(datasetsFolder, 'cifar10')) ?? (await findUsualSource(cifarFormats.cifar10))
+  test.skip(!cifar, 'CIFAR-10 is neither prepared nor at hand')
+  await ensurePhotoNetwork().catch((error) => test.skip(true, messageOf(error)))
+  const photos = await cifarPhotos(THINGS, TAUGHT + TRIED)
+  let downloads = 0
+  context.on('request', (request) => {
+    if (request.url().endsWith(photoNetwork.packed.path)) downloads++
+  })
+  // The last tab only watches.
+  const tabs = await openTabs(6)
+  const [first, , , , , watching] = tabs.map(({ page }) => page)
+  expect(downloads, 'before anybody teaches').toBe(0)
+
+  await first.bringToFront()
+  await press(first, 'Bring your own pictures')
+  for (const name of THINGS) {
+    await first.getByRole('textbox', { name: 'New class' }).fill(name)
+    await press(first, 'Add class')
+    await expect(watching.getByRole('textbox', { name: `Name of class ${name}` })).toBeVisible()
+  }
+  // Six photos for each tab, of one thing or two.
+  const taught = THINGS.flatMap((name, label) => photos[label].slice(0, TAUGHT).map((file) => ({ name, file })))
+  for (const [i, { name, file }] of taught.entries())
+    await tabs[Math.floor(i / 6)].page.getByLabel(`Picture files of ${name}`).setInputFiles(file)
+  await expect(first.getByRole('row', { name: /^all/ })).toHaveText(/10.*10.*10/)
+  await press(first, 'Train together')
+  for (const tab of tabs) await tab.waitForPhase('finished')
+  const summary = await tabs[0].summary()
+  expect(summary).toMatchObject({ config: { startFrom: 'photos', workers: 5 }, status: 'finished' })
+
+  await watching.bringToFront()
+  const offline = await context.newPage()
+  const [download] = await Promise.all([watching.waitForEvent('download'), press(watching, 'Web page')])
+  await download.saveAs(info.outputPath('things.html'))
+  await offline.goto(pathToFileURL(info.outputPath('things.html')).href)
+  await expect(offline.getByText('DINOv2 by Meta AI')).toBeVisible()
+  // The things take turns, so that no answer is left from the photo before.
+  for (let i = TAUGHT; i < TAUGHT + TRIED; i++)
+    for (const [label, name] of THINGS.entries()) {
+      await watching.getByLabel('A picture to try').setInputFiles(photos[label][i])
+      await expect(said(watching)).toHaveText(name)
+      await offline.getByLabel('Choose a picture').setInputFiles(photos[label][i])
+      await expect(offline.locator('.answers .first')).toHaveText(name)
+    }
+
+  await first.reload()
+  await first.getByLabel('A picture to try').setInputFiles(photos[1][TAUGHT])
+  await expect(said(first)).toHaveText(THINGS[1])
+  expect(downloads, 'for all tabs of a browser, and after a reload').toBe(1)
+})

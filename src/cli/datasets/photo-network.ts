@@ -1,0 +1,66 @@
+/* Makes sure that the packed photo network is in the folder of data sets: finds or downloads the published file, and packs it. */
+
+import { createHash } from 'node:crypto'
+import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { LabError, messageOf, packPhotoNetwork, photoNetwork } from '../../engine/index.ts'
+import { datasetsFolder, downloadsFolder, shownCommand } from '../paths.ts'
+import { download } from './download.ts'
+import type { EnsureDatasetOptions } from './prepare-dataset.ts'
+
+const { packed, published } = photoNetwork
+
+export const PHOTO_NETWORK = photoNetwork.folder
+
+interface PhotoNetworkOptions extends EnsureDatasetOptions {
+  /** a copy of the published file; by default it is downloaded */
+  from?: string
+}
+
+const sizeOf = async (file: string) => (await stat(file).catch(() => null))?.size
+const sha256Of = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex')
+
+export const hasPhotoNetwork = async (root = datasetsFolder): Promise<boolean> =>
+  (await sizeOf(path.join(root, packed.path))) === packed.bytes
+
+/** Resolves with the packed photo network. If it is missing or damaged, prepares it first. @throws LabError `model` */
+export async function ensurePhotoNetwork(options: EnsureDatasetOptions = {}): Promise<Uint8Array> {
+  const kept = await readFile(path.join(options.root ?? datasetsFolder, packed.path)).catch(() => null)
+  return kept && sha256Of(kept) === packed.sha256 ? kept : preparePhotoNetwork(options)
+}
+
+/** Packs the published file, and stores the result. @throws LabError `model`; the reason of `signal` when it fires */
+export async function preparePhotoNetwork({ root = datasetsFolder, from, ...options }: PhotoNetworkOptions): Promise<Uint8Array> {
+  const source = from ?? (await downloaded(options))
+  const size = await sizeOf(source)
+  const original = size === published.bytes ? await readFile(source) : null
+  if (!from) await rm(source, { force: true })
+  if (!original || sha256Of(original) !== published.sha256)
+    throw new LabError('model', `${source} ${size === undefined ? 'is not there' : 'is another file'}; expected a copy of ${published.url}`)
+  options.onProgress?.({ stage: 'convert', fraction: 0, detail: '' })
+  const file = packPhotoNetwork(original)
+  const target = path.join(root, packed.path)
+  // It is renamed when it is whole, so that nobody reads half of it.
+  const temporary = `${target}.${process.pid}`
+  await mkdir(path.dirname(target), { recursive: true })
+  await writeFile(path.join(path.dirname(target), 'NOTICE.txt'), `${photoNetwork.credit}.\n${photoNetwork.page}\n${photoNetwork.license}\n`)
+  await writeFile(temporary, file)
+  await rename(temporary, target)
+  return file
+}
+
+async function downloaded({ onProgress, signal }: EnsureDatasetOptions): Promise<string> {
+  const file = path.join(downloadsFolder, published.fileName)
+  const report = (got: number) =>
+    onProgress?.({
+      stage: 'download',
+      fraction: got / published.bytes,
+      detail: `${Math.round(got / 1e6)} of ${Math.round(published.bytes / 1e6)} MB`,
+    })
+  await download({ ...published, file }, report, signal).catch((cause: unknown) => {
+    signal?.throwIfAborted()
+    const advice = `With a copy of its model.safetensors: ${shownCommand} datasets ${PHOTO_NETWORK} --from FILE`
+    throw new LabError('model', `The photo network could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`, { cause })
+  })
+  return file
+}

@@ -1,0 +1,2 @@
+export { fetchPhotoNetwork, NOT_YET } from './fetch-network.ts'
+export { type LoadPhotoNetwork, lookHere, lookingLine, type OpenLooks, picturesToLookAt, type RowsOf, withRows } from './photo-rows.ts'

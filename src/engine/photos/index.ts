@@ -1,0 +1,3 @@
+export { type Look, openPhotoNetwork } from './look.ts'
+export { photoNetwork } from './network.ts'
+export { packPhotoNetwork } from './packing.ts'
