@@ -85,6 +85,7 @@ export class WorkerDevice {
       views: { count: config.testViews, canFlip: data.canFlip !== false },
       strip,
       isCommon: hasClients(config),
+      mostAlone: config.ownModelTests || undefined,
       // How well a model knows the images from which it has learned would reveal what noise hides.
       clients: data.clients && !noiseOf(config) ? sampleOfClients(data.clients, config.seed) : undefined,
       start,

@@ -142,6 +142,7 @@ const usual: Readonly<Record<string, unknown>> = {
   cropFill: 'black',
   mirroring: 'random',
   testViews: 1,
+  ownModelTests: 0,
   clientsPerRound: 10,
   localEpochs: 1,
   table: '',

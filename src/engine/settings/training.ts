@@ -230,6 +230,21 @@ export const training = {
     group: 'Training',
     unit: 'steps',
   },
+  ownModelTests: {
+    schema: z
+      .int()
+      .min(0)
+      .max(1_000_000)
+      .default(0)
+      .describe(
+        'On how many of the test images each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all',
+      ),
+    group: 'Training',
+    label: 'Test own models on',
+    unit: 'pictures',
+    whyIdle: unlessImages,
+    idleValues: ['0'],
+  },
   testViews: {
     schema: z
       .literal(viewCounts)

@@ -38,7 +38,7 @@ function together(size: number, tell: (lengths: number[]) => void): Pick<Communi
 }
 
 /** Evaluates workers whose models have different seeds, in a run that began with the model of seed 1. */
-async function evaluated(name: BackendName, seeds: number[], sent: SentBytes | null = null) {
+async function evaluated(name: BackendName, seeds: number[], sent: SentBytes | null = null, mostAlone?: number) {
   const backend = await openBackend({ name, reason: 'a test', adapter: null, hardware: false, selfTest: null })
   const test = await loadEvaluationSet(shapes10, { testImages: IMAGES, trainImages: 10, heldOutImages: 0 })
   const strip = balancedChoice(test.labels, 12, 1)
@@ -47,7 +47,7 @@ async function evaluated(name: BackendName, seeds: number[], sent: SentBytes | n
     const runner = backend.runner(model)
     const x = runner.space.zeros()
     x.write(initialParameters(model, seed))
-    return { runner, x, evaluator: new Evaluator({ runner, test, table, classes: CLASSES, strip, start }) }
+    return { runner, x, evaluator: new Evaluator({ runner, test, table, classes: CLASSES, strip, start, mostAlone }) }
   })
   const averaged: number[] = []
   const communicators = together(seeds.length, (lengths) => averaged.push(...lengths))
@@ -260,3 +260,14 @@ describe('text', () => {
     }
   })
 })
+
+it.each([[[1]], [[1, 2]]])(
+  'tests own models on fewer images if asked, but never the averaged one or the strip (seeds %j)',
+  async (seeds) => {
+    const [[whole], [brief]] = [(await evaluated('simd', seeds)).results, (await evaluated('simd', seeds, null, 10)).results]
+    const countOf = (confusion: Uint32Array) => confusion.reduce((sum, count) => sum + count, 0)
+    expect([whole, brief].map(({ predictions }) => countOf(predictions.confusion))).toEqual([IMAGES, 10])
+    expect(brief.predictions.averagedConfusion).toEqual(whole.predictions.averagedConfusion)
+    expect(brief.predictions.strip).toEqual(whole.predictions.strip)
+  },
+)

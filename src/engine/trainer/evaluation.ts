@@ -14,7 +14,7 @@ import type { Vector } from '../vector.ts'
 import { yieldToMessages } from '../yield.ts'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
-import type { JointPredictions, Predictions } from './insight.ts'
+import { imagesAt, type JointPredictions, type Predictions } from './insight.ts'
 import { evaluateViews, type ViewCount } from './views.ts'
 
 /** Evaluations may send this share of the training bytes. */
@@ -47,6 +47,8 @@ export interface EvaluatorParts {
   views?: { count: ViewCount; canFlip: boolean }
   /** whether all workers always have the same model */
   isCommon?: boolean
+  /** on how many of the first test images a worker tests its own model; absent: on all */
+  mostAlone?: number
   /** with clients: images of some of them */
   clients?: ClientSample
   /** number of classes; for text, of authors */
@@ -67,7 +69,7 @@ interface EvaluatedVectors {
 }
 
 /**
- * Tests this worker's model on the whole test set. The averaged model is tested jointly: each worker takes its part of the images, or all of
+ * Tests this worker's model. The averaged model is tested jointly: each worker takes its part of the images, or all of
  * them if every worker has test images of its own, and the results are summed. The averaged model is tested with the averaged running
  * statistics; afterwards each worker gets its own statistics back.
  *
@@ -139,11 +141,16 @@ export class Evaluator {
     }
   }
 
-  /** Tests this worker's own model on all test images. */
+  /** Tests this worker's own model. */
   private async testAlone(model: Vector) {
-    const { test } = this.parts
-    const score = await this.score(model, 0, test.labels.length)
-    return { score, scores: this.scoresOf(score), predictions: { confusion: score.confusion, strip: predictionsAt(score, this.strip) } }
+    const { test, mostAlone = test.labels.length } = this.parts
+    const score = await this.score(model, 0, Math.min(mostAlone, test.labels.length))
+    // The images of the strip may not be among those.
+    const { classes, probabilities } =
+      mostAlone < test.labels.length
+        ? await this.score(model, 0, this.strip.length, imagesAt(test, this.strip))
+        : predictionsAt(score, this.strip)
+    return { score, scores: this.scoresOf(score), predictions: { confusion: score.confusion, strip: { classes, probabilities } } }
   }
 
   /** Returns the share of correct predictions, that of each class (0 for a class without images), and the mean cross-entropy. */
@@ -186,7 +193,8 @@ export class Evaluator {
     const count = test.labels.length
     const [first, end] = testIsOwn ? [0, count] : [rank, rank + 1].map((place) => Math.floor((place * count) / size))
     // The average over a single worker is its own model, which has just been tested.
-    const part = alone && size === 1 && !mean.point ? alone : await this.scoreAveraged(parameters, vectors, first, end)
+    const isTested = size === 1 && !mean.point && (this.parts.mostAlone ?? count) >= count
+    const part = alone && isTested ? alone : await this.scoreAveraged(parameters, vectors, first, end)
 
     // Each image of the strip is in the part of one worker only. The others add zeros for it, so the sum is that worker's prediction.
     const ofStrip = predictionsAt(
