@@ -29,6 +29,10 @@ const trials = {
     writeFileSync(lab.file('tiny.yaml'), 'base: { workers: 2, steps: 2, trainImages: 80, testImages: 20 }\naxes: { seed: [1, 2] }\n')
     lab.says(/^\| 2 /m, 'sweep', 'tiny.yaml', '--out', 'sweeps/tiny')
   },
+  record(lab) {
+    lab.writes('record.json', 'record', path.dirname(lab.model), '--by', 'A trial', '--out', 'record.json')
+    lab.says(/The record holds/, 'record', 'record.json', '--out', 'repeated')
+  },
   report: (lab) => lab.writes('page.md', 'report', 'sweeps', '--out', 'page.md'),
   paper: (lab) => lab.says(/runs, about/, 'paper'),
   predict(lab) {

@@ -9,6 +9,7 @@ import { exportCommand } from './commands/export.ts'
 import { paperCommand } from './commands/paper.ts'
 import { predictCommand } from './commands/predict.ts'
 import { quadraticCommand } from './commands/quadratic.ts'
+import { recordCommand } from './commands/record.ts'
 import { reportCommand } from './commands/report.ts'
 import { runCommand } from './commands/run.ts'
 import { serveCommand } from './commands/serve.ts'
@@ -33,6 +34,7 @@ export function labProgram(): Command {
     .addCommand(simulateCommand())
     .addCommand(sweepCommand())
     .addCommand(paperCommand())
+    .addCommand(recordCommand())
     .addCommand(reportCommand())
     .addCommand(predictCommand())
     .addCommand(writeCommand())

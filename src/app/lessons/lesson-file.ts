@@ -5,6 +5,7 @@ import type { LessonInput } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { openSettings } from '../lab/past-runs/run-files.ts'
+import { isRecord, openRecord } from '../lab/records/shown-record.ts'
 import { addToLog } from '../lab/store.ts'
 
 /** Whether this is the kind of file in which the composer saves lessons. */
@@ -15,10 +16,11 @@ export function saveLesson(lesson: LessonInput): void {
   download(`${fileNameOf(lesson.title, Date.now())}.json`, new Blob([`${JSON.stringify(lesson, null, 2)}\n`], { type: 'application/json' }))
 }
 
-/** Opens a lesson, or the settings of a run, from a file, which may come from anybody. Errors are logged for the user. */
+/** Opens a lesson, a record, or the settings of a run, from a file, which may come from anybody. Errors are logged for the user. */
 export async function openLessonFile(file: File): Promise<void> {
   try {
     const json: unknown = JSON.parse(decodeText(new Uint8Array(await file.arrayBuffer())))
+    if (isRecord(json)) return await openRecord(json)
     if (openSettings(file.name, json)) return
     // The address has to hold the lesson, so that it is still there after a reload.
     const code = encodeLesson(json as LessonInput)

@@ -1,6 +1,7 @@
 import { ActionsProvider, type LabActions } from '../lab/actions.ts'
 import { tableTexts } from '../lab/own-data/table-texts.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
+import { useRecord } from '../lab/records/shown-record.ts'
 import { addToLog, hasOwnData, useLab } from '../lab/store.ts'
 import { ClassStart, CodeBar } from '../lessons/class/ClassStart.tsx'
 import { openFiles } from './open-files.ts'
@@ -171,6 +172,10 @@ function useArea() {
   useEffect(() => {
     if (asked > 0 && oneArea.matches) setArea('views')
   }, [asked])
+  const record = useRecord((state) => state.shown)
+  useEffect(() => {
+    if (record && oneArea.matches) setArea('views')
+  }, [record])
   const place = useLab((state) => state.lesson)
   const composing = useLab((state) => state.composing)
   useEffect(() => {

@@ -1,6 +1,7 @@
 import { useActions } from '../lab/actions.ts'
 import { showView } from '../lab/page-actions.ts'
 import { importRun } from '../lab/past-runs/run-files.ts'
+import { useRecord } from '../lab/records/shown-record.ts'
 import { openFiles } from './open-files.ts'
 import './views.css'
 import { Tabs } from '@mantine/core'
@@ -40,6 +41,7 @@ export function Views() {
       <DashboardPart name={pastRunTexts.replay.title}>
         <InterruptedBar />
         <ReplayBar />
+        <ShownRecord />
       </DashboardPart>
       <Tabs.List aria-label={pageTexts.views.label}>
         {names.map((name) => (
@@ -62,6 +64,13 @@ export function Views() {
       })}
     </Tabs>
   )
+}
+
+const RecordBar = lazy(() => import('../dashboard/records/RecordBar.tsx'))
+
+function ShownRecord() {
+  const shown = useRecord((state) => state.shown)
+  return <Suspense>{shown && <RecordBar shown={shown} />}</Suspense>
 }
 
 function PastRuns() {
@@ -91,4 +100,4 @@ const views = {
 const writing: View = { label: pageTexts.views.writing, Content: lazy(() => import('../own-data/write/Writing.tsx')) }
 
 /** Returns a view for the run on screen, or for the next one if there is none that learns from text. */
-const viewOf = (name: ViewName, hasText: boolean): View => (name === 'predictions' && hasText ? writing : views[name])
+export const viewOf = (name: ViewName, hasText: boolean): View => (name === 'predictions' && hasText ? writing : views[name])

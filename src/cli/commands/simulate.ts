@@ -165,7 +165,7 @@ async function savedSettings({ saved: { config, links } }: InterruptedRun, flags
 }
 
 /** Trains, and writes the results. `findings` are lines about the model. */
-async function carryOut({ config, links, resumed, trained, pictures }: PlannedRun, flags: Flags) {
+export async function carryOut({ config, links, resumed, trained, pictures }: PlannedRun, flags: Pick<Flags, 'out' | 'from' | 'threads'>) {
   const choice = await chooseBackend(config.backend)
   const threads = threadsFor(choice, config, flags.threads)
   const signal = interruptSignal()

@@ -6,6 +6,7 @@ import { eventTable, notebookOfRun, toCsv, workerTable } from '../../../export/i
 import { commandOf, repetitionOf, sweepOf } from '../../../form/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
+import { askForRecord } from '../../lab/records/shown-record.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 import type { DrawnFile } from '../../record/charts/drawing/chart-file.tsx'
 import { loadDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
@@ -77,6 +78,9 @@ export function ExportItems({ find, load, children }: ExportItemsProps) {
       />
       <Menu.Label>{reportTexts.exports.report}</Menu.Label>
       <Menu.Item onClick={() => void save(saveReport)}>{reportTexts.exports.html}</Menu.Item>
+      <Menu.Item onClick={() => void save(({ run, metrics }, name) => askForRecord(run, metrics, name))}>
+        {reportTexts.exports.record}
+      </Menu.Item>
     </>
   )
 }

@@ -8,7 +8,7 @@ export const pastRunTexts = {
     import: 'Open run…',
     sweep: 'Results of a sweep',
     importHint:
-      'Opens a file from “Save run” to continue that run, a metrics.jsonl file to replay it, a config.json or summary.json for its settings, a lesson, or what a student has handed in. You can also drop the file onto the page',
+      'Opens a file from “Save run” to continue that run, a metrics.jsonl file to replay it, a config.json or summary.json for its settings, a lesson, a record, or what a student has handed in. You can also drop the file onto the page',
     tookSettings: (file: string) => `The settings of ${file} are in the form. Start repeats that run; its metrics.jsonl has the curves.`,
     isSweep: 'these are the results of a sweep. Open them under Runs, “Results of a sweep”',
     loading: 'Reading the list…',

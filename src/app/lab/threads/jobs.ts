@@ -5,7 +5,9 @@
 
 import { expose, transfer } from 'comlink'
 import { aloneAndTogether, fetchPhotoNetwork, findLimit } from '../../../cluster/index.ts'
+import { dataSha256Of } from '../../../cluster/records/index.ts'
 import {
+  browserDatasets,
   buildModel,
   byteTable,
   chooseBackend,
@@ -104,6 +106,9 @@ const jobs = {
     }
     return prepareInOpfs(files, { chosen, onProgress }).finally(() => told)
   },
+
+  /** Hashes a whole data set, for a record. */
+  dataSha256: (name: string, datasetsUrl: string) => dataSha256Of(name, browserDatasets(datasetsUrl)),
 
   /** The seconds that this device takes to learn from pictures of 64 x 64 pixels on its processor, which every device has. */
   async timePictures({ model, batchSize, steps }: PictureWork) {

@@ -23,6 +23,7 @@ export const reportTexts = {
     all: 'All charts',
     report: 'Report',
     html: 'Report, one file (.html)',
+    record: 'Record that others can check…',
     commandLine: 'Command line',
     command: 'Copy as command',
     copied: 'Command copied',

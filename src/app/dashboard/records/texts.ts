@@ -1,0 +1,19 @@
+import type { Outcome } from '../../../cluster/records/index.ts'
+import { formatBytes, formatCount, isolated } from '../../base/format.ts'
+
+export const recordTexts = {
+  title: 'Record',
+  by: (name: string) => `by ${isolated(name)}`,
+  claim: ({ accuracy, steps, bytes, images }: Outcome) =>
+    `${(100 * accuracy).toFixed(2)} % after ${formatCount(steps)} steps, ${formatBytes(bytes)} and ${formatCount(images)} images`,
+  entry: 'It keeps the rules of the tables “fewest bytes” and “fewest images”.',
+  noEntry: 'Why it is no entry of the tables “fewest bytes” and “fewest images”',
+  unrepeatable: 'Nobody could repeat this run to the last bit, so it makes no record:',
+  name: 'Your name',
+  save: 'Save record',
+  check: 'Run it again',
+  busy: 'Another run is under way. Stop it first.',
+  running: 'Running it again with simulated workers…',
+  stopped: 'The run did not finish, so nothing is known about the record.',
+  close: 'Close record',
+}

@@ -1,0 +1,114 @@
+/* What comes out of a run, counted in one way for everybody, and whether a repetition bears out what a record says. */
+
+import { z } from 'zod'
+import {
+  type ConfigIssue,
+  hasClients,
+  isOwnData,
+  learningAtOnce,
+  noiseOf,
+  type RunConfig,
+  readPastConfig,
+  shown,
+} from '../../engine/index.ts'
+import { parametersOf } from '../limits/rehearsal.ts'
+import type { RunSummary } from '../summary.ts'
+import type { RunRecord } from './record.ts'
+
+const count = z.int().min(0)
+export const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/, 'allowed: 64 hexadecimal digits')
+
+export const outcomeSchema = z.object({
+  steps: count,
+  /** sent by all workers together */
+  bytes: count,
+  /** in the batches of all workers, each as often as it was learned from */
+  images: count,
+  /** of the averaged model after the last step, from 0 to 1 */
+  accuracy: z.number().min(0).max(1),
+  parametersSha256: sha256Schema,
+})
+export type Outcome = z.output<typeof outcomeSchema>
+
+/** A run that has ended. */
+export interface Finished {
+  summary: RunSummary
+  /** name of the file with the trained model from which it began */
+  from?: string
+}
+
+/** The settings with which a run would give other bits on another machine, or the next time. */
+export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
+  const unless = (isWrong: boolean, field: string, got: unknown, allowed: string) =>
+    isWrong ? [{ field, message: `got ${shown(got)}; allowed in a record: ${allowed}` }] : []
+  return [
+    ...unless(isOwnData(config.dataset), 'dataset', config.dataset, 'a data set that everybody has'),
+    ...unless(config.backend !== 'simd', 'backend', config.backend, 'simd, which gives the same bits on every machine'),
+    ...unless(config.maxStaleRounds > 0, 'maxStaleRounds', config.maxStaleRounds, '0, because what comes late depends on timing'),
+    ...unless(Boolean(noiseOf(config)), 'privacy.id', config.privacy.id, 'none or masks, because noise is drawn in secret'),
+    ...unless(hasClients(config), 'clients', config.clients, '0, because what clients would send is not really sent'),
+  ]
+}
+
+/** The settings of a run, with the backend that `auto` has chosen. */
+export function settingsOf({ config, workers }: RunSummary): RunConfig {
+  const settings = readPastConfig(config)
+  return settings.backend === 'auto' && workers.every(({ backend }) => backend === 'simd') ? { ...settings, backend: 'simd' } : settings
+}
+
+/** Why no record can be made of a run; empty if one can. */
+export function whyUnrepeatable({ summary, from }: Finished): ConfigIssue[] {
+  if (summary.status !== 'finished')
+    return [{ field: 'status', message: `got ${shown(summary.status)}; allowed in a record: finished, because only a run’s end counts` }]
+  const issues = unrepeatableIn(settingsOf(summary))
+  if (!summary.simulated)
+    issues.push({ field: 'simulated', message: 'got false; allowed in a record: true, because tabs can come and go during a run' })
+  if (from) issues.push({ field: 'from', message: `got ${shown(from)}; allowed in a record: no trained model to begin with` })
+  return issues
+}
+
+const imagesOf = (config: RunConfig) => Math.round(config.steps * config.batchSize * learningAtOnce(config, config.workers))
+
+/**
+ * What came out of a finished run. Evaluations change no model, so what they send does not count. But if the workers end with different models,
+ * nobody has the averaged one yet. Then the cheapest exact average is added: every other worker's model to one of them, and the mean back.
+ */
+export function outcomeOf(summary: RunSummary): Outcome {
+  const { steps, sentBytes, consensusDistance, accuracy, parametersSha256 } = summary
+  const config = settingsOf(summary)
+  const lastAverage = consensusDistance === 0 ? 0 : 2 * (config.workers - 1) * Float32Array.BYTES_PER_ELEMENT * parametersOf(config)
+  const bytes = sentBytes.payload + sentBytes.framing + lastAverage
+  return outcomeSchema.parse({ steps, bytes, images: imagesOf(config), accuracy: accuracy?.averaged, parametersSha256 })
+}
+
+export interface Verdict {
+  /** `undecided`: the repetition learned from another copy of the data set, so it cannot give the same bits */
+  status: 'holds' | 'fails' | 'undecided'
+  text: string
+  /** a line for each figure that differs */
+  differences: string[]
+}
+
+function differencesOf(claimed: Outcome, found: Partial<Outcome>, source: string): string[] {
+  const names = Object.keys(found) as (keyof Outcome)[]
+  return names
+    .filter((name) => found[name] !== claimed[name])
+    .map((name) => `${name}: the record says ${claimed[name]}, ${source} ${found[name]}`)
+}
+
+const FAILS = 'The record does not hold.'
+
+/** The verdict on a record that its own settings contradict, for which nobody has to train; null for any other. */
+export function verdictOfSettings({ config, result }: RunRecord): Verdict | null {
+  const differences = differencesOf(result, { steps: config.steps, images: imagesOf(config) }, 'its settings give')
+  return differences.length > 0 ? { status: 'fails', text: FAILS, differences } : null
+}
+
+/** Compares a record with its repetition. */
+export function verdictOf(record: RunRecord, repeated: Pick<RunRecord, 'result' | 'dataSha256'>): Verdict {
+  const differences = differencesOf(record.result, repeated.result, 'this run')
+  if (differences.length === 0) return { status: 'holds', text: 'The record holds: this run gave the same, to the last bit.', differences }
+  if (repeated.dataSha256 === record.dataSha256) return { status: 'fails', text: FAILS, differences }
+  const text = `Undecided: the record was made with another copy of ${record.config.dataset}, and a single other pixel changes the bits.`
+  return { status: 'undecided', text, differences }
+}

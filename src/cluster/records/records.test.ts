@@ -1,0 +1,145 @@
+import { beforeAll, describe, expect, it } from 'vitest'
+import { chooseBackend, type Dataset, openBackend, parseRunConfig, type RunConfigInput, shapes10 } from '../../engine/index.ts'
+import { simulate } from '../simulation.ts'
+import type { RunSummary } from '../summary.ts'
+import {
+  dataSha256Of,
+  outcomeOf,
+  type RunRecord,
+  readRecord,
+  recordOf,
+  recordText,
+  TASK,
+  verdictOf,
+  verdictOfSettings,
+  whyNoEntry,
+  whyUnrepeatable,
+} from './index.ts'
+
+const small = { workers: 3, steps: 4, batchSize: 4, trainImages: 60, testImages: 20, evaluateEvery: 0 }
+/** of cnn-tiny as float32 */
+const MODEL_BYTES = 4 * 7_706
+
+async function run(input: RunConfigInput): Promise<RunSummary> {
+  const backend = await openBackend(await chooseBackend('simd'))
+  const { summary } = await simulate({ run: 'test', config: parseRunConfig(input), backend, openDataset: async () => shapes10 })
+  return summary
+}
+
+let summary: RunSummary
+let record: RunRecord
+beforeAll(async () => {
+  summary = await run({ ...small, algorithm: { id: 'own-rule', rule: 'x = x - eta g\nx = mix(x)' } })
+  record = recordOf({ summary }, { by: ' A test ', dataSha256: null })
+})
+
+describe('a record', () => {
+  it('has the typed rule and the backend that was used, and holds when its file is run again', async () => {
+    const read = readRecord(JSON.parse(recordText(record)))
+    expect(read).toMatchObject({ by: 'A test', config: { backend: 'simd', algorithm: { rule: expect.stringContaining('mix(x)') } } })
+    expect(read.result).toMatchObject({ steps: 4, images: 3 * 4 * 4, parametersSha256: summary.parametersSha256 })
+    expect(verdictOfSettings(read)).toBeNull()
+    expect(verdictOf(read, { result: outcomeOf(await run(read.config)), dataSha256: null }).status).toBe('holds')
+  })
+
+  it.each([{ bytes: 1 }, { accuracy: 0.999 }, { parametersSha256: '0'.repeat(64) }])('fails with a wrong %o, and names it', (wrong) => {
+    const { status, differences } = verdictOf({ ...record, result: { ...record.result, ...wrong } }, record)
+    const [[name, value]] = Object.entries(wrong)
+    expect(status).toBe('fails')
+    expect(differences).toEqual([expect.stringContaining(`${name}: the record says ${value}, this run`)])
+  })
+
+  it('fails without a run if it claims fewer images than its settings give', () => {
+    const verdict = verdictOfSettings({ ...record, result: { ...record.result, images: 47 } })
+    expect(verdict).toMatchObject({ status: 'fails', differences: ['images: the record says 47, its settings give 48'] })
+  })
+
+  it('neither holds nor fails with another copy of the data', () => {
+    const repeated = { result: { ...record.result, accuracy: 0.999 }, dataSha256: 'a'.repeat(64) }
+    expect(verdictOf(record, repeated).status).toBe('undecided')
+  })
+
+  it.each([
+    [{ schema: 'tabswarm/record/2' }, /^schema: got "tabswarm\/record\/2"; allowed: tabswarm\/record\/1. Update/],
+    [{ schema: undefined }, /^schema: got nothing; .* This is no record/],
+    [{ by: 'two\nlines' }, /^by: got "two\\nlines"; allowed: a name of 1 to 60/],
+    [{ result: { steps: -1 } }, /^result.steps: got -1;/],
+    [{ config: { backend: 'simd', workers: 0 } }, /^workers: got 0;/],
+    [{ config: { backend: 'wgsl' } }, /^backend: got "wgsl"; allowed in a record: simd/],
+  ])('is refused with %o', (change, message) => {
+    expect(() => readRecord({ ...JSON.parse(recordText(record)), ...change })).toThrow(message)
+  })
+
+  it('is not made of a run that nobody could repeat', () => {
+    const fieldsOf = (changes: Partial<RunSummary>, from?: string) =>
+      whyUnrepeatable({ summary: { ...summary, ...changes }, from }).map(({ field }) => field)
+    const withSettings = (changes: Partial<RunSummary['config']>) => fieldsOf({ config: { ...summary.config, ...changes } })
+    expect(fieldsOf({})).toEqual([])
+    expect(fieldsOf({ status: 'stopped' })).toEqual(['status'])
+    expect(fieldsOf({ simulated: false })).toEqual(['simulated'])
+    expect(fieldsOf({}, 'model.safetensors')).toEqual(['from'])
+    expect(fieldsOf({ workers: summary.workers.map((worker) => ({ ...worker, backend: 'wgsl' })) })).toEqual(['backend'])
+    expect(withSettings({ dataset: 'own' })).toEqual(['dataset'])
+    expect(withSettings({ maxStaleRounds: 1 })).toEqual(['maxStaleRounds'])
+    expect(withSettings({ clients: 10 })).toEqual(['clients'])
+    expect(withSettings({ privacy: parseRunConfig({ privacy: { id: 'noise' } }).privacy })).toEqual(['privacy.id'])
+  })
+})
+
+describe('bytes', () => {
+  it('include a last average for workers that end with different models, even if they have never sent anything', async () => {
+    expect(outcomeOf(await run({ ...small, algorithm: { id: 'local' } })).bytes).toBe(2 * 2 * MODEL_BYTES)
+  })
+
+  it('include none for workers that end with the same model, and nothing for evaluations', async () => {
+    const exact = { ...small, algorithm: { id: 'fedavg', localSteps: 2 }, aggregation: 'server' } as const
+    const once = await run(exact)
+    expect(once.sentBytes.payload).toBe(2 * 2 * 2 * MODEL_BYTES)
+    expect(outcomeOf(once).bytes).toBe(once.sentBytes.payload + once.sentBytes.framing)
+    expect(outcomeOf(await run({ ...exact, evaluateEvery: 1, evaluateAveraged: 'always' }))).toEqual(outcomeOf(once))
+  })
+})
+
+describe('the tables', () => {
+  const broken = (changes: object, accuracy = 0.8) =>
+    whyNoEntry({ config: { ...parseRunConfig(TASK), ...changes }, result: { ...record.result, accuracy } })
+
+  it('leave network, method and training open', () => {
+    expect(broken({ model: 'fast-bn', algorithm: { id: 'gmc' }, topology: 'torus', batchSize: 8, steps: 9 })).toEqual([])
+  })
+
+  it('want 80 %', () => {
+    expect(broken({}, 0.7999)).toEqual([{ field: 'accuracy', message: 'got 0.7999; allowed: at least 0.8' }])
+  })
+
+  it.each([
+    ['workers', 15],
+    ['alpha', 1],
+    ['partition', 'iid'],
+    ['sizeAlpha', 0.01],
+    ['testImages', 100],
+    ['heldOutImages', 10],
+    ['testViews', 6],
+    ['seed', 1],
+    ['participation', 0.5],
+    ['startFrom', 'photos'],
+    ['backend', 'fma'],
+  ])('refuse an easier task by %s %s', (field, value) => {
+    expect(broken({ [field]: value })).toEqual([{ field, message: expect.stringContaining(`got ${JSON.stringify(value)}; allowed: `) }])
+  })
+})
+
+it('tells copies of a data set apart by one pixel or label', async () => {
+  const copy = (changes: Partial<Dataset> = {}): Dataset => ({
+    manifest: { ...shapes10.manifest, trainClassCounts: [1, 1], testRecords: 1 },
+    trainRecords: async () => Uint32Array.of(0, 1),
+    trainImages: async () => Uint8Array.of(1, 2),
+    testImages: async () => Uint8Array.of(3),
+    testLabels: async () => Uint8Array.of(0),
+    ...changes,
+  })
+  const other = async () => Uint8Array.of(9)
+  const copies = [copy(), copy(), copy({ trainImages: other }), copy({ testImages: other }), copy({ testLabels: other })]
+  const [first, ...hashes] = await Promise.all(copies.map((one) => dataSha256Of('cifar10', async () => one)))
+  expect(hashes.map((hash) => hash === first)).toEqual([true, false, false, false])
+})

@@ -1,0 +1,50 @@
+/* The rules of the two tables in docs/records.md. A record that keeps them is an entry of both. */
+
+import { type ConfigIssue, parseRunConfig, type RunConfig, type RunConfigInput, shown } from '../../engine/index.ts'
+import type { RunRecord } from './record.ts'
+
+/**
+ * What the averaged model must reach after the last step. Earlier evaluations do not count: the best of many would be partly luck, and with the
+ * length of a run, its schedule changes too.
+ */
+export const GOAL = 0.8
+
+/** The seed belongs to the task because it deals the shards, and some deals are easier than others. */
+export const TASK = {
+  dataset: 'cifar10',
+  trainImages: 50_000,
+  testImages: 10_000,
+  workers: 16,
+  alpha: 0.1,
+  seed: 42,
+  backend: 'simd',
+} as const satisfies RunConfigInput
+
+/**
+ * What an entry may choose. Every other setting has the value of the task, or else its default: Dirichlet shards of equal size, no trained network
+ * to start from, one view of each test image, everybody in every round. So a new setting opens no loophole before somebody adds it here.
+ */
+const FREE: readonly (keyof RunConfig)[] = [
+  ...(['model', 'whitening', 'identityStart'] as const),
+  ...(['algorithm', 'compressor', 'resetCompressor', 'aggregation', 'float16', 'topology', 'links'] as const),
+  ...(['steps', 'epochs', 'batchSize', 'learningRate', 'optimizer', 'schedule', 'warmupEpochs', 'warmupSteps'] as const),
+  ...(['labelSmoothing', 'biasRate', 'clipNorm', 'weightDecay', 'augment', 'cropBy', 'cropFill', 'mirroring'] as const),
+  ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
+]
+
+/** In each table, the entry with the least of this comes first. */
+export const tables = [
+  { title: 'Fewest bytes', least: 'bytes' },
+  { title: 'Fewest images', least: 'images' },
+] as const
+
+/** Why a record is no entry of the tables; empty if it is one. */
+export function whyNoEntry({ config, result }: Pick<RunRecord, 'config' | 'result'>): ConfigIssue[] {
+  const task = parseRunConfig({ ...TASK, startFrom: 'scratch' })
+  const fixed = (Object.keys(task) as (keyof RunConfig)[]).filter((field) => !FREE.includes(field))
+  const issues: ConfigIssue[] = fixed
+    .filter((field) => JSON.stringify(config[field]) !== JSON.stringify(task[field]))
+    .map((field) => ({ field, message: `got ${shown(config[field])}; allowed: ${shown(task[field])}` }))
+  if (result.accuracy < GOAL) issues.push({ field: 'accuracy', message: `got ${result.accuracy}; allowed: at least ${GOAL}` })
+  return issues
+}
