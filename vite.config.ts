@@ -39,18 +39,22 @@ function labServer(): Plugin {
   }
 }
 
-/** For static hosts, which have no PeerServer: the public one of PeerJS. Edit it beside index.html; `npm start` answers with its own. */
+/** For static hosts, which have no PeerServer: the public one of PeerJS, unless the project has a tabswarm.json. `npm start` answers with its own. */
 const staticHostSettings = { peer: '0.peerjs.com:443/', secure: true, ice: ['stun:stun.l.google.com:19302'] }
 
 function staticHostFiles(): Plugin {
   return {
     name: 'tabswarm-static-host-files',
-    generateBundle() {
+    async generateBundle() {
       // Cloudflare Pages and Netlify send what stands there; GitHub Pages takes files as they are where there is a .nojekyll.
       const headers = Object.entries(staticHeaders).map(([name, value]) => `  ${name}: ${value}\n`)
       this.emitFile({ type: 'asset', fileName: '_headers', source: `/*\n${headers.join('')}` })
       this.emitFile({ type: 'asset', fileName: '.nojekyll', source: '' })
-      this.emitFile({ type: 'asset', fileName: 'tabswarm.json', source: `${JSON.stringify(staticHostSettings, null, 2)}\n` })
+      const settings = existsSync('tabswarm.json') ? await readFile('tabswarm.json') : `${JSON.stringify(staticHostSettings, null, 2)}\n`
+      this.emitFile({ type: 'asset', fileName: 'tabswarm.json', source: settings })
+      // The example of an article is copied as it is, so that people can read and take its source.
+      for (const fileName of ['examples/article.html', 'examples/article.js'])
+        this.emitFile({ type: 'asset', fileName, source: await readFile(fileName) })
     },
   }
 }

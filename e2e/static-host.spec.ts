@@ -77,6 +77,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     await page.goto(`${host.url}?lesson=what-gossip-averaging-does&ice=${ice}`)
     await expect.poll(() => tab.memberCount()).toBe(1)
     expect(await page.evaluate(() => crossOriginIsolated)).toBe(false)
+    await expect(page.getByText('Tabs find each other through the PeerServer at 127.0.0.1')).toBeVisible()
 
     const lesson = page.getByRole('region', { name: 'Lesson', exact: true })
     await page.getByRole('button', { name: 'Show all controls' }).click()

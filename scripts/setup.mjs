@@ -195,7 +195,15 @@ export const configFlags = () => (canWrite(inProject('node_modules')) ? [] : ['-
 function sourcesHash() {
   const ours = filesIn(inProject('src')).filter((file) => !/\.test\.tsx?$/.test(file) && !file.startsWith(inProject('src', 'cli')))
   const pages = readdirSync(projectFolder).filter((name) => name.endsWith('.html'))
-  const others = [...pages, 'vite.config.ts', 'package-lock.json', 'src/cli/server/headers.ts', 'public/datasets/speeches/manifest.json']
+  const copied = ['tabswarm.json', 'examples/article.html', 'examples/article.js']
+  const others = [
+    ...pages,
+    ...copied,
+    'vite.config.ts',
+    'package-lock.json',
+    'src/cli/server/headers.ts',
+    'public/datasets/speeches/manifest.json',
+  ]
   return hashOf([...ours, ...others.map((file) => inProject(file)).filter((file) => existsSync(file))])
 }
 

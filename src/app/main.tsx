@@ -2,19 +2,23 @@ import './base/styles/mantine.css'
 import './base/styles/styles.css'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
+import { isEmbedded } from './base/embedded.ts'
 import { pageTexts } from './base/texts/page.ts'
 import { Failed, Part } from './base/widgets/Part.tsx'
 import { automationOf } from './session/automation.ts'
 import { tellStrayErrors } from './session/narrator.ts'
-import { startSession } from './session/session.ts'
+import { startEmbeddedSession, startSession } from './session/session.ts'
 import { App } from './shell/App.tsx'
+import { Embedded } from './shell/embed/Embedded.tsx'
+
+const Page = isEmbedded ? Embedded : App
 
 const element = document.getElementById('app')
 if (!element) throw new Error('index.html has no element #app')
 const root = createRoot(element)
 
 tellStrayErrors()
-const session = await startSession().catch((error: unknown) => {
+const session = await (isEmbedded ? Promise.resolve().then(startEmbeddedSession) : startSession()).catch((error: unknown) => {
   root.render(<Failed name={pageTexts.failedPart.page} error={error} resetErrorBoundary={() => location.reload()} />)
   throw error
 })
@@ -26,7 +30,7 @@ if (document.hidden) await new Promise((seen) => document.addEventListener('visi
 root.render(
   <StrictMode>
     <Part name={pageTexts.failedPart.page}>
-      <App actions={session.actions} />
+      <Page actions={session.actions} />
     </Part>
   </StrictMode>,
 )

@@ -1,3 +1,4 @@
+import { isEmbedded } from './embedded.ts'
 import { formatBytes } from './format.ts'
 
 /** The part of `Storage` that the page uses, for small values. */
@@ -14,7 +15,7 @@ function orMemory(open: () => Storage): SmallStorage {
   const memory = new Map<string, string>()
   const attempt = <T>(use: (storage: Storage) => T): T | null => {
     try {
-      return use(open())
+      return isEmbedded ? null : use(open())
     } catch (error) {
       if (isFull(error)) onFull(error)
       return null
@@ -50,7 +51,13 @@ const ASK_EVERY_MS = 30 * 24 * 3_600_000
  */
 export async function askToKeep(): Promise<void> {
   const { storage } = navigator
-  if (!storage?.persist || Date.now() - Number(browserStorage.getItem(ASKED_KEY)) < ASK_EVERY_MS || (await storage.persisted())) return
+  if (
+    isEmbedded ||
+    !storage?.persist ||
+    Date.now() - Number(browserStorage.getItem(ASKED_KEY)) < ASK_EVERY_MS ||
+    (await storage.persisted())
+  )
+    return
   browserStorage.setItem(ASKED_KEY, String(Date.now()))
   await storage.persist()
 }

@@ -1,5 +1,6 @@
 import { Box, Button, Slider } from '@mantine/core'
 import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, Table2Icon, UsersRoundIcon } from 'lucide-react'
+import { isEmbedded } from '../base/embedded.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
 import { ClassDoor, CodeButton } from '../lessons/class/ClassDoor.tsx'
@@ -38,12 +39,14 @@ export default function Front() {
   const voice = dealt && voiceOf(recording.whole, race.together.at(-1), dealt, asked)
   return (
     <main className="front">
-      <header>
-        <Logo />
-        <span>{headerTexts.brand}</span>
-        <CodeButton />
-        <SchemeButton />
-      </header>
+      {!isEmbedded && (
+        <header>
+          <Logo />
+          <span>{headerTexts.brand}</span>
+          <CodeButton />
+          <SchemeButton />
+        </header>
+      )}
       <h1>
         {words.claim.map((sentence) => (
           <span key={sentence}>{sentence} </span>
@@ -83,18 +86,20 @@ export default function Front() {
           </Box>
         </div>
       </div>
-      <nav className="front-doors">
-        <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />
-        <Door icon={<Table2Icon />} text={words.table} go={() => showScreen('table')} />
-        <LessonChoice onOpen={openLesson}>
-          <button type="button">
-            <BookOpenIcon />
-            {words.learn}
-          </button>
-        </LessonChoice>
-        <Door icon={<PresentationIcon />} text={words.lead} go={() => setAsksForClass(true)} />
-        <Door icon={<ChartSplineIcon />} text={words.experiment} go={leaveFront} />
-      </nav>
+      {!isEmbedded && (
+        <nav className="front-doors">
+          <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />
+          <Door icon={<Table2Icon />} text={words.table} go={() => showScreen('table')} />
+          <LessonChoice onOpen={openLesson}>
+            <button type="button">
+              <BookOpenIcon />
+              {words.learn}
+            </button>
+          </LessonChoice>
+          <Door icon={<PresentationIcon />} text={words.lead} go={() => setAsksForClass(true)} />
+          <Door icon={<ChartSplineIcon />} text={words.experiment} go={leaveFront} />
+        </nav>
+      )}
       <ClassDoor opened={asksForClass} onClose={() => setAsksForClass(false)} />
     </main>
   )

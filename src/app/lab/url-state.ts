@@ -32,7 +32,7 @@ const MOST_NAMES_LENGTH = 2 * MOST_CLASSES * LONGEST_CLASS_NAME
 /** Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it and have version 1. */
 const VERSION = 'v'
 /** Parameters that are not fields of a run. */
-const OTHER_PARAMETERS = new Set<string>([...connectionParameters, VERSION, 'simulated', 'lesson', 'step', 'room'])
+const OTHER_PARAMETERS = new Set<string>([...connectionParameters, VERSION, 'simulated', 'lesson', 'step', 'room', 'embed'])
 /** Fields that only simulated runs take from an address. In the room, the number of workers is the number of tabs. */
 const ONLY_SIMULATED = new Set(['workers'])
 

@@ -1,3 +1,4 @@
+import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isSteered } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
 import { configsOf, isAssignment, minutesOf } from '../lab/lessons/schema.ts'
@@ -55,9 +56,11 @@ function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject
     <section className="card lesson" aria-label={lessonTexts.lessons.lesson}>
       <header>
         <span className="caption">{lessonTexts.lessons.lesson}</span>
-        <button type="button" className="plain" onClick={leaveLesson}>
-          {lessonTexts.lessons.leave}
-        </button>
+        {!isEmbedded && (
+          <button type="button" className="plain" onClick={leaveLesson}>
+            {lessonTexts.lessons.leave}
+          </button>
+        )}
       </header>
       <h2 dir="auto">{lesson.title}</h2>
       {index === 0 && <p className="dim small">{lessonTexts.lessons.about(lesson.audience, minutesOf(lesson))}</p>}
@@ -184,9 +187,11 @@ function StepNavigation({ place, isDone }: { place: LessonPlace; isDone: boolean
           {handInTexts.save.title}
         </Button>
       ) : (
-        <Button variant={variant} onClick={leaveLesson}>
-          {lessonTexts.lessons.finish}
-        </Button>
+        !isEmbedded && (
+          <Button variant={variant} onClick={leaveLesson}>
+            {lessonTexts.lessons.finish}
+          </Button>
+        )
       )}
     </Group>
   )

@@ -3,6 +3,7 @@ import { isTableModel, isTextModel, type TrainedModel } from '../../engine/index
 import {
   aloneSignalling,
   connectionOf,
+  DEFAULT_ROOM,
   isAnybodyIn,
   isSomebodysHome,
   mendedLink,
@@ -90,6 +91,26 @@ export async function startSession(): Promise<Session> {
   keepClass(actions)
   keepSharedRows(tab, actions)
   return { actions, tab }
+}
+
+/** Starts the training worker of an embedded page, which simulates all its workers. Must be called only once per page, in place of `startSession`. */
+export function startEmbeddedSession(): Session {
+  const address = new URL(location.href)
+  address.searchParams.set('simulated', 'true')
+  const { draft, lesson, problems } = parseUrl(address)
+  if (lesson) enterStep(lesson)
+  useLab.setState({ draft, simulated: true, urlProblems: problems })
+  narrate()
+  // Lessons compare their runs.
+  keepRuns()
+  keepTextSamples()
+  const worker = startWorker(() => tab)
+  const datasetsUrl = new URL('datasets/', address).href
+  const alone = { room: DEFAULT_ROOM, secret: '', name: '', signalling: aloneSignalling, storage: tabStorage }
+  const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null, ownPictures: ownImagesFor })
+  const simulation = new SimulatedRun({ worker, datasetsUrl })
+  keepRunOnScreen(tab.coordinator, simulation, () => {})
+  return { actions: new Actions(tab, simulation, worker, async () => false), tab }
 }
 
 /** Puts the settings from the address and the server into the store, and returns which room to join and how. */

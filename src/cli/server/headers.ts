@@ -13,6 +13,7 @@ const contentPolicy = [
   "img-src 'self' data: blob:",
   "font-src 'self' data:",
   "connect-src 'self' data: ws: wss:",
+  "frame-src 'self'",
   "base-uri 'none'",
   "form-action 'none'",
 ].join('; ')
@@ -23,12 +24,16 @@ export const staticPolicy = contentPolicy.replace(
   '$& https://huggingface.co https://*.huggingface.co https://*.hf.co',
 )
 
-/** Headers of every response. `frame-ancestors` is only here, because browsers ignore it in a page's `<meta>` element. */
-export const securityHeaders = {
-  'Content-Security-Policy': `${contentPolicy}; frame-ancestors 'none'`,
+/**
+ * Headers of a response that only these pages may show in a frame. `frame-ancestors` is only here, because browsers ignore it in a page's `<meta>`
+ * element.
+ */
+export const framedBy = (ancestors: readonly string[], policy = contentPolicy) => ({
+  'Content-Security-Policy': `${policy}; frame-ancestors ${ancestors.join(' ') || "'none'"}`,
   'Cross-Origin-Resource-Policy': 'same-origin',
   'Referrer-Policy': 'no-referrer',
   'X-Content-Type-Options': 'nosniff',
-}
+})
 
-export const staticHeaders = { ...securityHeaders, 'Content-Security-Policy': `${staticPolicy}; frame-ancestors 'none'` }
+/** Static hosts cannot tell embedded pages from others, so all may be in frames of the same site. */
+export const staticHeaders = framedBy(["'self'"], staticPolicy)

@@ -9,7 +9,7 @@ import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 import { PHOTO_NETWORK } from '../datasets/index.ts'
 import { ownDatasetsFolder } from '../paths.ts'
 import { DatasetBoard } from './dataset-board.ts'
-import { securityHeaders } from './headers.ts'
+import { framedBy } from './headers.ts'
 import { mountPeerServer } from './peer-server.ts'
 import { visitorRoutes } from './visitors.ts'
 
@@ -43,7 +43,7 @@ export function createLabApp(server: Server, { datasets, built, settings = () =>
     const refusal = refusalOf(request, allow)
     if (refusal !== null) return void response.status(403).type('text').send(refusal)
     // Vite's development server puts inline scripts into pages, which the policy would forbid.
-    if (built !== null) response.set(securityHeaders)
+    if (built !== null) response.set(framedBy(ancestorsOf(request.url, allow)))
     next()
   })
   const closePeerServer = mountPeerServer(app, server, (request) => refusalOf(request, allow))
@@ -72,6 +72,13 @@ export function createLabApp(server: Server, { datasets, built, settings = () =>
       return board.close()
     },
   }
+}
+
+/** Only an embedded page, which is in no room and stores nothing, may be in a frame: of pages on this computer, and of hosts that `--allow` names. */
+function ancestorsOf(url: string, allow: readonly string[]): string[] {
+  const [, query] = /^\/(?:index\.html)?(\?[^#]*)$/.exec(url) ?? []
+  if (!new URLSearchParams(query).has('embed')) return []
+  return ["'self'", ...['localhost', '127.0.0.1', ...allow].map((name) => `${name}:*`)]
 }
 
 /** Sends each file as the build has compressed it, if the browser takes that. Over plain http, browsers take gzip only. */

@@ -36,8 +36,12 @@ import { OwnPart } from '../shards/OwnPart.tsx'
 import { Shards } from '../shards/Shards.tsx'
 import { Numbers } from './Numbers.tsx'
 
-/** The charts and the latest numbers, over a common x axis. Accuracy and bytes come first, or what a lesson speaks of. Each earlier run adds one line to the lines of the current run. */
-export function Charts() {
+/**
+ * The charts and the latest numbers, over a common x axis. Accuracy and bytes come first, or what a lesson speaks of.
+ * Each earlier run adds one line to the lines of the current run.
+ * @param only the names of the only charts to show, where there is little room
+ */
+export function Charts({ only }: { only?: readonly string[] }) {
   const workers = useWorkerLines()
   // What has been trained decides about the charts, and the next run only if there is nothing else to draw.
   const hasText = useLab(({ run, earlier, draft }) => isText((run?.config ?? earlier[0]?.config ?? draft).dataset))
@@ -46,12 +50,22 @@ export function Charts() {
   const watched = useLab(({ lesson }) => (lesson ? stepAt(lesson).charts : undefined))
   const charts = useMemo(() => {
     const all = chartsFor(hasText, hasMany)
-    return [...new Set([...(watched ?? []).flatMap((name) => all.filter((chart) => chart.name === name)), ...all])]
-  }, [hasText, hasMany, watched])
+    const first = (only ?? watched ?? []).flatMap((name) => all.filter((chart) => chart.name === name))
+    return only && first.length > 0 ? first : [...new Set([...first, ...all])]
+  }, [hasText, hasMany, watched, only])
   const { intro } = hasText ? chartTexts.ofText : chartTexts
   const drawn = charts.map((chart, i) => (
-    <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 ? intro : undefined} />
+    <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 && !only ? intro : undefined} />
   ))
+  if (only)
+    return (
+      <Stack className="charts" gap={10}>
+        <div className="chart-grid">{drawn.slice(0, 2)}</div>
+        <EarlierRuns runs={earlier} />
+        <ChartBar workers={workers} />
+        <Conclusion />
+      </Stack>
+    )
   return (
     <Stack className="charts" gap={10}>
       <Conclusion />

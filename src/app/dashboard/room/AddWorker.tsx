@@ -1,8 +1,8 @@
+import { Box, Button, SimpleGrid, Stack } from '@mantine/core'
 import { setDraft, setSimulated } from '../../lab/page-actions.ts'
 import { unlessHome } from '../../lab/room/home.ts'
 import { isGreeting } from '../../lab/run/first-settings.ts'
 import './add-worker.css'
-import { Button, SimpleGrid, Stack } from '@mantine/core'
 import { FolderPlusIcon, LayoutGridIcon, LinkIcon, SmartphoneIcon } from 'lucide-react'
 import { memo, useId, useMemo, useState } from 'react'
 import { encode } from 'uqr'
@@ -23,6 +23,7 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
   const isSimulated = useLab(showsSimulation) && !others
   const copied = useRoomLink(isSimulated)
   const address = useLab((state) => state.meeting.address)
+  const through = useLab((state) => state.meeting.through)
   const [showsDevices, setShowsDevices] = useState(false)
   const id = useId()
   const title = others ? swarmTexts.add.invite : swarmTexts.add.title
@@ -60,6 +61,12 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
           )}
         </CopyButton>
       </SimpleGrid>
+      {/* The note for other devices says the same. */}
+      {canReachOthers && through !== null && !showsDevices && (
+        <Box component="p" className="dim small" mt={6}>
+          {swarmTexts.add.through(through)}
+        </Box>
+      )}
       <div id={id} hidden={!showsDevices}>
         {showsDevices && <DeviceCode link={link} />}
       </div>
@@ -120,7 +127,7 @@ export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
     )
   // The server names its address only if it has made its own certificate.
   const own = address === undefined ? null : add.ownCertificate(invitation.url.hostname)
-  const note = through !== null ? add.through(through) : invitation.secure ? own : add.plainHttp
+  const note = through !== null ? `${add.anyone} ${add.through(through)}` : invitation.secure ? own : add.plainHttp
   return note && <p className="small">{note}</p>
 }
 

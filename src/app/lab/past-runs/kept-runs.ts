@@ -1,5 +1,6 @@
 import { create } from 'zustand'
 import { answered } from '../../base/database.ts'
+import { isEmbedded } from '../../base/embedded.ts'
 import { runsUnderWay } from '../../base/locks.ts'
 import { storageProblem } from '../../base/storage.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -36,6 +37,7 @@ let opened: Promise<RunArchive> | null = null
 
 /** The archive of this browser, or one in memory if the browser refuses to store anything. */
 function archive(): Promise<RunArchive> {
+  if (isEmbedded) opened ??= Promise.resolve(memoryArchive())
   opened ??= openArchive().then(
     async (archive) => {
       await takeLeftRun(archive).catch(() => {})

@@ -85,8 +85,9 @@ export const swarmTexts = {
     ownCertificate: (host: string) =>
       `For devices on the same network. If a browser warns about the certificate, choose Advanced and continue to ${host}. On an iPhone or iPad, type http:// instead of https://.`,
     plainHttp: 'For devices on the same network. This address uses plain http, so they train without WebGPU.',
+    anyone: 'Anyone with this link can join the room.',
     through: (host: string) =>
-      `Anyone with this link can join the room. Tabs find each other through ${host}; after that, models go directly from tab to tab.`,
+      `Tabs find each other through ${host === '0.peerjs.com' ? `the public PeerJS server, ${host}, which others run` : `the PeerServer at ${host}`}; after that, models go directly from tab to tab.`,
   },
   trouble: {
     title: 'Make this tab misbehave',
