@@ -5,9 +5,8 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { brotliCompress, constants, gzip } from 'node:zlib'
 import react from '@vitejs/plugin-react'
-import { build } from 'esbuild'
 import { tsImport } from 'tsx/esm/api'
-import { defineConfig, type Plugin } from 'vite'
+import { build, defineConfig, type Plugin, type Rolldown } from 'vite'
 import { plainRoot } from './src/cli/paths.ts'
 import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
 
@@ -169,17 +168,26 @@ function classifierPage(): Plugin {
     name: 'tabswarm-classifier-page',
     apply: 'build',
     async generateBundle() {
-      const { outputFiles } = await build({
-        entryPoints: [`.${entry}`],
-        bundle: true,
-        minify: true,
-        write: false,
-        format: 'esm',
-        target: 'es2022',
-        loader: { '.wasm': 'dataurl' },
-      })
+      const { output } = (await build({
+        configFile: false,
+        logLevel: 'warn',
+        publicDir: false,
+        build: {
+          write: false,
+          target: 'es2022',
+          modulePreload: false,
+          assetsInlineLimit: Number.POSITIVE_INFINITY,
+          rolldownOptions: {
+            checks,
+            input: `.${entry}`,
+            // The page checks nothing with schemas, but modules that it needs describe some, and zod is twice as large as all the rest.
+            treeshake: { moduleSideEffects: false, manualPureFunctions: ['z'] },
+            output: { codeSplitting: false },
+          },
+        },
+      })) as Rolldown.RolldownOutput
       const template = await readFile('classifier.html', 'utf8')
-      const script = outputFiles[0].text.replaceAll('</script', '<\\/script')
+      const script = output[0].code.replaceAll('</script', '<\\/script')
       const source = template.replace(` src="${entry}">`, () => `>${script}`)
       this.emitFile({ type: 'asset', fileName: 'classifier.html', source })
     },

@@ -4,7 +4,26 @@ import { expect, test } from '@playwright/test'
 import sharp from 'sharp'
 import { pictureOf } from '../src/app/base/pen.ts'
 import { trainedIn, writePage } from '../src/cluster/index.ts'
-import { buildModel, classify, continueText, initialParameters, initialState, shapes10, speeches } from '../src/engine/index.ts'
+import {
+  agreeHere,
+  answersFor,
+  buildModel,
+  classify,
+  continueText,
+  exampleTables,
+  imagesOf,
+  initialParameters,
+  initialState,
+  modelOf,
+  parseRunConfig,
+  readTable,
+  roundedFor,
+  shapes10,
+  speeches,
+  type TableModel,
+  tableRecipe,
+} from '../src/engine/index.ts'
+import { violations } from './axe.ts'
 
 test('the page that people take along gives the answers of the lab, from a disk, offline and without a camera', async ({
   page,
@@ -89,5 +108,62 @@ test('the same page with a model of text writes what the lab would write, until 
   await page.getByRole('button', { name: 'Go on' }).click()
   await expect.poll(() => text.inputValue()).not.toBe(written)
   expect(await text.inputValue()).toContain(written)
+  expect(problems).toEqual([])
+})
+
+test('the same page with the model of a table has a form, which gives the answers of the lab', async ({ page, context }, info) => {
+  const strange = '</script><img src=x>'
+  const csv = (await (await exampleTables[0].file()).text()).replace('smoker', strange).replaceAll(',heart,', ',<b>heart,')
+  const table = await readTable(new Blob([csv]), 'hospitals')
+  const typed = await readTable(new Blob(['age,creatinine,diagnosis,admitted\n81,1.75,<b>heart,2024-03-01']), 'typed')
+  const problems: string[] = []
+  page.on('pageerror', (error) => problems.push(error.message))
+  page.on('request', (request) =>
+    request.url().startsWith('file:') && request.isNavigationRequest() ? null : problems.push(request.url()),
+  )
+  await context.setOffline(true)
+  const status = page.getByRole('status')
+
+  /** Opens a page with a model that has learned nothing, and fills in the row. @returns the lab's answer */
+  const tryWith = async (label: string) => {
+    const { layout } = agreeHere([table], { label, ignored: ['hospital'] })
+    const config = parseRunConfig(tableRecipe(layout, 1))
+    const trained = trainedIn(config, initialParameters(modelOf({ ...config, ...imagesOf(config) }), 1)) as TableModel
+    const file = info.outputPath(`${label}.html`)
+    await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))
+    await page.goto(pathToFileURL(file).href)
+    await expect(page.getByRole('heading')).toHaveText(`Predict ${label}`)
+    await expect(page.getByText('From 0 of 20 fields')).toBeVisible()
+    await page.getByLabel('diagnosis').selectOption('<b>heart')
+    await page.getByLabel('admitted', { exact: true }).fill('2024-03-01')
+    await page.getByLabel('age').fill('81')
+    await page.getByLabel('creatinine').fill('1,75')
+    await page.keyboard.press('Enter')
+    await expect(page.getByText('From 4 of 20 fields')).toBeVisible()
+    const [answer] = await answersFor(trained, typed)
+    return { layout, answer }
+  }
+
+  const { layout, answer } = await tryWith('days in hospital')
+  await expect(status).toHaveText(`About ${'number' in answer && roundedFor(answer.number, layout)}`)
+  await expect(page.getByRole('progressbar')).toHaveCount(0)
+
+  await page.setViewportSize({ width: 390, height: 700 })
+  const ofClass = await tryWith('readmitted')
+  const probabilities = await page.getByRole('progressbar').evaluateAll((all) => all.map((bar) => (bar as HTMLProgressElement).value))
+  expect({ probabilities }).toEqual(ofClass.answer)
+  await expect(page.getByLabel(strange)).toBeVisible()
+
+  await page.getByLabel('medicines').fill('many')
+  await expect(status).toHaveText('Correct medicines to get an answer.')
+  await expect(status, 'the answer stays in sight below a long form').toBeInViewport()
+  await expect(page.getByLabel('medicines')).toHaveAccessibleDescription(/"many"; allowed: numbers/)
+  await page.getByLabel('medicines').fill('600')
+  await expect(page.getByLabel('medicines')).toHaveAccessibleDescription(/far from the mean/)
+  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390)
+  expect(await violations(page)).toEqual([])
+
+  await page.getByRole('button', { name: 'Empty all fields' }).click()
+  await expect(page.getByText('From 0 of 20 fields')).toBeVisible()
   expect(problems).toEqual([])
 })

@@ -14,8 +14,8 @@ const [BEFORE, AFTER] = ['<script type="application/json" id="model">', '</scrip
 const LETTERS = 0x8000
 
 /**
- * Returns a page that uses a model without a server: the built classifier.html with the model written into it. It classifies images, or continues texts
- * if the model has learned from them.
+ * Returns a page that uses a model without a server: the built classifier.html with the model written into it. It classifies images, continues texts
+ * or answers for a row of a table, as the model has learned.
  * @param network the packed photo network, for a model that has learned from its rows
  */
 export function writePage(template: string, { weights, ...trained }: TrainedModel, network?: Uint8Array): string {

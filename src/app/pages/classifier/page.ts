@@ -1,9 +1,11 @@
 import type { PageModel } from '../../../cluster/index.ts'
 import { isTextModel } from '../../../engine/models/index.ts'
+import { isTableModel } from '../../../engine/tables/index.ts'
 import { continueText, USUAL_TEMPERATURE } from '../../../engine/trained/index.ts'
 import { inWords, MOST_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
 import { classifyPictures, find } from './pictures.ts'
+import { answerRows } from './rows.ts'
 
 /*
  * The page that people take along: classifier.html is built as one file, and a model is written into it (cluster/model-files/page.ts). It is opened
@@ -17,6 +19,7 @@ const [temperature, message] = [find<HTMLInputElement>('#text input'), find('#te
 const trained = readModel(find('#model').textContent)
 if (!trained) find('#empty').hidden = false
 else if (isTextModel(trained.model)) continueTexts(trained)
+else if (isTableModel(trained)) answerRows(trained)
 else classifyPictures(trained)
 
 function readModel(json: string | null): PageModel | null {

@@ -12,7 +12,7 @@ const LOOK_EVERY_MS = 150
 
 const [video, canvas] = [find<HTMLVideoElement>('video'), find<HTMLCanvasElement>('canvas')]
 const [camera, file] = [find<HTMLButtonElement>('#pictures button'), find<HTMLInputElement>('#pictures input')]
-const [message, answers] = [find('#pictures [role=status]'), find('.answers')]
+const message = find('#pictures [role=status]')
 
 const [paper, draw] = [find<SVGSVGElement>('.paper'), find<HTMLButtonElement>('#draw')]
 
@@ -22,7 +22,10 @@ const MOST_ROWS = 12
 const MAYBE = 0.25
 
 /** Adds rows for classes. Returns a function that shows the probabilities of the classes, given from the likeliest class to the least likely. */
-function addRows(classNames: readonly string[]): (probabilities: Float32Array, likeliest: readonly number[]) => void {
+export function addRows(
+  classNames: readonly string[],
+  answers: HTMLElement,
+): (probabilities: ArrayLike<number>, likeliest: readonly number[]) => void {
   const rows = classNames.slice(0, MOST_ROWS).map((name) => {
     const [label, bar, percent] = [document.createElement('span'), document.createElement('progress'), document.createElement('span')]
     label.dir = 'auto'
@@ -64,7 +67,7 @@ export function classifyPictures(trained: PageModel): void {
   const { classNames, network } = trained
   const imageShape = pictureShapeOf(trained)
   const looking = network ? openNetwork(network) : null
-  const showProbabilities = addRows(classNames)
+  const showProbabilities = addRows(classNames, find('#pictures .answers'))
   find('#pictures').hidden = false
   let cameraUse = 0
 
