@@ -111,7 +111,10 @@ test('the lab’s own article leaves the reader’s tab, room and stored runs al
   expect(await entriesIn(own.page, 'tabswarm-runs', 'runs')).toEqual([])
 })
 
-test('only embedded pages can be in a frame, only on known sites, and they say what they cannot show', async ({ server, page }) => {
+test('only embedded pages can be in a frame, only on known sites, and they show what a lesson needs, or say why not', async ({
+  server,
+  page,
+}) => {
   const site = await siteWith(server.url)
   const frame = page.frameLocator('iframe')
   try {
@@ -122,6 +125,8 @@ test('only embedded pages can be in a frame, only on known sites, and they say w
     }
     await page.goto(`${site.at('localhost')}frame?embed=acuracy`)
     await expect(frame.getByRole('alert')).toContainText(/embed: got "acuracy"; .*accuracy/)
+    await page.goto(`${site.at('localhost')}frame?embed&lesson=invent-gossip`)
+    for (const name of ['Your own rule', 'Test accuracy']) await expect(frame.getByRole('region', { name }).first()).toBeVisible()
     await page.goto(`${site.at('localhost')}frame?embed&lesson=when-tabs-misbehave`)
     await expect(frame.getByText('only works in the whole lab')).toBeVisible()
     await expect(frame.getByRole('link', { name: 'Open in Tabswarm' })).toHaveAttribute('href', `${server.url}?lesson=when-tabs-misbehave`)

@@ -1,6 +1,6 @@
 /* The page with `?embed`: one lesson, one chart or the first screen, for a frame in another page. Nothing trains until the reader asks for it. */
 
-import { Button, Group } from '@mantine/core'
+import { Button, Group, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { lazy, Suspense, useEffect, useState } from 'react'
 import { allowedNames, type ConfigIssue, isText, shown } from '../../../engine/index.ts'
@@ -94,16 +94,15 @@ function Lesson() {
   return (
     <div className="embedded-lesson">
       <LessonPanel />
-      <div>
-        <Suspense>{view === 'charts' ? <Charts only={stepAt(place).charts ?? usualCharts} /> : <Content />}</Suspense>
-        {view === 'charts' && (
-          <details>
-            <summary>{words.more}</summary>
-            <Shards />
-            <Numbers />
-          </details>
-        )}
-      </div>
+      <Stack gap={10}>
+        <Suspense>{view !== 'charts' && <Content />}</Suspense>
+        <Charts only={stepAt(place).charts ?? usualCharts} />
+        <details>
+          <summary>{words.more}</summary>
+          <Shards />
+          <Numbers />
+        </details>
+      </Stack>
     </div>
   )
 }
