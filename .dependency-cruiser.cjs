@@ -1,4 +1,4 @@
-/** Four floors, arrows only downwards: `app` and `cli`, then `cluster`, then `p2p`, then `engine`. `form` lies beside the middle ones, and `export` below the upper two. */
+/** Four floors, arrows only downwards: `app` and `cli`, then `cluster`, then `p2p`, then `engine`. `form` lies beside the middle ones, and `export` and `library` below the upper two. */
 const tests = '[.]test[.]tsx?$'
 
 /** The folders of `app`, each of which needs only those before it. `main.tsx` and `pages` put them together. */
@@ -18,19 +18,19 @@ module.exports = {
       severity: 'error',
       comment: 'The science knows nothing of the other floors.',
       from: { path: '^src/engine/' },
-      to: { path: '^src/(p2p|cluster|form|export|app|cli)/' },
+      to: { path: '^src/(p2p|cluster|form|export|library|app|cli)/' },
     },
     {
       name: 'form-needs-only-the-engine',
       severity: 'error',
       from: { path: '^src/form/' },
-      to: { path: '^src/(p2p|cluster|export|app|cli)/' },
+      to: { path: '^src/(p2p|cluster|export|library|app|cli)/' },
     },
     {
       name: 'p2p-stays-below',
       severity: 'error',
       from: { path: '^src/p2p/' },
-      to: { path: '^src/(cluster|form|export|app|cli)/' },
+      to: { path: '^src/(cluster|form|export|library|app|cli)/' },
     },
     {
       name: 'p2p-takes-only-types-of-engine',
@@ -55,12 +55,12 @@ module.exports = {
       name: 'cluster-stays-below',
       severity: 'error',
       from: { path: '^src/cluster/' },
-      to: { path: '^src/(form|export|app|cli)/' },
+      to: { path: '^src/(form|export|library|app|cli)/' },
     },
     {
-      name: 'export-stays-below',
+      name: 'export-and-library-stay-below',
       severity: 'error',
-      from: { path: '^src/export/' },
+      from: { path: '^src/(export|library)/', pathNot: tests },
       to: { path: '^src/(app|cli)/' },
     },
     {

@@ -7,6 +7,7 @@ import { brotliCompress, constants, gzip } from 'node:zlib'
 import react from '@vitejs/plugin-react'
 import { tsImport } from 'tsx/esm/api'
 import { build, defineConfig, type Plugin, type Rolldown } from 'vite'
+import { libraryFiles } from './scripts/bundle-library.mts'
 import { plainRoot } from './src/cli/paths.ts'
 import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
 
@@ -47,7 +48,9 @@ function staticHostFiles(): Plugin {
     async generateBundle() {
       // Cloudflare Pages and Netlify send what stands there; GitHub Pages takes files as they are where there is a .nojekyll.
       const headers = Object.entries(staticHeaders).map(([name, value]) => `  ${name}: ${value}\n`)
-      this.emitFile({ type: 'asset', fileName: '_headers', source: `/*\n${headers.join('')}` })
+      // Pages elsewhere load the library, and what it reads. GitHub Pages allows that for all files.
+      const forOthers = ['/library/*', '/datasets/*', '/tabswarm.json'].map((files) => `${files}\n  Access-Control-Allow-Origin: *\n`)
+      this.emitFile({ type: 'asset', fileName: '_headers', source: `/*\n${headers.join('')}${forOthers.join('')}` })
       this.emitFile({ type: 'asset', fileName: '.nojekyll', source: '' })
       const settings = existsSync('tabswarm.json') ? await readFile('tabswarm.json') : `${JSON.stringify(staticHostSettings, null, 2)}\n`
       this.emitFile({ type: 'asset', fileName: 'tabswarm.json', source: settings })
@@ -194,6 +197,16 @@ function classifierPage(): Plugin {
   }
 }
 
+function library(): Plugin {
+  return {
+    name: 'tabswarm-library',
+    apply: 'build',
+    async generateBundle() {
+      for (const [name, source] of await libraryFiles()) this.emitFile({ type: 'asset', fileName: `library/${name}`, source })
+    },
+  }
+}
+
 /** What only the training worker imports, or a page that is given an archive or a table. */
 export const workerPackages = [
   'comlink',
@@ -236,6 +249,7 @@ export default defineConfig({
     zodWithoutEval(),
     mantineStyles(),
     classifierPage(),
+    library(),
     compressedFiles(),
   ],
   // Prepared data sets (hundreds of megabytes) are served as they are, never copied into the build, except for the lab's own.

@@ -10,6 +10,7 @@ const inProject = (...names) => path.join(projectFolder, ...names)
 const packed = inProject('lib')
 const entryPoints = {
   main: 'src/cli/main.ts',
+  library: 'src/cli/library.ts',
   thread: 'src/cli/threads/simulation-thread.ts',
   'training-thread': 'src/cli/worker/training-thread.ts',
   'compile-step': 'src/cli/bench/compile-step.ts',
@@ -28,7 +29,7 @@ export async function runLab(args) {
 
 /** @param {keyof typeof entryPoints} entry */
 export async function load(entry) {
-  await import(pathToFileURL(path.join(await bundleFolder(), `${entry}.js`)).href)
+  return import(pathToFileURL(path.join(await bundleFolder(), `${entry}.js`)).href)
 }
 
 async function bundleFolder() {

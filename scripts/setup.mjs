@@ -200,6 +200,7 @@ function sourcesHash() {
     ...pages,
     ...copied,
     'vite.config.ts',
+    'scripts/bundle-library.mts',
     'package-lock.json',
     'src/cli/server/headers.ts',
     'public/datasets/speeches/manifest.json',

@@ -46,6 +46,13 @@ export function createLabApp(server: Server, { datasets, built, settings = () =>
     if (built !== null) response.set(framedBy(ancestorsOf(request.url, allow)))
     next()
   })
+  // Only pages that --allow names get this far. They can load the library, and what it reads.
+  app.use(['/library', '/datasets', `/${SETTINGS_FILE}`], ({ headers: { origin }, method }, response, next) => {
+    response.vary('Origin')
+    if (origin) response.set({ 'Access-Control-Allow-Origin': origin, 'Access-Control-Allow-Headers': 'Range', 'Access-Control-Expose-Headers': 'Content-Range' })
+    if (method === 'OPTIONS') response.sendStatus(204)
+    else next()
+  })
   const closePeerServer = mountPeerServer(app, server, (request) => refusalOf(request, allow))
   // Takes precedence over the file of this name in the build, which is for static hosts.
   app.get(`/${SETTINGS_FILE}`, (request, response) => void response.set('Cache-Control', 'no-store').json(settings(request)))

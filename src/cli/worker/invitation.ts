@@ -14,17 +14,9 @@ import {
 const RETRY_MS = 5_000
 const ANSWER_LIMIT_MS = 15_000
 
-/** The room that a link leads to, and how to reach it. */
-export interface JoinedRoom {
-  room: string
-  secret: string
-  server: SignallingServer
-  iceServers: RTCIceServer[]
+export interface Invitation extends JoinedRoom {
   /** Relays that only browsers can use, if they are the only ones. */
   lostRelays: string[]
-  datasetsUrl: string
-  /** The pages whose server tells newcomers of this room; absent if it does not. */
-  announcedAt?: string
 }
 
 /**
@@ -33,34 +25,18 @@ export interface JoinedRoom {
  * @param tell shows a sentence to the user
  * @throws ConfigError if the link does not lead to a room; the signal's reason
  */
-export async function readInvitation(link: string, tell: (sentence: string) => void, signal: AbortSignal): Promise<JoinedRoom> {
-  const expected = 'expected a link from “Copy link” in the dashboard'
+export async function readInvitation(link: string, tell: (sentence: string) => void, signal: AbortSignal): Promise<Invitation> {
   // Mail programs put links into brackets.
   const bare = link.replace(/^[\s<("'“„«]+/, '')
   if (!/^https?:/i.test(bare) || !URL.canParse(bare))
-    throw new ConfigError([{ field: '--join', message: `got ${JSON.stringify(link)}; ${expected}` }])
+    throw new ConfigError([{ field: '--join', message: `got ${JSON.stringify(link)}; ${LINK_EXPECTED}` }])
   const { page, settings } = await visit(mendedLink(new URL(bare)), tell, signal)
-  const { server, own, iceServers, problems: wrong } = connectionOf(page, settings)
-  const problems: ConfigIssue[] = [...wrong]
-  const { room, secret } = readRoomPlace(new URLSearchParams(page.hash.slice(1)), problems)
-  if (problems.length > 0) throw new ConfigError(problems.map(({ field, message }) => ({ field: `--join: ${field}`, message })))
-  // On a public signalling server, each browser has its own lobby, whose name is only in the link.
-  if (!own && room === DEFAULT_ROOM && secret === '')
-    throw new ConfigError([
-      { field: '--join', message: `got a link without a room, and strangers use the same signalling server; ${expected}` },
-    ])
-  return {
-    room,
-    secret: secret || (own && settings.secret) || '',
-    server: { ...server, key: 'peerjs' },
-    ...usableServers(iceServers, tell),
-    datasetsUrl: new URL('datasets/', page).href,
-    ...(own && secret === '' && room === DEFAULT_ROOM && { announcedAt: page.href }),
-  }
+  const room = roomAt(page, settings, '--join')
+  return { ...room, ...usableServers(room.iceServers, tell) }
 }
 
 /** Leaves out the servers that libdatachannel cannot use: it reaches them by plain UDP only (libdatachannel#1484). */
-function usableServers(all: RTCIceServer[], tell: (sentence: string) => void): Pick<JoinedRoom, 'iceServers' | 'lostRelays'> {
+export function usableServers(all: RTCIceServer[], tell: (sentence: string) => void): Pick<Invitation, 'iceServers' | 'lostRelays'> {
   const addressOf = ({ urls }: RTCIceServer) => String(urls)
   const hostOf = (server: RTCIceServer) => /^\w+:(\[.*\]|[^:?]*)/.exec(addressOf(server))?.[1]
   const isRelay = (server: RTCIceServer) => addressOf(server).startsWith('turn')

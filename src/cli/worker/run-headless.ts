@@ -5,7 +5,7 @@ import type { MetricEvent, RunConfig } from '../../engine/index.ts'
 import { MODEL_FILE, type RecordedRun, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
 import { startServer } from '../server/index.ts'
-import type { HeadlessWorker } from './headless-worker.ts'
+import type { HeadlessWorker } from '../../library/index.ts'
 import { readInvitation } from './invitation.ts'
 import { leave, startWorkers } from './start-workers.ts'
 

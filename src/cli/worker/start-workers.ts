@@ -7,12 +7,10 @@ import * as webrtc from 'node-datachannel/polyfill'
 import { WebSocket } from 'ws'
 import type { WorkerEvent } from '../../cluster/index.ts'
 import { hasGraphicsCard } from './graphics-card.ts'
-import { HeadlessWorker } from './headless-worker.ts'
+import { HeadlessWorker } from '../../library/index.ts'
 import type { JoinedRoom } from './invitation.ts'
 import { folderStorage } from './kept.ts'
-import type { TrainingThreadStart } from './training-thread.ts'
 
-const entry = new URL('../../../scripts/training-thread.mjs', import.meta.url)
 /** If a process has more workers than this, each connects to one partner at a time, because too many connections at once would time out. */
 const MANY = 16
 /** Time for the last messages to be sent. */
@@ -52,8 +50,7 @@ export function startWorkers({
   const workers = Array.from({ length: count }, (_, i) => {
     const { port1, port2 } = new MessageChannel()
     const folder = state === undefined ? null : path.join(state, String(i + 1))
-    // Node's MessagePort is the same as the web's, but its type differs.
-    threads[i % threads.length].push({ port: port2 as unknown as NodePort, folder, keepsModel: keepsModel && i === 0 })
+    threads[i % threads.length].push({ port: port2, folder, keepsModel: keepsModel && i === 0 })
     const worker = new HeadlessWorker({
       invitation,
       name: nameOf(i),
@@ -65,12 +62,7 @@ export function startWorkers({
     port1.postMessage({ type: 'cores', most: Math.max(1, Math.floor(cores / count)) })
     return worker
   })
-  for (const workers of threads) {
-    const workerData: TrainingThreadStart = { backend, workers }
-    const thread = new Worker(entry, { workerData, transferList: workers.map(({ port }) => port) })
-    thread.on('error', onBroken)
-    thread.on('exit', (code) => onBroken(new Error(`a training thread stopped unexpectedly (exit code ${code})`)))
-  }
+  for (const workers of threads) startTrainingThread({ backend, workers }, onBroken)
   return workers
 }
 

@@ -1,5 +1,5 @@
 import { countedIn, learnedIn } from '../../engine/index.ts'
-import type { HeadlessWorker } from './headless-worker.ts'
+import type { HeadlessWorker } from '../../library/index.ts'
 
 /** How often the progress of a run is logged without a terminal. */
 const LINE_EVERY_MS = 60_000

@@ -19,6 +19,8 @@ export interface Platform {
   /** null if nobody says */
   memory: MachineMemory | null
   threadsIn(datasetsUrl: string): StartThread
+  /** Where data sets and the photo network come from, if not from the address that a command names. */
+  ownFiles?: { openDataset: OpenDataset; loadPhotoNetwork(): Promise<Uint8Array> }
   /** Takes up to `most` cores that no other worker uses, perhaps none. */
   takeCores(most: number): Promise<Cores>
   /** Resolves with the number of cores that each worker training now may have, which is the same for all. */

@@ -168,7 +168,7 @@ export class TrainingWorker {
       const others: Omit<SharedOptions, 'backend'> = {
         run,
         config,
-        openDataset: browserDatasets(datasetsUrl),
+        openDataset: this.platform.ownFiles?.openDataset ?? browserDatasets(datasetsUrl),
         onEvent: (event) => this.gather(run, event),
         onInsight: (insight) => this.post({ type: 'insight', run, insight }),
         onPaused: (step) => this.post({ type: 'paused', run, step }),
@@ -238,6 +238,8 @@ export class TrainingWorker {
       if (!stored || stored.isPausedByUser) shared.onPaused?.(step)
     }
     const options = { ...shared, onPaused, saved, ownPictures, signal: place.stopping.signal }
+    // Each thread opens the files itself, so they must be there before.
+    if (config.dataset !== 'shapes10' && !isOwnData(config.dataset)) await this.platform.ownFiles?.openDataset(config.dataset)
     const cores = await this.platform.takeCores(Math.min(this.mostThreads, mostThreads(choice, config)))
     const threads = Math.max(1, cores.count)
     try {

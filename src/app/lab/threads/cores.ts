@@ -46,11 +46,12 @@ export interface PageThreadStart {
   datasetsUrl: string
 }
 
-/** Starts threads in the browser, which run thread.ts. */
-export const threadsIn =
+/** Starts threads in the browser. @param start starts a script that does what thread.ts does */
+export const threadsOf =
+  (start: () => Worker) =>
   (datasetsUrl: string): StartThread =>
   (onBroken) => {
-    const worker = new Worker(new URL('./thread.ts', import.meta.url), { type: 'module' })
+    const worker = start()
     worker.onerror = ({ message }) => onBroken(new Error(message || 'the script of a thread could not be loaded'))
     const { port1, port2 } = new MessageChannel()
     worker.postMessage({ port: port2, datasetsUrl } satisfies PageThreadStart, [port2])

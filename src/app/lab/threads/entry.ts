@@ -3,7 +3,7 @@ import { chooseBackend } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { browserName } from './browser-name.ts'
 import { browserShelf } from './browser-shelf.ts'
-import { fairShare, takeCores, threadsIn } from './cores.ts'
+import { fairShare, takeCores, threadsOf } from './cores.ts'
 import { openRunShelf } from './run-shelf.ts'
 
 const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.postMessage(event, { transfer }), {
@@ -12,7 +12,7 @@ const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.po
   // In some browsers, a worker cannot start other workers.
   hasThreads: typeof Worker === 'function',
   memory: deviceMemory(),
-  threadsIn,
+  threadsIn: threadsOf(() => new Worker(new URL('./thread.ts', import.meta.url), { type: 'module' })),
   takeCores,
   fairShare,
   openShelf: browserShelf,

@@ -1,12 +1,12 @@
-import { Tab, type WorkerCommand, type WorkerEvent } from '../../cluster/index.ts'
-import type { LearningClients } from '../../engine/index.ts'
-import { ANNOUNCE_EVERY_MS, announce, peerjsSignalling, type TabStorage } from '../../p2p/index.ts'
-import type { JoinedRoom } from './invitation.ts'
+import { Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
+import type { LearningClients } from '../engine/index.ts'
+import { ANNOUNCE_EVERY_MS, announce, peerjsSignalling, type TabStorage } from '../p2p/index.ts'
+import type { JoinedRoom } from './room-link.ts'
 
 /** How long this worker stays host before it hands the role to a page. The previous host may only be reloading its page. */
 const HOST_FOR_MS = 15_000
 
-export interface HeadlessWorkerOptions {
+export interface HeadlessWorkerOptions extends Pick<TrainingPort, 'ownPictures' | 'onModel'> {
   invitation: JoinedRoom
   name: string
   storage?: TabStorage
@@ -16,7 +16,7 @@ export interface HeadlessWorkerOptions {
   post(command: WorkerCommand, transfer?: Transferable[]): void
 }
 
-/** A tab without a browser. Other tabs in its room treat it like any other tab. */
+/** A tab without the lab's page: `lab worker`, or a program that uses the library. Other tabs in its room treat it like any other tab. */
 export class HeadlessWorker {
   readonly tab: Tab
   /** progress of the current run */
@@ -29,12 +29,13 @@ export class HeadlessWorker {
   private announcedAtMs = Number.NEGATIVE_INFINITY
   private readonly invitation: JoinedRoom
 
-  constructor({ invitation, name, storage, maxDialing, post }: HeadlessWorkerOptions) {
+  constructor({ invitation, name, storage, maxDialing, ...port }: HeadlessWorkerOptions) {
     this.invitation = invitation
     const { room, secret, server, iceServers, datasetsUrl } = invitation
-    // Only browsers limit how many connections a page can open in its life, so signalling never wears out here.
-    const signalling = { ...peerjsSignalling(server, iceServers), isWorn: false }
-    this.tab = new Tab({ room, secret, name, signalling, storage, maxDialing }, { post, datasetsUrl })
+    // Only browsers limit how many connections a page can open in its life, so elsewhere signalling never wears out.
+    const peerjs = peerjsSignalling(server, iceServers)
+    const signalling = typeof document === 'undefined' ? { ...peerjs, isWorn: false } : peerjs
+    this.tab = new Tab({ room, secret, name, signalling, storage, maxDialing }, { ...port, datasetsUrl })
     this.tab.coordinator.say({ headless: true })
   }
 

@@ -1,0 +1,38 @@
+/*
+ * The library in the pages of others. A page can only start workers of its own origin, and bundlers move files around. So the training worker is a text
+ * in one of the library's modules, and starts from a blob.
+ */
+
+import { libraryIn } from '../../../library/index.ts'
+
+let workerUrl: Promise<string> | null = null
+
+function loadWorker(): Promise<string> {
+  workerUrl ??= import('./worker.ts?text').then(({ default: text }) => URL.createObjectURL(new Blob([text], { type: 'text/javascript' })))
+  workerUrl.catch(() => (workerUrl = null))
+  return workerUrl
+}
+
+/** In a variable, because bundlers would take the folder for a file to copy. */
+const here = import.meta.url
+const lab = new URL('..', here)
+
+export const { simulate, join, loadModel } = libraryIn({
+  cores: navigator.hardwareConcurrency || 1,
+  lab,
+  loadPhotoNetwork: () => fetchPhotoNetwork(new URL('datasets/', lab).href),
+
+  startWorker(onEvent, onBroken) {
+    const starting = loadWorker().then((url) => {
+      const worker = new Worker(url)
+      worker.onmessage = ({ data }) => onEvent(data)
+      worker.onerror = ({ message }) => onBroken(message || 'The training worker could not start. A Content-Security-Policy must allow worker-src blob:')
+      return worker
+    })
+    starting.catch((error: unknown) => onBroken(`The training worker could not be loaded: ${messageOf(error)}`))
+    const use = (what: (worker: Worker) => void) => void starting.then(what, () => {})
+    return { post: (command, transfer = []) => use((worker) => worker.postMessage(command, transfer)), close: () => use((worker) => worker.terminate()) }
+  },
+})
+
+export { ConfigError } from '../../../engine/index.ts'

@@ -1,0 +1,22 @@
+/* The library's training worker. Its threads run the same script, because they can load no other. */
+
+import { fairShare, type PageThreadStart, takeCores, threadsOf } from '../../lab/threads/cores.ts'
+
+const THREAD = 'thread'
+
+if (self.name === THREAD)
+  self.onmessage = ({ data: { port, datasetsUrl } }: MessageEvent<PageThreadStart>) => serveThread(port, browserDatasets(datasetsUrl))
+else {
+  const worker = new TrainingWorker((event, transfer = []) => self.postMessage(event, { transfer }), {
+    name: browserName(navigator.userAgent),
+    chooseBackend,
+    hasThreads: typeof Worker === 'function',
+    memory: null,
+    threadsIn: threadsOf(() => new Worker(location.href, { name: THREAD })),
+    takeCores,
+    fairShare,
+    // The library stores nothing in other people's sites.
+    openShelf: () => Promise.reject(new Error('nothing is stored')),
+  })
+  self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.take(data)
+}

@@ -1,0 +1,147 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import * as library from '../cli/library.ts'
+import { startServer } from '../cli/server/index.ts'
+import { simulate as simulateHere } from '../cluster/index.ts'
+import { chooseBackend, openBackend, parseRunConfig, randomStream } from '../engine/index.ts'
+import { scaledPicture } from './data.ts'
+import type { Data, Input, Room, RunEvent } from './tabswarm.d.ts'
+
+const { simulate, join, loadModel, ConfigError } = library
+
+const random = randomStream(1, 'pictures')
+
+/** Noise of 50 x 40 pixels, in which one color is stronger. */
+const picture = (color: 'red' | 'blue'): Input => ({
+  width: 50,
+  height: 40,
+  data: Uint8ClampedArray.from({ length: 8_000 }, (_, i) => (i % 4 === 3 ? 255 : random.integer(128) + (i % 4 === (color === 'red' ? 0 : 2) ? 100 : 0))),
+})
+
+const picturesOf = (...colors: ('red' | 'blue')[]): Data => {
+  const labels = colors.flatMap((color) => new Array<typeof color>(10).fill(color))
+  return { inputs: labels.map(picture), labels }
+}
+
+const quick = { steps: 20, batchSize: 8, evaluateEvery: 0, algorithm: 'pr-sgd-m' }
+const rows = (count: number): Data => ({ inputs: Array.from({ length: count }, (_, i) => ({ x: i })), labels: Array.from({ length: count }, (_, i) => i % 2) })
+
+it('has the names that it promises, and no others', () => {
+  expect(Object.keys(library).sort()).toEqual(['ConfigError', 'join', 'loadModel', 'simulate'])
+})
+
+describe('simulate', () => {
+  it('gives the bits of the lab’s own simulation, with progress and all events', async () => {
+    const settings = { workers: 3, steps: 6, batchSize: 8, trainImages: 300, testImages: 30 }
+    const events: RunEvent[] = []
+    for await (const event of simulate({ ...settings, algorithm: 'choco-sgd', compressor: 'topk' })) events.push(event)
+    const { summary } = await simulateHere({
+      run: 'here',
+      config: parseRunConfig({ ...settings, algorithm: { id: 'choco-sgd' }, compressor: { id: 'topk' } }),
+      backend: await openBackend(await chooseBackend('simd')),
+      openDataset: () => Promise.reject(new Error('not asked for')),
+    })
+    expect(events[0].type).toBe('preparing')
+    expect(events.filter(({ type }) => type === 'step')).toHaveLength(18)
+    expect(events.at(-1)).toMatchObject({ type: 'finished', parametersSha256: summary.parametersSha256 })
+  })
+
+  it('learns pictures of which each worker has one class, with layers that its file keeps', async () => {
+    const layers = [{ op: 'conv', out: 4 }, { op: 'relu' }, { op: 'mean-pool' }] as const
+    const trained = await simulate({ ...quick, model: layers, learningRate: 0.05 }, { data: [picturesOf('red'), picturesOf('blue')] })
+    const model = loadModel(trained.toFile().buffer)
+    const [red, blue] = [picture('red'), picture('blue')]
+    expect([(await model.predict(red)).value, (await model.predict(blue)).value]).toEqual(['red', 'blue'])
+    expect(await model.predict(red)).toEqual(await trained.predict(red))
+    await expect(model.predict([1, 2])).rejects.toThrow('input: got [1,2]; allowed: a picture')
+  })
+
+  it('ends with its signal, and when its loop is left', async () => {
+    const long = { workers: 2, steps: 1_000_000, trainImages: 100, testImages: 10 }
+    const stopping = new AbortController()
+    const stopped = async () => {
+      for await (const { type } of simulate(long, { signal: stopping.signal })) if (type === 'step') stopping.abort(new Error('enough'))
+    }
+    await expect(stopped()).rejects.toThrow('enough')
+    const run = simulate(long)
+    for await (const { type } of run) if (type === 'step') break
+    await expect(run).rejects.toMatchObject({ name: 'AbortError' })
+  })
+
+  it.each<[object, Data | Data[] | undefined, string, RegExp]>([
+    [{ stpes: 3 }, undefined, 'stpes', /Did you mean steps/],
+    [{ algorithm: 'gt-sum' }, undefined, 'algorithm.id', /Did you mean gt-dsum/],
+    [{ rule: 'x = y' }, undefined, 'algorithm.rule', /y/],
+    [{ model: [{ op: 'conv', out: 0 }] }, undefined, 'layers', /layer 1: out is 0/],
+    [{ dataset: 'own' }, undefined, 'dataset', /goes into `data`/],
+    [{ dataset: 'cifar10' }, rows(20), 'dataset', /none beside data/],
+    [{ workers: 3 }, [rows(20), rows(20)], 'workers', /allowed: 2/],
+    [{}, { ...rows(20), labels: [1] }, 'data.labels.length', /got 1; allowed: 20/],
+    [{}, { inputs: [[1], ['two' as never]], labels: [0, 1] }, 'data.inputs[1]["0"]', /got "two"; allowed: finite numbers/],
+    [{}, [rows(20), rows(3)], 'data', /data\[1\] has 3 rows/],
+    [{}, [rows(20), { ...rows(20), inputs: rows(20).inputs.map((row, y) => ({ ...row, y })) }], 'data', /“y” is in the table of data\[1\], but not/],
+    [{}, { inputs: [{ width: 2, height: 2, data: new Uint8Array(5) }], labels: ['a'] }, 'data.inputs[0].data.byteLength', /got 5; allowed: 12 or 16/],
+  ])('names the field that is wrong in %j (%#)', async (settings, data, field, message) => {
+    const error = await simulate({ ...settings }, { data }).catch((error: unknown) => error)
+    expect(error).toBeInstanceOf(ConfigError)
+    expect(error).toMatchObject({ issues: [{ field, message: expect.stringMatching(message) }] })
+  })
+})
+
+it('refuses a file that is no model', () => {
+  expect(() => loadModel(new Uint8Array(20))).toThrow('file: is no safetensors file')
+})
+
+it('scales the middle of a picture, on white', () => {
+  const pixels = [[9, 9, 9, 255], [0, 0, 0, 255], [200, 100, 0, 0], [9, 9, 9, 255]]
+  const wide = { width: 4, height: 2, data: Uint8Array.from([...pixels, ...pixels].flat()) }
+  expect([...scaledPicture(wide, [1, 1, 3])]).toEqual([128, 128, 128])
+  expect([...scaledPicture(wide, [4, 4, 1]).subarray(0, 4)]).toEqual([0, 0, 255, 255])
+})
+
+describe('in a room', () => {
+  let lab: Awaited<ReturnType<typeof startServer>>
+  const rooms: Room[] = []
+  const enter = async (...given: Parameters<typeof join>) => rooms[rooms.push(await join(...given)) - 1]
+  beforeAll(async () => {
+    lab = await startServer()
+  })
+  afterAll(async () => {
+    await Promise.all(rooms.map((room) => room.leave()))
+    await lab.close()
+  })
+
+  it('two programs learn each other’s pictures, one that watches gets the model, and a signal stops the next run for all', async () => {
+    const ada = await enter('colors', { lab: lab.url, name: 'Ada', data: picturesOf('red') })
+    const ben = await enter(`${lab.url}#room=colors`, { name: 'Ben', data: picturesOf('blue') })
+    const eve = await enter('Colors', { lab: lab.url })
+    await Promise.all([ben.waitFor(2), eve.waitFor(3)])
+    expect(eve.tabs.map(({ name, isSelf }) => (isSelf ? 'me' : name))).toEqual(['Ada', 'Ben', 'me'])
+    const models = await Promise.all([ada.nextRun(), ben.train(quick), eve.nextRun()])
+    expect(new Set(models.map((model) => String(model.toFile()))).size).toBe(1)
+    expect((await models[2].predict(picture('blue'))).value).toBe('blue')
+
+    const stopping = new AbortController()
+    const others = expect(ada.nextRun()).rejects.toThrow('Stopped by Ben.')
+    const own = async () => {
+      for await (const { type } of ben.train({ ...quick, steps: 1_000_000 }, { signal: stopping.signal })) if (type === 'step') stopping.abort()
+    }
+    await Promise.all([others, expect(own()).rejects.toMatchObject({ name: 'AbortError' })])
+
+    const heard = new Promise((resolve) => eve.channel('score', z.object({ points: z.int() })).listen((...all) => resolve(all)))
+    ben.channel('score', (value) => value).send({ points: 'many' })
+    ben.channel('score', (value) => value).send({ points: 3 })
+    expect(await heard).toEqual([{ points: 3 }, ben.tabs.find(({ isSelf }) => isSelf)?.id])
+
+    const waiting = expect(eve.nextRun()).rejects.toThrow('This tab has left the room.')
+    await Promise.all([eve.leave(), waiting])
+  }, 180_000)
+
+  it('says what is wrong with a code, a link or a lab', async () => {
+    await expect(join('garden')).rejects.toThrow('lab: got nothing; allowed: the address of the lab')
+    await expect(join('two words', { lab: lab.url })).rejects.toThrow('room: got "two words"; allowed: up to 40 letters')
+    const closed = await startServer()
+    await closed.close()
+    await expect(join(`${closed.url}#room=garden`)).rejects.toThrow(/^The lab at http:.* does not answer\.$/)
+  })
+})

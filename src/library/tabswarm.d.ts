@@ -1,0 +1,134 @@
+/*
+ * Everything that `import … from 'tabswarm'` gives, in Node and in browsers. It is a promise to users: what works with it works in every later release.
+ * docs/library.md has examples. This file imports nothing, because it is part of the package as it is.
+ */
+
+/** Trains simulated workers on all cores, with the same numbers as `lab simulate` and as real tabs. */
+export function simulate(
+  settings?: Settings,
+  options?: {
+    /** one for each worker, or one that is divided among them */
+    data?: Data | readonly Data[]
+    signal?: AbortSignal
+  },
+): Run
+
+/**
+ * Enters a room as one of its tabs, and founds it if nobody is there. From then on, this tab trains in the room's runs.
+ * @param room a link from “Copy link”, or the code or name of a room
+ */
+export function join(
+  room: string | URL,
+  options?: {
+    /** stays in this tab */
+    data?: Data
+    name?: string
+    /** address of the lab whose code this is. In a page, the default is the lab from which the library was loaded */
+    lab?: string | URL
+    /** ends the wait for the room */
+    signal?: AbortSignal
+  },
+): Promise<Room>
+
+/** Reads a model from the bytes of a safetensors file of the lab. */
+export function loadModel(file: Uint8Array | ArrayBuffer): Model
+
+/** Wrong settings or data. Its message has a line for each issue. */
+export class ConfigError extends Error {
+  readonly issues: { field: string; message: string }[]
+}
+
+/** The settings of a run. All flags of `lab simulate --help` that describe a run are allowed, in camel case; these are the usual ones. */
+export interface Settings {
+  /** shapes10 is built in; cifar10, mnist and others are downloaded. Leave it out with `data` */
+  dataset?: string
+  workers?: number
+  /** how different the workers' shards are: 100 is nearly even, 0.1 gives each only a few classes */
+  alpha?: number
+  /** the name of a network, such as cnn, or layers of your own */
+  model?: string | readonly Layer[]
+  /** the name of a method, with its settings if it has any: `{ id: 'fedavg', localSteps: 5 }` */
+  algorithm?: string | { id: string; [setting: string]: unknown }
+  /** an update rule of your own, in place of `algorithm`; see docs/own-rules.md */
+  rule?: string
+  compressor?: string | { id: string; [setting: string]: unknown }
+  topology?: string
+  steps?: number
+  batchSize?: number
+  learningRate?: number
+  evaluateEvery?: number
+  seed?: number
+  [setting: string]: unknown
+}
+
+/** A layer of a network. It takes the layer before it, unless `from` names another. The lab adds the last one, which gives the classes. */
+export type Layer = { name?: string; from?: string } & (
+  | { op: 'conv'; out: number; kernel?: number; stride?: number }
+  | { op: 'dense'; out: number }
+  | { op: 'group-norm'; groups: number }
+  | { op: 'max-pool'; size?: number }
+  | { op: 'dropout'; rate: number }
+  | { op: 'add'; with: string }
+  | { op: 'batch-norm' | 'relu' | 'gelu' | 'mean-pool' }
+)
+
+/**
+ * A picture, with 3 or 4 bytes for each pixel like ImageData; or a row of a table, as numbers or as cells by the name of their column. Null and NaN are
+ * missing cells.
+ */
+export type Input =
+  | { width: number; height: number; data: Uint8Array | Uint8ClampedArray }
+  | ArrayLike<number>
+  | Readonly<Record<string, number | string | boolean | Date | null | undefined>>
+
+export interface Data {
+  inputs: readonly Input[]
+  labels: ArrayLike<string | number | boolean>
+  /** for rows: the name of the column that `labels` are, which other tabs must have too. Default: label */
+  column?: string
+  /** for rows: whether labels are a number to predict rather than classes. Default: if they are not up to ten whole numbers or words */
+  isNumber?: boolean
+}
+
+/** `await` gives the averaged model, and `for await` what happens until then. Leaving that loop ends the run like its signal. */
+export type Run = Promise<Model> & AsyncIterable<RunEvent>
+
+/** Events of workers are the lines of metrics.jsonl, whose other fields are in docs/files.md. */
+export type RunEvent =
+  | { type: 'preparing'; stage: string; fraction: number }
+  | { type: 'step'; rank: number; step: number; loss: number; payloadBytes: number }
+  | { type: 'evaluation'; rank: number; step: number; accuracy: number; averagedAccuracy: number | null; payloadBytes: number }
+  | { type: 'view' | 'refused'; rank: number; step: number }
+  | { type: 'finished'; rank: number; steps: number; parametersSha256: string }
+
+export interface Model {
+  /** `value` is the likeliest class, or the number; for a number, there are no probabilities. */
+  predict(input: Input): Promise<{ value: string | number; probabilities: Record<string, number> }>
+  /** Returns a safetensors file, which `loadModel`, `lab predict` and `lab export` read. */
+  toFile(): Uint8Array<ArrayBuffer>
+}
+
+export interface Room {
+  /** who is there now, with this tab */
+  readonly tabs: { id: string; name: string; isSelf: boolean }[]
+  /** Resolves when so many tabs are there; if this one has data, so many with data of its kind. */
+  waitFor(tabs: number, options?: { signal?: AbortSignal }): Promise<void>
+  /** Starts a run in all tabs. In a class, only the teacher may. The signal stops it for all. */
+  train(settings?: Settings, options?: { signal?: AbortSignal }): Run
+  /** The run under way, or else the next one that anybody starts. The signal only ends the wait. */
+  nextRun(options?: { signal?: AbortSignal }): Run
+  /**
+   * Returns a kind of message of your own, for JSON of up to 480 kB. It goes through the room's host, which can read it.
+   * @param schema checks what arrives: one of zod, Valibot or ArkType, or a function that returns the value or throws
+   */
+  channel<Value>(
+    name: string,
+    schema: { '~standard': { types?: { output: Value } | undefined } } | ((value: unknown) => Value),
+  ): {
+    /** @param to the id of a tab; default: all others */
+    send(value: Value, to?: string): void
+    /** Returns a function that stops it. */
+    listen(listener: (value: Value, from: string) => void): () => void
+  }
+  leave(): Promise<void>
+}
