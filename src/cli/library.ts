@@ -1,6 +1,9 @@
 /* The library in Node. Data sets are files of this computer, and WebRTC is loaded only for a room. */
 
 import { availableParallelism } from 'node:os'
+import { libraryIn } from '../library/index.ts'
+import { ensurePhotoNetwork } from './datasets/photo-network.ts'
+import { startTrainingThread } from './worker/start-training-thread.ts'
 
 /** Rooms that need the globals of a page. */
 let rooms = 0
@@ -27,7 +30,10 @@ export const { simulate, join, loadModel } = libraryIn({
   },
 
   async openWebRtc(all) {
-    const [{ providePageGlobals }, { usableServers }] = await Promise.all([import('./worker/start-workers.ts'), import('./worker/invitation.ts')])
+    const [{ providePageGlobals }, { usableServers }] = await Promise.all([
+      import('./worker/start-workers.ts'),
+      import('./worker/invitation.ts'),
+    ])
     if (rooms++ === 0) takeGlobalsBack = providePageGlobals()
     return { iceServers: usableServers(all, () => {}).iceServers, close: () => --rooms === 0 && takeGlobalsBack() }
   },

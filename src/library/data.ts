@@ -1,5 +1,29 @@
 /* Checks the arrays that a program brings, and turns them into what the lab has: pictures with classes, or a table. */
 
+import {
+  byName,
+  byNameIn,
+  type Column,
+  type ColumnChoice,
+  ConfigError,
+  encodeTable,
+  foldedName,
+  type ImageShape,
+  imageBytes,
+  keyOfName,
+  type LabeledImages,
+  LONGEST_CLASS_NAME,
+  MOST_CELLS,
+  MOST_COLUMNS,
+  MOST_ROWS,
+  meanOf,
+  ownFormatOf,
+  type RunConfig,
+  readLayout,
+  shortName,
+  shown,
+  type Table,
+} from '../engine/index.ts'
 import type { Data, Input } from './tabswarm.d.ts'
 
 export const wrong = (field: string, value: unknown, allowed: string): ConfigError =>
@@ -49,7 +73,11 @@ export function checkedPicture(input: unknown, field: string): Picture {
   for (const [name, size] of Object.entries({ width, height }))
     if (!Number.isInteger(size) || size < 1) throw wrong(`${field}.${name}`, size, 'a whole number of pixels')
   if (data.BYTES_PER_ELEMENT !== 1 || ![3, 4].includes(data.length / (width * height)))
-    throw wrong(`${field}.data.byteLength`, data.byteLength, `${3 * width * height} or ${4 * width * height}, with a byte for red, green, blue and perhaps opacity`)
+    throw wrong(
+      `${field}.data.byteLength`,
+      data.byteLength,
+      `${3 * width * height} or ${4 * width * height}, with a byte for red, green, blue and perhaps opacity`,
+    )
   return input
 }
 
@@ -99,12 +127,14 @@ export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => 
   if (rows.length > MOST_ROWS) throw wrong(fieldOf(MOST_ROWS), 'one row more', `${MOST_ROWS} rows`)
   const names = new Set<string>()
   for (const [row, cells] of rows.entries()) {
-    if (typeof cells !== 'object' || cells === null || isPicture(cells)) throw wrong(fieldOf(row), cells, 'a row: an array of numbers, or an object of cells')
+    if (typeof cells !== 'object' || cells === null || isPicture(cells))
+      throw wrong(fieldOf(row), cells, 'a row: an array of numbers, or an object of cells')
     for (const name of Object.keys(cells)) names.add(name)
     if (names.size >= MOST_COLUMNS || names.size * rows.length > MOST_CELLS)
       throw wrong(fieldOf(row), `${names.size} columns`, `${MOST_COLUMNS} columns with the label, and ${MOST_CELLS} cells in all`)
   }
-  const cellsOf = (name: string) => rows.map((cells) => (Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null))
+  const cellsOf = (name: string) =>
+    rows.map((cells) => (Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null))
   const columns = [...names].map((name) => columnOf(name, cellsOf(name), (row) => `${fieldOf(row)}[${JSON.stringify(name)}]`))
   return { name: 'the rows', rows: rows.length, columns, notes: [] }
 }
@@ -112,7 +142,13 @@ export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => 
 const DAY_MS = 86_400_000
 
 const kindOf = (cell: unknown) =>
-  typeof cell === 'number' ? 'number' : cell instanceof Date ? 'date' : typeof cell === 'string' || typeof cell === 'boolean' ? 'category' : null
+  typeof cell === 'number'
+    ? 'number'
+    : cell instanceof Date
+      ? 'date'
+      : typeof cell === 'string' || typeof cell === 'boolean'
+        ? 'category'
+        : null
 
 const isMissing = (cell: unknown) => cell === null || cell === undefined || cell === '' || Number.isNaN(cell)
 
@@ -121,10 +157,17 @@ function columnOf(name: string, cells: readonly unknown[], fieldOf: (row: number
   const first = cells.find((cell) => !isMissing(cell))
   if (first === undefined) return { name, kind: 'text' }
   const kind = kindOf(first)
-  const bad = cells.findIndex((cell) => !isMissing(cell) && (!kind || kindOf(cell) !== kind || Math.abs(Number(cell)) === Number.POSITIVE_INFINITY))
-  if (!kind || bad >= 0) throw wrong(fieldOf(bad), cells[bad], 'finite numbers, words or dates, but only one of these in a column; null if it is missing')
+  const bad = cells.findIndex(
+    (cell) => !isMissing(cell) && (!kind || kindOf(cell) !== kind || Math.abs(Number(cell)) === Number.POSITIVE_INFINITY),
+  )
+  if (!kind || bad >= 0)
+    throw wrong(fieldOf(bad), cells[bad], 'finite numbers, words or dates, but only one of these in a column; null if it is missing')
   if (kind !== 'category')
-    return { name, kind, values: Float64Array.from(cells, (cell) => (isMissing(cell) ? Number.NaN : Number(cell) / (kind === 'date' ? DAY_MS : 1))) }
+    return {
+      name,
+      kind,
+      values: Float64Array.from(cells, (cell) => (isMissing(cell) ? Number.NaN : Number(cell) / (kind === 'date' ? DAY_MS : 1))),
+    }
   const [categories, places] = [[] as string[], new Map<string, number>()]
   const codeOf = (cell: string) => {
     if (!places.has(keyOfName(cell))) places.set(keyOfName(cell), categories.push(cell) - 1)

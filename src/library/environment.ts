@@ -1,3 +1,5 @@
+import type { WorkerCommand, WorkerEvent } from '../cluster/index.ts'
+
 /** A training worker in a thread of its own. */
 export interface StartedWorker {
   post(command: WorkerCommand, transfer?: Transferable[]): void

@@ -1,4 +1,4 @@
-import { Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
+import { Tab, type TrainingPort, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
 import type { LearningClients } from '../engine/index.ts'
 import { ANNOUNCE_EVERY_MS, announce, peerjsSignalling, type TabStorage } from '../p2p/index.ts'
 import type { JoinedRoom } from './room-link.ts'

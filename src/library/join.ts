@@ -1,6 +1,19 @@
 /* A program in a room: it finds the room, brings its data, and follows the runs. To the others it is a tab like any other. */
 
-import type * as tabswarm from './tabswarm.d.ts'
+import { keyFor, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
+import {
+  columnChoiceSchema,
+  FEWEST_PICTURES,
+  foldedName,
+  isOwnData,
+  parseRunConfig,
+  type RunConfig,
+  type RunConfigInput,
+  sleep,
+  sum,
+  type TrainedModel,
+} from '../engine/index.ts'
+import { MAX_TABS, mendedLink, type Schema, SETTINGS_FILE } from '../p2p/index.ts'
 import { classesAmong, imagesFor, type OwnData, ownData, wrong } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { HeadlessWorker } from './headless-worker.ts'
@@ -8,6 +21,7 @@ import { modelFrom } from './model.ts'
 import { type JoinedRoom, roomAt } from './room-link.ts'
 import { runOf, unlessAborted } from './run.ts'
 import { forPictures, forTables, writtenOut } from './settings.ts'
+import type * as tabswarm from './tabswarm.d.ts'
 
 const JOIN_LIMIT_MS = 60_000
 /** Time for the last messages to be sent. */
@@ -35,7 +49,8 @@ async function findRoom(place: string | URL, lab: string | URL | null, signal?: 
   const text = String(place ?? '').trim()
   const isLink = /^https?:/i.test(text)
   if (text === '' || (isLink && !URL.canParse(text))) throw wrong('room', place, 'a link from “Copy link”, or the code of a room')
-  if (!isLink && !URL.canParse(String(lab))) throw wrong('lab', lab ?? undefined, 'the address of the lab in which this code was made. A link needs none')
+  if (!isLink && !URL.canParse(String(lab)))
+    throw wrong('lab', lab ?? undefined, 'the address of the lab in which this code was made. A link needs none')
   const page = isLink ? mendedLink(new URL(text)) : new URL(`#${new URLSearchParams({ room: text })}`, String(lab))
   const limit = AbortSignal.timeout(JOIN_LIMIT_MS)
   const answer = await unlessAborted(fetch(new URL(SETTINGS_FILE, page), { signal: limit }), signal).catch((cause: unknown) => {
@@ -70,7 +85,8 @@ class ProgramInRoom implements tabswarm.Room {
     private readonly closeWebRtc: () => void,
   ) {
     const take = (event: WorkerEvent) => {
-      if (event.type === 'progress') for (const tell of this.preparing) tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
+      if (event.type === 'progress')
+        for (const tell of this.preparing) tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
       this.headless.take(event)
     }
     this.worker = environment.startWorker(take, (message) => void this.end(new Error(message)), invitation.datasetsUrl)
@@ -91,7 +107,10 @@ class ProgramInRoom implements tabswarm.Room {
   /** Waits until this tab is in the room, and says what it brings. */
   async enter(signal?: AbortSignal): Promise<void> {
     const { room, coordinator, tables } = this.tab
-    const late = () => this.end(new Error(`The room could not be entered within ${JOIN_LIMIT_MS / 1000} seconds. ${room.getState().errors.join(' ')}`.trim()))
+    const late = () =>
+      this.end(
+        new Error(`The room could not be entered within ${JOIN_LIMIT_MS / 1000} seconds. ${room.getState().errors.join(' ')}`.trim()),
+      )
     const timer = setTimeout(late, JOIN_LIMIT_MS)
     await this.until(() => room.getState().phase === 'joined', signal).finally(() => clearTimeout(timer))
     const { data } = this
@@ -154,17 +173,30 @@ class ProgramInRoom implements tabswarm.Room {
     if (!data || given.dataset !== undefined) return parseRunConfig({ ...given, workers: this.tabs.length })
     if ('pictures' in data) {
       const counts = this.bringing()
-      return forPictures(given, coordinator.getState().classes.map(({ name }) => name), sum(counts), Math.max(1, counts.length))
+      return forPictures(
+        given,
+        coordinator.getState().classes.map(({ name }) => name),
+        sum(counts),
+        Math.max(1, counts.length),
+      )
     }
     await coordinator.chooseColumns(data.choice)
     const chosen = JSON.stringify(columnChoiceSchema.parse(data.choice))
-    await this.until(() => JSON.stringify(coordinator.getState().columns) === chosen && Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table), signal)
+    await this.until(
+      () =>
+        JSON.stringify(coordinator.getState().columns) === chosen && Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table),
+      signal,
+    )
     const { fit, isMasked } = tables.tables
     return forTables(given, await tables.agree(), fit?.members.length ?? 1, isMasked)
   }
 
   /** Follows the first run that is not the one with this id. */
-  private async modelAfter(before: string | undefined, tell: (event: tabswarm.RunEvent) => void, signal: AbortSignal): Promise<tabswarm.Model> {
+  private async modelAfter(
+    before: string | undefined,
+    tell: (event: tabswarm.RunEvent) => void,
+    signal: AbortSignal,
+  ): Promise<tabswarm.Model> {
     const { coordinator } = this.tab
     const stop = coordinator.onMetrics((events) => events.forEach(tell))
     this.preparing.add(tell)
@@ -178,7 +210,8 @@ class ProgramInRoom implements tabswarm.Room {
         if (run.id !== id) throw new Error('Another run has begun.')
         if (run.phase === 'failed' || run.phase === 'stopped') throw new Error(run.message)
         // Only models of own data are handed to those who have watched.
-        if (run.phase === 'finished' && !participates && !isOwnData(run.config.dataset)) throw new Error('This tab has not trained in the run, so it has no model.')
+        if (run.phase === 'finished' && !participates && !isOwnData(run.config.dataset))
+          throw new Error('This tab has not trained in the run, so it has no model.')
         return null
       }, signal)
       return modelFrom(trained, this.environment)
@@ -189,7 +222,8 @@ class ProgramInRoom implements tabswarm.Room {
   }
 
   channel: tabswarm.Room['channel'] = (name, schema) => {
-    if (typeof schema !== 'function' && !schema?.['~standard']) throw wrong('schema', schema, 'a schema of zod, Valibot or ArkType, or a function')
+    if (typeof schema !== 'function' && !schema?.['~standard'])
+      throw wrong('schema', schema, 'a schema of zod, Valibot or ArkType, or a function')
     if (String(name).startsWith('tabswarm:')) throw wrong('name', name, 'names that do not begin with tabswarm:, which are the lab’s own')
     return this.tab.room.channel(name, schema as Schema<never>)
   }

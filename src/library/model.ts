@@ -1,6 +1,21 @@
-import type { Model } from './tabswarm.d.ts'
+import { readSafetensors, writeSafetensors } from '../cluster/index.ts'
+import {
+  answersFor,
+  byNameIn,
+  ConfigError,
+  classify,
+  isTableModel,
+  LabError,
+  type Look,
+  openPhotoNetwork,
+  pictureShapeOf,
+  shortened,
+  type TableModel,
+  type TrainedModel,
+} from '../engine/index.ts'
 import { checkedPicture, scaledPicture, tableOfRows, wrong } from './data.ts'
 import type { Environment } from './environment.ts'
+import type { Model } from './tabswarm.d.ts'
 
 export const modelFrom = (trained: TrainedModel, environment: Environment): Model => ({
   async predict(input) {
@@ -26,7 +41,8 @@ async function predictRow(trained: TableModel, input: unknown): ReturnType<Model
   const { columns } = trained.layout
   const find = byNameIn(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.
-  if (!row.columns.some(({ name }) => find(name))) throw wrong('input', input, `a row with the columns ${shortened(columns.map(({ name }) => name).join(', '))}`)
+  if (!row.columns.some(({ name }) => find(name)))
+    throw wrong('input', input, `a row with the columns ${shortened(columns.map(({ name }) => name).join(', '))}`)
   for (const { name, kind } of row.columns) {
     const wanted = find(name)?.kind
     if (wanted && wanted !== 'category' && kind !== 'text' && kind !== wanted)
@@ -43,7 +59,8 @@ function classOf({ classNames }: TrainedModel, all: Float32Array | number[]) {
 
 /** @throws ConfigError */
 export function readModelFile(file: unknown): TrainedModel {
-  if (!(file instanceof ArrayBuffer || file instanceof Uint8Array)) throw wrong('file', file, 'the bytes of a file, as a Uint8Array or an ArrayBuffer')
+  if (!(file instanceof ArrayBuffer || file instanceof Uint8Array))
+    throw wrong('file', file, 'the bytes of a file, as a Uint8Array or an ArrayBuffer')
   try {
     return readSafetensors(file instanceof ArrayBuffer ? new Uint8Array(file) : file)
   } catch (error) {

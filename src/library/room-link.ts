@@ -1,3 +1,6 @@
+import { ConfigError, type ConfigIssue } from '../engine/index.ts'
+import { connectionOf, DEFAULT_ROOM, type LabSettings, readRoomPlace, type SignallingServer } from '../p2p/index.ts'
+
 /** The room that a link leads to, and how to reach it. */
 export interface JoinedRoom {
   room: string
@@ -22,7 +25,9 @@ export function roomAt(page: URL, settings: LabSettings, field: string): JoinedR
   const problems: ConfigIssue[] = [...wrong]
   const { room, secret } = readRoomPlace(new URLSearchParams(page.hash.slice(1)), problems)
   if (problems.length > 0)
-    throw new ConfigError(problems.map((problem) => (problem.field === field ? problem : { ...problem, field: `${field}: ${problem.field}` })))
+    throw new ConfigError(
+      problems.map((problem) => (problem.field === field ? problem : { ...problem, field: `${field}: ${problem.field}` })),
+    )
   // On a public signalling server, each browser has its own lobby, whose name is only in the link.
   if (!own && room === DEFAULT_ROOM && secret === '')
     throw new ConfigError([{ field, message: `got a link without a room, and strangers use the same signalling server; ${LINK_EXPECTED}` }])

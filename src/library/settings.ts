@@ -1,7 +1,8 @@
 /* Turns the settings that a program writes into those of a run: short forms are written out, and own data brings its usual settings along. */
 
-import type { Settings } from './tabswarm.d.ts'
+import { parseRunConfig, type RunConfig, type RunConfigInput, type TableLayout, tableRecipe } from '../engine/index.ts'
 import { wrong } from './data.ts'
+import type { Settings } from './tabswarm.d.ts'
 
 /** Settings that are a choice with settings of its own, for which its name is enough. */
 const WITH_ID = ['algorithm', 'compressor', 'resetCompressor', 'optimizer', 'privacy']

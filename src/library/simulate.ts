@@ -1,10 +1,24 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import type { Data, Run, Settings } from './tabswarm.d.ts'
+import { trainedIn, type WorkerEvent } from '../cluster/index.ts'
+import {
+  agreeHere,
+  ConfigError,
+  dealPictures,
+  FEWEST_FOR_MASKS,
+  fitTables,
+  isOwnData,
+  type LabeledImages,
+  outlineOf,
+  parseRunConfig,
+  type RunConfig,
+  type RunConfigInput,
+} from '../engine/index.ts'
 import { classesAmong, imagesFor, type OwnData, type OwnPictures, type OwnRows, ownData, wrong } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { modelFrom } from './model.ts'
 import { runOf, unlessAborted } from './run.ts'
 import { forPictures, forTables, writtenOut } from './settings.ts'
+import type { Data, Run, Settings } from './tabswarm.d.ts'
 
 interface Options {
   data?: Data | readonly Data[]
@@ -51,10 +65,13 @@ function planned(given: RunConfigInput, data: Options['data']): { config: RunCon
     return { config: parseRunConfig(given) }
   }
   const all = isList(data) ? data.map((one, i) => ownData(one, `data[${i}]`)) : [ownData(data, 'data')]
-  if (all.length === 0 || all.some((one) => 'table' in one !== 'table' in all[0])) throw wrong('data', `${all.length} parts`, 'at least one part, and either pictures or rows in all')
-  if (isList(data) && (given.workers ?? all.length) !== all.length) throw wrong('workers', given.workers, `${all.length}, one for each part of the data`)
+  if (all.length === 0 || all.some((one) => 'table' in one !== 'table' in all[0]))
+    throw wrong('data', `${all.length} parts`, 'at least one part, and either pictures or rows in all')
+  if (isList(data) && (given.workers ?? all.length) !== all.length)
+    throw wrong('workers', given.workers, `${all.length}, one for each part of the data`)
   const { workers } = parseRunConfig({ workers: isList(data) ? all.length : given.workers })
-  const config = 'table' in all[0] ? withTables(given, all as OwnRows[], workers, isList(data)) : withPictures(given, all as OwnPictures[], workers)
+  const config =
+    'table' in all[0] ? withTables(given, all as OwnRows[], workers, isList(data)) : withPictures(given, all as OwnPictures[], workers)
   const images = all.map((one: OwnData) => imagesFor(one, config) as LabeledImages)
   return { config, ownPictures: isList(data) ? images : dealPictures(images[0], config) }
 }
@@ -66,11 +83,19 @@ function withPictures(given: RunConfigInput, all: readonly OwnPictures[], worker
 
 function withTables(given: RunConfigInput, all: readonly OwnRows[], workers: number, areOwned: boolean): RunConfig {
   const tables = all.map(({ table }) => table)
-  const { wanted, problem, outside, leftOut } = fitTables(tables.map((table) => ({ name: table.name, outline: outlineOf(table) })), all[0].choice)
+  const { wanted, problem, outside, leftOut } = fitTables(
+    tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+    all[0].choice,
+  )
   // A page says what it leaves out. A program has nobody to tell, so it gets an error.
   const misfit = leftOut.find(({ why }) => why === 'lacking' || why === 'differs')
   const message = (wanted ? outside[0] : problem) ?? (misfit && `“${misfit.name}” ${misfit.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
   const dealt = areOwned ? given : { partition: 'dirichlet' as const, ...given }
-  return forTables(dealt, agreeHere(tables, all[0].choice).layout, workers, workers >= FEWEST_FOR_MASKS && globalThis.crypto.subtle !== undefined)
+  return forTables(
+    dealt,
+    agreeHere(tables, all[0].choice).layout,
+    workers,
+    workers >= FEWEST_FOR_MASKS && globalThis.crypto.subtle !== undefined,
+  )
 }

@@ -70,7 +70,7 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
         message: `got ${text.length} characters; allowed: ${MOST_CLASSES} names of ${LONGEST_CLASS_NAME} characters`,
       })
     else if (kind === 'names') draft[path] = text
-    else if (kind === 'lines') draft[path] = text
+    else if (kind === 'lines' || path === 'layers') draft[path] = text
     else if (kind === 'text') draft[path] = text.slice(0, 200)
     else if (kind !== 'switch') draft[path] = withoutTail(text).slice(0, 60)
     else {

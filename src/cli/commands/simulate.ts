@@ -125,7 +125,7 @@ async function plannedRun(flags: Flags): Promise<PlannedRun> {
   const earlier = { run: resumed, trained }
   const pictures = (await runOfTables(flags, earlier)) ?? (await runOfTexts(flags, earlier)) ?? (await runOfFolder(flags, earlier))
   const allFlags: Flags = {
-    ...(trained && { model: trained.model, whitening: `${trained.whitening ?? false}` }),
+    ...(trained && { model: trained.model, layers: trained.layers, whitening: `${trained.whitening ?? false}` }),
     ...(trained?.rowsFrom && { startFrom: 'photos' }),
     ...flags,
     ...pictures?.flags,

@@ -1,15 +1,8 @@
 import { isIP } from 'node:net'
 import { settingsIn } from '../../cluster/index.ts'
-import { ConfigError, type ConfigIssue } from '../../engine/index.ts'
-import {
-  connectionOf,
-  DEFAULT_ROOM,
-  type LabSettings,
-  mendedLink,
-  readRoomPlace,
-  SETTINGS_FILE,
-  type SignallingServer,
-} from '../../p2p/index.ts'
+import { ConfigError } from '../../engine/index.ts'
+import { type JoinedRoom, LINK_EXPECTED, roomAt } from '../../library/index.ts'
+import { type LabSettings, mendedLink, SETTINGS_FILE } from '../../p2p/index.ts'
 
 const RETRY_MS = 5_000
 const ANSWER_LIMIT_MS = 15_000

@@ -1,4 +1,5 @@
-import { Worker, type MessagePort as NodePort } from 'node:worker_threads'
+import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
+import type { RunConfig } from '../../engine/index.ts'
 
 const entry = new URL('../../../scripts/training-thread.mjs', import.meta.url)
 
@@ -21,7 +22,11 @@ export interface TrainingThreadStart {
 /** Starts a thread that runs training-thread.ts. */
 export function startTrainingThread(workerData: TrainingThreadStart, onBroken: (error: Error) => void): { end(): void } {
   // Node's MessagePort is the same as the web's, but its type differs. Flags such as --input-type are for the program that was started.
-  const thread = new Worker(entry, { workerData, transferList: workerData.workers.map(({ port }) => port as unknown as NodePort), execArgv: [] })
+  const thread = new Worker(entry, {
+    workerData,
+    transferList: workerData.workers.map(({ port }) => port as unknown as NodePort),
+    execArgv: [],
+  })
   thread.on('error', onBroken)
   thread.on('exit', (code) => onBroken(new Error(`a training thread stopped unexpectedly (exit code ${code})`)))
   return { end: () => void thread.removeAllListeners('exit').terminate() }

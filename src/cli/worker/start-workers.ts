@@ -2,14 +2,13 @@
 
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type MessagePort as NodePort, Worker } from 'node:worker_threads'
 import * as webrtc from 'node-datachannel/polyfill'
 import { WebSocket } from 'ws'
 import type { WorkerEvent } from '../../cluster/index.ts'
+import { HeadlessWorker, type JoinedRoom } from '../../library/index.ts'
 import { hasGraphicsCard } from './graphics-card.ts'
-import { HeadlessWorker } from '../../library/index.ts'
-import type { JoinedRoom } from './invitation.ts'
 import { folderStorage } from './kept.ts'
+import { startTrainingThread, type TrainingThreadStart } from './start-training-thread.ts'
 
 /** If a process has more workers than this, each connects to one partner at a time, because too many connections at once would time out. */
 const MANY = 16

@@ -1,9 +1,12 @@
-import { type MessagePort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { type Platform, TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
 import { chooseBackend } from '../../engine/index.ts'
+import { ensurePhotoNetwork } from '../datasets/photo-network.ts'
+import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import { startThread } from '../threads/index.ts'
 import { hasGraphicsCard } from './graphics-card.ts'
 import { folderShelf } from './kept.ts'
+import type { TrainingThreadStart } from './start-training-thread.ts'
 
 const { backend, workers }: TrainingThreadStart = workerData
 

@@ -1,15 +1,16 @@
-import { type ImagesChoice, imagesOf, LabError, type RunConfig, startingFrom, type TrainedModel } from '../../engine/index.ts'
+import { type ImagesChoice, imagesOf, LabError, type RunConfig, shown, startingFrom, type TrainedModel } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
 import { MODEL } from '../worker-device.ts'
 
 /** Returns the model that a run has trained: the weights, and what is known about the images. */
 export const trainedIn = (
-  config: ImagesChoice & Pick<RunConfig, 'model'> & Partial<Pick<RunConfig, 'whitening'>>,
+  config: ImagesChoice & Pick<RunConfig, 'model'> & Partial<Pick<RunConfig, 'whitening' | 'layers'>>,
   weights: Float32Array,
 ): TrainedModel => ({
   model: config.model,
   ...(config.whitening && { whitening: true }),
+  ...(config.model === 'own-layers' && { layers: config.layers }),
   weights,
   ...imagesOf(config),
 })
@@ -30,6 +31,8 @@ export function workersFrom(trained: TrainedModel, config: RunConfig): Simulated
       'model',
       `whitening: got ${config.whitening}, but the model in the file ${trained.whitening ? 'whitens its images' : 'does not whiten images'}; a run can only go on from its own kind`,
     )
+  if (trained.layers !== undefined && trained.layers !== config.layers)
+    throw new LabError('model', `layers: got ${shown(config.layers)}; allowed: those of the file, ${trained.layers}`)
   const { parameters, state } = startingFrom(trained, config)
   return Array.from({ length: config.workers }, () => ({
     steps: 0,

@@ -45,6 +45,7 @@ const metadataSchema = z
       .string()
       .refine((json) => readLayout(json) !== null)
       .optional(),
+    layers: z.string().max(10_000).optional(),
     classNames: z.string(),
     imageShape: numbers.optional(),
     mean: numbers,
@@ -56,6 +57,7 @@ const metadataSchema = z
       .object({
         model: z.enum(modelNames),
         whitening: z.boolean().optional(),
+        layers: z.string().optional(),
         classNames: namesSchema,
         table: z.string().optional(),
         rowsFrom: rowsFromSchema,
@@ -76,7 +78,7 @@ const headerSchema = z.record(
 
 /** Writes a model to a file, with metadata that describes how to use it. `half` rounds the values to 16 bits, for half the size. */
 export function writeSafetensors(trained: TrainedModel, half = false): Uint8Array<ArrayBuffer> {
-  const { model, whitening, kind, layout, rowsFrom, classNames, weights, imageShape, mean, std } = trained
+  const { model, layers, whitening, kind, layout, rowsFrom, classNames, weights, imageShape, mean, std } = trained
   const bytesEach = half ? 2 : 4
   const names = joinNames(classNames, ',')
   const version = names === classNames.join(',') ? {} : { version: QUOTED_VERSION }
@@ -89,6 +91,7 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
       ...(kind === 'rows' && { kind }),
       ...(rowsFrom && { rowsFrom }),
       ...(layout && { table: JSON.stringify(layout) }),
+      ...(layers && { layers }),
       classNames: names,
       imageShape: `${imageShape}`,
       mean: `${mean}`,

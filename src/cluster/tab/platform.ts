@@ -1,4 +1,4 @@
-import type { chooseBackend } from '../../engine/index.ts'
+import type { chooseBackend, OpenDataset } from '../../engine/index.ts'
 import type { MachineMemory } from '../limits/index.ts'
 import type { StartThread } from '../threads/index.ts'
 import type { RunShelf } from './stored-simulation.ts'

@@ -8,6 +8,7 @@ import {
   type BackendChoice,
   browserDatasets,
   isOnGpu,
+  isOwnData,
   LabError,
   type MetricEvent,
   openBackend,
@@ -360,7 +361,7 @@ export class TrainingWorker {
   /** Opens the photo network on the cores that other tabs leave to this one. */
   private looksFrom(datasetsUrl: string): OpenLooks {
     return async () => {
-      const packed = await fetchPhotoNetwork(datasetsUrl)
+      const packed = await (this.platform.ownFiles?.loadPhotoNetwork() ?? fetchPhotoNetwork(datasetsUrl))
       // Only devices with little memory say how much they have.
       const cores = await this.platform.takeCores(Math.min(this.mostThreads, this.platform.memory ? 2 : MOST_LOOKING))
       const open = lookInThreads(async () => packed, cores.count, this.platform.threadsIn(datasetsUrl))

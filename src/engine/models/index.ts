@@ -3,6 +3,7 @@ import { benchmarkModel } from './benchmarks.ts'
 import { cnn } from './cnn.ts'
 import { fast } from './fast.ts'
 import { gpt, isTextModel } from './gpt.ts'
+import { ownLayers } from './own-layers.ts'
 import { resnet } from './resnet.ts'
 import { rowModel } from './rows.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
@@ -22,6 +23,7 @@ export const modelNames = [
   'fast-wide-bn',
   'logistic',
   'mlp',
+  'own-layers',
   'cnn-niid',
   'cnn-dropout',
   'cnn-leaf',
@@ -44,6 +46,7 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   // As in FLUTE (experiments/cv_lr_mnist) and FedML. These send its outputs through a sigmoid before the softmax, which keeps them from being sure.
   logistic: (data, extras) => rowModel('logistic', data, extras),
   mlp: (data, extras) => rowModel('mlp', data, extras),
+  'own-layers': ownLayers,
   'cnn-niid': (data, extras) => benchmarkModel('cnn-niid', data, extras),
   'cnn-dropout': (data, extras) => benchmarkModel('cnn-dropout', data, extras),
   'cnn-leaf': (data, extras) => benchmarkModel('cnn-leaf', data, extras),
@@ -77,6 +80,7 @@ export function innerMatrices({ nodes }: Model): Matrix[] {
 
 export { isTextModel, textModelNames } from './gpt.ts'
 export { commonParameters, initialParameters, initialState } from './initialize.ts'
+export { USUAL_LAYERS } from './own-layers.ts'
 export { rowModelNames } from './rows.ts'
 export type { AttentionMask, DataShape, Layer, Model, ModelExtras, Node, Parameter, StateSlot } from './types.ts'
 export { WHITENED } from './types.ts'

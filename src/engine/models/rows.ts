@@ -8,18 +8,24 @@ export const rowModelNames = ['logistic', 'mlp'] as const
 
 const HIDDEN = 64
 
-/** Both also take images, as one long row. Weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts them. */
+/** Both also take images, as one long row. */
 export function rowModel(name: (typeof rowModelNames)[number], { imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const g = new ModelBuilder(imageShape, extras)
-  const dense = (at: string, x: Wire, out: number) => {
-    const init: Init = { kind: 'uniform', bound: 1 / Math.sqrt(g.shapeOf(x)[0]) }
-    return g.dense(at, x, out, { weight: init, bias: init })
-  }
-  let x = g.flatten('flatten', g.input)
-  if (name === 'mlp') x = g.relu('dense1.relu', dense('dense1', x, HIDDEN))
-  x = dense('head', x, extras.number ? 1 : classes)
-  if (extras.number) g.dense('steps', x, classes, { ...bell, rate: 0, biasRate: 0 })
+  const row = g.flatten('flatten', g.input)
+  withHead(g, name === 'mlp' ? g.relu('dense1.relu', denseAsUsual(g, 'dense1', row, HIDDEN)) : row, classes, extras)
   return g.build(name)
+}
+
+/** A dense layer whose weights and biases are uniform up to 1 / sqrt(inputs), as PyTorch starts them. */
+export function denseAsUsual(g: ModelBuilder, at: string, x: Wire, out: number): Wire {
+  const init: Init = { kind: 'uniform', bound: 1 / Math.sqrt(g.shapeOf(x)[0]) }
+  return g.dense(at, x, out, { weight: init, bias: init })
+}
+
+/** Adds what gives the logits of the classes, or of the steps of a number. */
+export function withHead(g: ModelBuilder, x: Wire, classes: number, { number }: ModelExtras): void {
+  const head = denseAsUsual(g, 'head', x, number ? 1 : classes)
+  if (number) g.dense('steps', head, classes, { ...bell, rate: 0, biasRate: 0 })
 }
 
 /** Width of the bell, in deviations. From about two steps on, its sum over the steps does not depend on where it stands. */

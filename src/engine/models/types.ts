@@ -137,6 +137,8 @@ export interface ModelExtras {
   labelSmoothing?: number
   /** for models of rows: whether the classes are the steps of a number (data/layout.ts) */
   number?: boolean
+  /** for `own-layers`: the layers, as JSON */
+  layers?: string
 }
 
 /** What a data set determines about its models. */

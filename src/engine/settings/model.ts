@@ -1,11 +1,14 @@
 import { z } from 'zod'
 import { pictureSizes } from '../data/dataset.ts'
-import { hasRows } from '../data/images-of-run.ts'
+import { hasRows, imagesOf } from '../data/images-of-run.ts'
 import { predictsNumber, readLayout } from '../data/layout.ts'
+import { LabError } from '../errors.ts'
 import { isTextModel } from '../models/gpt.ts'
 import { type ModelExtras, type ModelName, modelNames, textModelNames } from '../models/index.ts'
+import { ownLayers, USUAL_LAYERS } from '../models/own-layers.ts'
 import { rowModelNames } from '../models/rows.ts'
 import { isText } from '../text-runs.ts'
+import type { datasetNames } from './data.ts'
 import { type Issue, type Setting, unlessImages } from './setting.ts'
 
 /* Which network a run trains, and from where it starts. */
@@ -15,11 +18,12 @@ const DEFAULT_MODEL = 'cnn-tiny'
 /** The settings that decide what kind of data a model gets. They may not have been checked yet. */
 type DataChoice = { dataset?: unknown; startFrom?: unknown }
 
+const forRows = [...rowModelNames, 'own-layers'] as const
 const imageModelNames = modelNames.filter((name) => !isTextModel(name))
 
 /** The models that can learn from a run's data: text, rows or images. The first is the usual one. */
 export const modelsFor = (run: DataChoice): readonly ModelName[] =>
-  isText(run.dataset) ? textModelNames : hasRows(run) ? rowModelNames : imageModelNames
+  isText(run.dataset) ? textModelNames : hasRows(run) ? forRows : imageModelNames
 
 export const canLearn = (model: string, run: DataChoice): boolean => modelsFor(run).some((name) => name === model)
 
@@ -58,8 +62,11 @@ export function extrasOf(run: {
   biasRate: number
   labelSmoothing: number
   table?: string
+  model?: string
+  layers?: string
 }): ModelExtras {
   return {
+    ...(run.model === 'own-layers' && { layers: run.layers }),
     ...(predictsNumber(readLayout(run.table)) && { number: true }),
     ...(run.whitening && { whitening: true }),
     ...(run.identityStart && { identity: true }),
@@ -68,23 +75,57 @@ export function extrasOf(run: {
   }
 }
 
+/** What decides whether layers fit. */
+type LayersChoice = Parameters<typeof extrasOf>[0] & {
+  dataset: (typeof datasetNames)[number]
+  classNames: string[]
+  pictureSize: (typeof pictureSizes)[number]
+  startFrom?: (typeof startNames)[number]
+  privacy: { id: string }
+}
+
 export const model = {
   model: {
     schema: z
       .enum(modelNames)
       .default(DEFAULT_MODEL)
       .describe(
-        'Network to train. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time, with the fast recipe. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer',
+        'Network to train. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time, with the fast recipe. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer. own-layers is a network that you describe',
       ),
     group: 'Training',
     isBasic: true,
     wrong: (run: { dataset: string; model: string; startFrom?: string }) => {
       const { dataset, model } = run
       if (canLearn(model, run)) return null
-      if (hasRows(run) && !isText(dataset)) return `allowed with rows of numbers: ${rowModelNames.join(', ')}`
+      if (hasRows(run) && !isText(dataset)) return `allowed with rows of numbers: ${forRows.join(', ')}`
       return isText(dataset)
         ? `allowed with ${dataset}, which is text: ${textModelNames.join(', ')}`
         : `allowed with ${dataset}: all but ${textModelNames.join(', ')}, which learn text; for them choose the data set own-texts or speeches`
+    },
+  },
+  layers: {
+    schema: z
+      .string()
+      .max(10_000)
+      .default(USUAL_LAYERS)
+      .describe(
+        'The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add',
+      ),
+    group: 'Training',
+    isBasic: true,
+    whyIdle: (chosen) => (chosen('model') === 'own-layers' ? null : 'only --model own-layers has layers that you describe'),
+    wrong(run: LayersChoice): string | null {
+      if (run.model !== 'own-layers') return run.layers === USUAL_LAYERS ? null : 'allowed only with the model own-layers'
+      try {
+        const { imageShape, classNames } = imagesOf(run)
+        const { normalizes } = ownLayers({ imageShape, classes: Math.max(2, classNames.length) }, extrasOf(run))
+        return normalizes && !['none', 'masks'].includes(run.privacy.id)
+          ? 'allowed with noise: no batch-norm, which mixes the pictures of a batch'
+          : null
+      } catch (error) {
+        if (error instanceof LabError) return error.message
+        throw error
+      }
     },
   },
   whitening: {

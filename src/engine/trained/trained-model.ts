@@ -12,15 +12,17 @@ export interface TrainedModel extends ImagesOfRun {
   model: RunConfig['model']
   /** whether its first layer whitens images; absent: it does not */
   whitening?: boolean
+  /** those of `own-layers`, as JSON */
+  layers?: string
   /** the parameters, followed by the running statistics if the model has any */
   weights: Float32Array
 }
 
-export const modelOf = ({ model, imageShape, classNames, whitening, layout }: Omit<TrainedModel, 'weights'>): Model =>
+export const modelOf = ({ model, imageShape, classNames, whitening, layout, layers }: Omit<TrainedModel, 'weights'>): Model =>
   buildModel(
     model,
     { imageShape, classes: classNames.length },
-    { ...(predictsNumber(layout) && { number: true }), ...(whitening && { whitening }) },
+    { ...(predictsNumber(layout) && { number: true }), ...(whitening && { whitening }), ...(model === 'own-layers' && { layers }) },
   )
 
 /** The shape in which a model should be shown pictures. */

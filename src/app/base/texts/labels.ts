@@ -41,6 +41,7 @@ const optionLabels: Record<string, string> = {
   own: 'Your own pictures',
   'own-texts': 'Your own texts',
   'own-table': 'Your own table',
+  'own-layers': 'Layers of your own',
   mlp: 'One hidden layer',
   scratch: 'scratch',
   photos: 'the photo network',

@@ -3,6 +3,8 @@
  * in one of the library's modules, and starts from a blob.
  */
 
+import { fetchPhotoNetwork } from '../../../cluster/index.ts'
+import { messageOf } from '../../../engine/index.ts'
 import { libraryIn } from '../../../library/index.ts'
 
 let workerUrl: Promise<string> | null = null
@@ -26,12 +28,16 @@ export const { simulate, join, loadModel } = libraryIn({
     const starting = loadWorker().then((url) => {
       const worker = new Worker(url)
       worker.onmessage = ({ data }) => onEvent(data)
-      worker.onerror = ({ message }) => onBroken(message || 'The training worker could not start. A Content-Security-Policy must allow worker-src blob:')
+      worker.onerror = ({ message }) =>
+        onBroken(message || 'The training worker could not start. A Content-Security-Policy must allow worker-src blob:')
       return worker
     })
     starting.catch((error: unknown) => onBroken(`The training worker could not be loaded: ${messageOf(error)}`))
     const use = (what: (worker: Worker) => void) => void starting.then(what, () => {})
-    return { post: (command, transfer = []) => use((worker) => worker.postMessage(command, transfer)), close: () => use((worker) => worker.terminate()) }
+    return {
+      post: (command, transfer = []) => use((worker) => worker.postMessage(command, transfer)),
+      close: () => use((worker) => worker.terminate()),
+    }
   },
 })
 

@@ -1,5 +1,8 @@
 /* The library's training worker. Its threads run the same script, because they can load no other. */
 
+import { serveThread, TrainingWorker, type WorkerCommand } from '../../../cluster/index.ts'
+import { browserDatasets, chooseBackend } from '../../../engine/index.ts'
+import { browserName } from '../../lab/threads/browser-name.ts'
 import { fairShare, type PageThreadStart, takeCores, threadsOf } from '../../lab/threads/cores.ts'
 
 const THREAD = 'thread'

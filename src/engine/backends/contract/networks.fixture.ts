@@ -2,7 +2,10 @@
 
 import fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
+import { type ImageShape, imageBytes } from '../../data/dataset.ts'
+import { LabError } from '../../errors.ts'
 import { ModelBuilder, type Wire } from '../../models/builder.ts'
+import { ownLayers } from '../../models/own-layers.ts'
 import type { AttentionMask, Init, Model, ModelExtras } from '../../models/types.ts'
 import { randomStream } from '../../random.ts'
 import { type Backend, type Batch, chooseBackend, openBackend } from '../index.ts'
@@ -76,11 +79,12 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     return results
   }
 
-  async function compare(count: number, build: (g: ModelBuilder) => Wire, extras?: ModelExtras): Promise<void> {
-    const model = modelOf(build, extras)
+  const compare = (count: number, build: (g: ModelBuilder) => Wire, extras?: ModelExtras) => compareModel(count, modelOf(build, extras))
+
+  async function compareModel(count: number, model: Model): Promise<void> {
     const parameters = parametersOf(model)
     const batch = {
-      images: noise(random, count * 32 * 32 * 3),
+      images: noise(random, count * imageBytes(model.imageShape)),
       labels: Uint8Array.from({ length: count }, () => random.integer(CLASSES)),
       seeds: Uint32Array.from({ length: count }, () => random.bits()),
     }
@@ -101,6 +105,31 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
   const settings = { seed: 3, numRuns: 2, endOnFailure: true }
 
   describe('small networks compute what they do on tfjs', () => {
+    it('any layers that people may describe', () => {
+      const out = fc.integer({ min: 1, max: 9 })
+      const layer = fc.oneof(
+        fc.record({ op: fc.constant('conv'), out, kernel: fc.constantFrom(1, 3, 5), stride: fc.constantFrom(1, 2) }),
+        fc.record({ op: fc.constant('dense'), out }),
+        fc.record({ op: fc.constant('add'), with: fc.constantFrom('input', '0', '1', '2') }),
+        fc.constantFrom({ op: 'relu' }, { op: 'gelu' }, { op: 'dropout', rate: 0.3 }),
+        fc.constantFrom({ op: 'max-pool', size: 2 }, { op: 'max-pool', size: 3 }, { op: 'mean-pool' }),
+        fc.constantFrom({ op: 'group-norm', groups: 1 }, { op: 'batch-norm' }),
+      )
+      const shape = fc.constantFrom<ImageShape>([11, 11, 3], [12, 12, 1], [1, 7, 1])
+      const described = fc.tuple(fc.array(layer, { maxLength: 6, size: 'max' }), shape)
+      const check = async ([list, imageShape]: [object[], ImageShape]) => {
+        const layers = JSON.stringify(list.map((one, i) => ({ ...one, name: String(i) })))
+        let model: Model
+        try {
+          model = ownLayers({ imageShape, classes: CLASSES }, { layers })
+        } catch (error) {
+          return fc.pre(!(error instanceof LabError)) ?? Promise.reject(error)
+        }
+        await compareModel(3, model)
+      }
+      return fc.assert(fc.asyncProperty(described, check), { ...settings, numRuns: Number(process.env.RUNS ?? 4) })
+    })
+
     it('residual blocks with batch normalization, the second with a shortcut and stride 2', () =>
       compare(3, (g) => {
         const conv = (name: string, x: Wire, out: number, stride = 1) => g.conv(name, x, { out, kernel: 3, stride, pad: 1 })
