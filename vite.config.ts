@@ -202,7 +202,8 @@ function library(): Plugin {
     name: 'tabswarm-library',
     apply: 'build',
     async generateBundle() {
-      for (const [name, source] of await libraryFiles()) this.emitFile({ type: 'asset', fileName: `library/${name}`, source })
+      for (const [name, source] of Object.entries(await libraryFiles()))
+        this.emitFile({ type: 'asset', fileName: `library/${name}`, source })
     },
   }
 }

@@ -1,46 +1,68 @@
 // Bundles the library for the pages of others. The build puts it into `library`, beside the lab's own pages.
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { build, type Plugin } from 'esbuild'
+import { type BuildOptions, build, type Plugin } from 'esbuild'
 
-/** Modules that the library does without, and what is said when a run needs them. */
-const leftOut: [RegExp, string][] = [
-  [/\/tfjs\/backend\.ts$/, 'backend: the library has no TensorFlow.js in browsers; allowed: auto, wgsl, wgsl-f16, simd, fma'],
-  [/^(chardet|saxen|csv-parse\/|@zip\.js\/)/, 'the library reads no files'],
+const STARTING_MODEL = 'cifar10-cnn.safetensors'
+
+const throwing = (why: string) => `throw new Error(${JSON.stringify(why)})`
+
+/** Modules in whose place the library has something smaller. */
+const replaced: [RegExp, string][] = [
+  [/\/tfjs\/backend\.ts$/, throwing('backend: the library has no TensorFlow.js in browsers; allowed: auto, wgsl, wgsl-f16, simd, fma')],
+  [/^(chardet|saxen|csv-parse\/|@zip\.js\/)|\/examples\/|\/(csv|workbook)\.ts$/, throwing('the library reads no files')],
+  // Few runs need it. The name of a worker ends with the address of the lab's data sets.
+  [/\/cifar10-model-url\.ts$/, `export const modelUrl = new URL('../library/${STARTING_MODEL}', self.name.split(' ').at(-1)).href`],
 ]
 
-const common = { bundle: true, minify: true, write: false, target: 'es2022', legalComments: 'none', logLevel: 'error' } as const
+/** The page only uses models, on the processor. */
+const replacedInPage: typeof replaced = [
+  [/\/wgsl\/(backend|profile|estimate)\.ts$/, throwing('only the training worker uses the graphics card')],
+  [/-fused\.wasm\?url/, "export default ''"],
+]
 
-const parts: Plugin = {
+/** Loaded when they are first needed. */
+const later: [RegExp, string][] = [
+  [/\/worker\.ts\?text$/, './worker.js'],
+  [/^peerjs$/, './peerjs.js'],
+]
+
+const partsWith = (replacements: typeof replaced, outside: typeof later = []): Plugin => ({
   name: 'parts-of-the-library',
   setup({ onResolve, onLoad }) {
-    for (const [filter, why] of leftOut) onResolve({ filter }, () => ({ path: why, namespace: 'left-out' }))
-    onLoad({ filter: /./, namespace: 'left-out' }, ({ path: why }) => ({ contents: `throw new Error(${JSON.stringify(why)})` }))
-    onResolve({ filter: /\?(text|url)/ }, ({ path: asked, resolveDir }) => {
-      const [file, how] = asked.split('?')
-      return { path: path.resolve(resolveDir, file), namespace: how === 'text' ? 'script' : 'data' }
-    })
+    for (const [filter, file] of outside) onResolve({ filter }, () => ({ path: file, external: true }))
+    for (const [i, [filter]] of replacements.entries()) onResolve({ filter }, () => ({ path: String(i), namespace: 'replaced' }))
+    onLoad({ filter: /./, namespace: 'replaced' }, ({ path: i }) => ({ contents: replacements[Number(i)][1] }))
+    onResolve({ filter: /\?url/ }, ({ path: file, resolveDir }) => ({
+      path: path.resolve(resolveDir, file.split('?')[0]),
+      namespace: 'data',
+    }))
+    // Only in this form can esbuild leave out the unused parts of zod, which would be half of the library.
+    onLoad({ filter: /\.ts$/, namespace: 'file' }, async ({ path: file }) => ({
+      contents: (await readFile(file, 'utf8')).replace("import { z } from 'zod'", "import * as z from 'zod'"),
+      loader: 'ts',
+    }))
     onLoad({ filter: /./, namespace: 'data' }, async ({ path: file }) => ({ contents: await readFile(file), loader: 'dataurl' }))
-    onLoad({ filter: /./, namespace: 'script' }, async ({ path: file }) => {
-      const { outputFiles } = await build({ ...common, entryPoints: [file], format: 'iife', plugins: [parts] })
-      return { contents: outputFiles[0].text, loader: 'text' }
-    })
-    // A namespace takes all languages of zod's errors along, which are a third of the library.
-    onResolve({ filter: /\/locales\/index\.js$/ }, ({ resolveDir }) => ({ path: path.resolve(resolveDir, '../locales/en.js') }))
   },
+})
+
+async function bundled(entry: string, options: BuildOptions): Promise<string> {
+  const usual = { bundle: true, minify: true, format: 'esm', target: 'es2022', legalComments: 'none', logLevel: 'error' } as const
+  const { outputFiles } = await build({ entryPoints: [entry], ...usual, ...options, write: false })
+  return `/*! Tabswarm, MIT license. Those of the packages inside: ../licenses.md */\n${outputFiles[0].text}`
 }
 
-/** Returns the files by name. `tabswarm.js` imports the others when it needs them. */
-export async function libraryFiles(): Promise<Map<string, Uint8Array>> {
-  const { outputFiles } = await build({
-    ...common,
-    entryPoints: ['src/app/pages/library/tabswarm.ts'],
-    outdir: 'library',
-    format: 'esm',
-    splitting: true,
-    chunkNames: '[hash]',
-    banner: { js: '/*! Tabswarm, MIT license. Those of the packages inside: ../licenses.md */' },
-    plugins: [parts],
-  })
-  return new Map(outputFiles.map((file) => [path.basename(file.path), file.contents]))
+/** Returns the files by name. */
+export async function libraryFiles(): Promise<Record<string, string | Uint8Array>> {
+  const [page, worker, peerjs] = await Promise.all([
+    bundled('src/app/pages/library/tabswarm.ts', { plugins: [partsWith([...replacedInPage, ...replaced], later)] }),
+    bundled('src/app/pages/library/worker.ts', { format: 'iife', plugins: [partsWith(replaced)] }),
+    bundled('peerjs', {}),
+  ])
+  return {
+    'tabswarm.js': page,
+    'worker.js': `export default ${JSON.stringify(worker)}\n`,
+    'peerjs.js': peerjs,
+    [STARTING_MODEL]: await readFile(`src/cluster/model-files/${STARTING_MODEL}`),
+  }
 }

@@ -15,7 +15,9 @@ const random = randomStream(1, 'pictures')
 const picture = (color: 'red' | 'blue'): Input => ({
   width: 50,
   height: 40,
-  data: Uint8ClampedArray.from({ length: 8_000 }, (_, i) => (i % 4 === 3 ? 255 : random.integer(128) + (i % 4 === (color === 'red' ? 0 : 2) ? 100 : 0))),
+  data: Uint8ClampedArray.from({ length: 8_000 }, (_, i) =>
+    i % 4 === 3 ? 255 : random.integer(128) + (i % 4 === (color === 'red' ? 0 : 2) ? 100 : 0),
+  ),
 })
 
 const picturesOf = (...colors: ('red' | 'blue')[]): Data => {
@@ -24,7 +26,10 @@ const picturesOf = (...colors: ('red' | 'blue')[]): Data => {
 }
 
 const quick = { steps: 20, batchSize: 8, evaluateEvery: 0, algorithm: 'pr-sgd-m' }
-const rows = (count: number): Data => ({ inputs: Array.from({ length: count }, (_, i) => ({ x: i })), labels: Array.from({ length: count }, (_, i) => i % 2) })
+const rows = (count: number): Data => ({
+  inputs: Array.from({ length: count }, (_, i) => ({ x: i })),
+  labels: Array.from({ length: count }, (_, i) => i % 2),
+})
 
 it('has the names that it promises, and no others', () => {
   expect(Object.keys(library).sort()).toEqual(['ConfigError', 'join', 'loadModel', 'simulate'])
@@ -34,10 +39,10 @@ describe('simulate', () => {
   it('gives the bits of the lab’s own simulation, with progress and all events', async () => {
     const settings = { workers: 3, steps: 6, batchSize: 8, trainImages: 300, testImages: 30 }
     const events: RunEvent[] = []
-    for await (const event of simulate({ ...settings, algorithm: 'choco-sgd', compressor: 'topk' })) events.push(event)
+    for await (const event of simulate({ ...settings, algorithm: 'choco-sgd', compressor: 'top-k' })) events.push(event)
     const { summary } = await simulateHere({
       run: 'here',
-      config: parseRunConfig({ ...settings, algorithm: { id: 'choco-sgd' }, compressor: { id: 'topk' } }),
+      config: parseRunConfig({ ...settings, algorithm: { id: 'choco-sgd' }, compressor: { id: 'top-k' } }),
       backend: await openBackend(await chooseBackend('simd')),
       openDataset: () => Promise.reject(new Error('not asked for')),
     })
@@ -79,8 +84,18 @@ describe('simulate', () => {
     [{}, { ...rows(20), labels: [1] }, 'data.labels.length', /got 1; allowed: 20/],
     [{}, { inputs: [[1], ['two' as never]], labels: [0, 1] }, 'data.inputs[1]["0"]', /got "two"; allowed: finite numbers/],
     [{}, [rows(20), rows(3)], 'data', /data\[1\] has 3 rows/],
-    [{}, [rows(20), { ...rows(20), inputs: rows(20).inputs.map((row, y) => ({ ...row, y })) }], 'data', /“y” is in the table of data\[1\], but not/],
-    [{}, { inputs: [{ width: 2, height: 2, data: new Uint8Array(5) }], labels: ['a'] }, 'data.inputs[0].data.byteLength', /got 5; allowed: 12 or 16/],
+    [
+      {},
+      [rows(20), { ...rows(20), inputs: rows(20).inputs.map((row, y) => ({ ...row, y })) }],
+      'data',
+      /“y” is in the table of data\[1\], but not/,
+    ],
+    [
+      {},
+      { inputs: [{ width: 2, height: 2, data: new Uint8Array(5) }], labels: ['a'] },
+      'data.inputs[0].data.byteLength',
+      /got 5; allowed: 12 or 16/,
+    ],
   ])('names the field that is wrong in %j (%#)', async (settings, data, field, message) => {
     const error = await simulate({ ...settings }, { data }).catch((error: unknown) => error)
     expect(error).toBeInstanceOf(ConfigError)
@@ -93,7 +108,12 @@ it('refuses a file that is no model', () => {
 })
 
 it('scales the middle of a picture, on white', () => {
-  const pixels = [[9, 9, 9, 255], [0, 0, 0, 255], [200, 100, 0, 0], [9, 9, 9, 255]]
+  const pixels = [
+    [9, 9, 9, 255],
+    [0, 0, 0, 255],
+    [200, 100, 0, 0],
+    [9, 9, 9, 255],
+  ]
   const wide = { width: 4, height: 2, data: Uint8Array.from([...pixels, ...pixels].flat()) }
   expect([...scaledPicture(wide, [1, 1, 3])]).toEqual([128, 128, 128])
   expect([...scaledPicture(wide, [4, 4, 1]).subarray(0, 4)]).toEqual([0, 0, 255, 255])
@@ -124,7 +144,8 @@ describe('in a room', () => {
     const stopping = new AbortController()
     const others = expect(ada.nextRun()).rejects.toThrow('Stopped by Ben.')
     const own = async () => {
-      for await (const { type } of ben.train({ ...quick, steps: 1_000_000 }, { signal: stopping.signal })) if (type === 'step') stopping.abort()
+      for await (const { type } of ben.train({ ...quick, steps: 1_000_000 }, { signal: stopping.signal }))
+        if (type === 'step') stopping.abort()
     }
     await Promise.all([others, expect(own()).rejects.toMatchObject({ name: 'AbortError' })])
 

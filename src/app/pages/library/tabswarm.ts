@@ -24,9 +24,9 @@ export const { simulate, join, loadModel } = libraryIn({
   lab,
   loadPhotoNetwork: () => fetchPhotoNetwork(new URL('datasets/', lab).href),
 
-  startWorker(onEvent, onBroken) {
+  startWorker(onEvent, onBroken, datasetsUrl) {
     const starting = loadWorker().then((url) => {
-      const worker = new Worker(url)
+      const worker = new Worker(url, { name: datasetsUrl })
       worker.onmessage = ({ data }) => onEvent(data)
       worker.onerror = ({ message }) =>
         onBroken(message || 'The training worker could not start. A Content-Security-Policy must allow worker-src blob:')

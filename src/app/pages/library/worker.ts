@@ -5,9 +5,9 @@ import { browserDatasets, chooseBackend } from '../../../engine/index.ts'
 import { browserName } from '../../lab/threads/browser-name.ts'
 import { fairShare, type PageThreadStart, takeCores, threadsOf } from '../../lab/threads/cores.ts'
 
-const THREAD = 'thread'
+const THREAD = 'thread '
 
-if (self.name === THREAD)
+if (self.name.startsWith(THREAD))
   self.onmessage = ({ data: { port, datasetsUrl } }: MessageEvent<PageThreadStart>) => serveThread(port, browserDatasets(datasetsUrl))
 else {
   const worker = new TrainingWorker((event, transfer = []) => self.postMessage(event, { transfer }), {
@@ -15,7 +15,7 @@ else {
     chooseBackend,
     hasThreads: typeof Worker === 'function',
     memory: null,
-    threadsIn: threadsOf(() => new Worker(location.href, { name: THREAD })),
+    threadsIn: threadsOf(() => new Worker(location.href, { name: THREAD + self.name })),
     takeCores,
     fairShare,
     // The library stores nothing in other people's sites.

@@ -6,7 +6,7 @@ import { type ImageShape, imageBytes } from '../../data/dataset.ts'
 import { LabError } from '../../errors.ts'
 import { ModelBuilder, type Wire } from '../../models/builder.ts'
 import { ownLayers } from '../../models/own-layers.ts'
-import type { AttentionMask, Init, Model, ModelExtras } from '../../models/types.ts'
+import type { AttentionMask, Init, Model, ModelExtras, Parameter } from '../../models/types.ts'
 import { randomStream } from '../../random.ts'
 import { type Backend, type Batch, chooseBackend, openBackend } from '../index.ts'
 import { partOf } from '../parts.ts'
@@ -81,7 +81,12 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
 
   const compare = (count: number, build: (g: ModelBuilder) => Wire, extras?: ModelExtras) => compareModel(count, modelOf(build, extras))
 
-  async function compareModel(count: number, model: Model): Promise<void> {
+  /** @param parts of the gradient, each of which must be close by itself */
+  async function compareModel(
+    count: number,
+    model: Model,
+    parts: Pick<Parameter, 'name' | 'offset' | 'size'>[] = model.parameters,
+  ): Promise<void> {
     const parameters = parametersOf(model)
     const batch = {
       images: noise(random, count * imageBytes(model.imageShape)),
@@ -93,7 +98,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     expectClose(mine.losses, its.losses, 'losses', { tolerance: TOLERANCE })
     expect(mine.predictions, 'predictions').toEqual(its.predictions)
     expectClose(mine.probabilities, its.probabilities, 'probabilities', { tolerance: TOLERANCE })
-    for (const { name, offset, size } of model.parameters) {
+    for (const { name, offset, size } of parts) {
       const part = (values: Float32Array) => values.subarray(offset, offset + size)
       expectClose(part(mine.gradient), part(its.gradient), `gradient of ${name}`, { tolerance: TOLERANCE })
     }
@@ -125,7 +130,8 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         } catch (error) {
           return fc.pre(!(error instanceof LabError)) ?? Promise.reject(error)
         }
-        await compareModel(3, model)
+        // A normalization leaves some layers before it a gradient of exactly 0, of which rounding is all that can be seen.
+        await compareModel(3, model, [{ name: 'all layers', offset: 0, size: model.size }])
       }
       return fc.assert(fc.asyncProperty(described, check), { ...settings, numRuns: Number(process.env.RUNS ?? 4) })
     })
