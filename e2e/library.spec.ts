@@ -9,21 +9,25 @@ import { root } from './command-line.ts'
 import { quickRun, Tab } from './lab-fixture.ts'
 import { FAR_HOST, openClass, visit } from './people.ts'
 
-let lab: Awaited<ReturnType<typeof startServer>>
+/** `npm run test:handing-on` names an installed package, and the address at which it serves the lab. */
+const { INSTALLED_LAB, INSTALLED_IN = root } = process.env
+
+let lab: { url: string; close?(): Promise<void> }
 /** Somebody else's site, which answers with the page in its query. */
 const site = createServer((request, response) => {
   response.setHeader('Content-Type', 'text/html').end(new URL(request.url ?? '', 'http://site').searchParams.get('page') ?? '')
 })
-const addressOf = (page: string, host = FAR_HOST) => `http://${host}:${(site.address() as AddressInfo).port}/?${new URLSearchParams({ page })}`
+const addressOf = (page: string, host = FAR_HOST) =>
+  `http://${host}:${(site.address() as AddressInfo).port}/?${new URLSearchParams({ page })}`
 
 test.beforeAll(async () => {
-  lab = await startServer({ allow: [FAR_HOST] })
+  lab = INSTALLED_LAB ? { url: INSTALLED_LAB } : await startServer({ allow: [FAR_HOST] })
   await new Promise<void>((resolve) => site.listen(0, '127.0.0.1', resolve))
 })
 
 test.afterAll(async () => {
   site.close()
-  await lab.close()
+  await lab.close?.()
 })
 
 test('the examples of the manual print the same in Node and in a page of another site', async ({ page }) => {
@@ -33,7 +37,10 @@ test('the examples of the manual print the same in Node and in a page of another
   expect(examples).toHaveLength(printed.length)
   for (const [i, code] of examples.entries()) {
     // The program must also end by itself.
-    const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code], { cwd: root, timeout: 200_000 })
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', code], {
+      cwd: INSTALLED_IN,
+      timeout: 200_000,
+    })
     expect(stdout.trim(), stderr).toMatch(printed[i])
     const inPage = await page.evaluate(async (code) => {
       const lines: string[] = []
@@ -49,7 +56,7 @@ test('the examples of the manual print the same in Node and in a page of another
 test('a page of 30 lines on another site joins a class, and ends with the model of the teacher', async ({ browser, page }) => {
   const [html] = examplesIn('html', lab.url)
   expect(html.trim().split('\n').length).toBeLessThanOrEqual(30)
-  const teacher = new Tab(await visit(browser, lab.urlAt(FAR_HOST)))
+  const teacher = new Tab(await visit(browser, `http://${FAR_HOST}:${new URL(lab.url).port}/`))
   const code = await openClass(teacher.page)
   await page.goto(addressOf(html))
   await page.getByLabel('Code of the class').fill('no such code!')
@@ -69,6 +76,14 @@ test('a page of 30 lines on another site joins a class, and ends with the model 
 
 test('the lab’s server gives nothing to a site that it was not told of', async ({ page }) => {
   await page.goto(addressOf('', 'localhost'))
-  const read = (file: string) => page.evaluate((url) => fetch(url).then(() => 'read', () => 'refused'), `${lab.url}${file}`)
+  const read = (file: string) =>
+    page.evaluate(
+      (url) =>
+        fetch(url).then(
+          () => 'read',
+          () => 'refused',
+        ),
+      `${lab.url}${file}`,
+    )
   expect([await read('library/tabswarm.js'), await read('tabswarm.json')]).toEqual(['refused', 'refused'])
 })

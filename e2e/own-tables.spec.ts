@@ -9,14 +9,20 @@ import { countSent, recordSent } from './sent-bytes.ts'
 
 /** The rows of the made-up hospitals, each with the header and without the column that names the hospital. */
 async function hospitals(): Promise<string[][][]> {
-  const [header, ...rows] = (await (await exampleTables[0].file()).text()).trim().split('\n').map((line) => line.split(','))
+  const [header, ...rows] = (await (await exampleTables[0].file()).text())
+    .trim()
+    .split('\n')
+    .map((line) => line.split(','))
   const owner = header.indexOf('hospital')
-  return [...new Set(rows.map((row) => row[owner]))].map((name) => [header, ...rows.filter((row) => row[owner] === name)].map((row) => row.toSpliced(owner, 1)))
+  return [...new Set(rows.map((row) => row[owner]))].map((name) =>
+    [header, ...rows.filter((row) => row[owner] === name)].map((row) => row.toSpliced(owner, 1)),
+  )
 }
 
 /** A table as German Excel saves it, with a title, other capitals and another order, and a column that the others lack. */
 function inGerman([header, ...rows]: string[][]): Buffer {
-  const cell = (text: string) => (text === '' ? 'k.A.' : text.replace(/^(\d+)\.(\d+)$/, '$1,$2').replace(/^(\d{4})-(\d\d)-(\d\d)$/, '$3.$2.$1'))
+  const cell = (text: string) =>
+    text === '' ? 'k.A.' : text.replace(/^(\d+)\.(\d+)$/, '$1,$2').replace(/^(\d{4})-(\d\d)-(\d\d)$/, '$3.$2.$1')
   const lines = [
     ['Übersicht für 2024'],
     [],
@@ -31,7 +37,10 @@ function inGerman([header, ...rows]: string[][]): Buffer {
 const chooser = (page: Page) => page.getByLabel('Choose a CSV or Excel file')
 const part = (page: Page, name: string) => page.getByRole('region', { name, exact: true })
 
-test('three people learn from a table each, of which no row leaves them, and get the model of lab simulate', async ({ browser, server }, testInfo) => {
+test('three people learn from a table each, of which no row leaves them, and get the model of lab simulate', async ({
+  browser,
+  server,
+}, testInfo) => {
   const [first, second, third] = await hospitals()
   const contents = [first.join('\n'), inGerman(second), third.map((row) => row.join('\t')).join('\n')]
   const files = ['a.csv', 'b.csv', 'c.tsv'].map((name) => testInfo.outputPath(name))
@@ -64,11 +73,19 @@ test('three people learn from a table each, of which no row leaves them, and get
 
   // Whoever has no table can start the run too.
   await press(eve, 'Train together')
-  for (const page of [ada, ben, cem]) await expect(part(page, 'Alone and together')).toContainText(/Your table alone gets “readmitted” right for \d+ % of new rows; together for \d+ %\./, { timeout: 120_000 })
+  for (const page of [ada, ben, cem])
+    await expect(part(page, 'Alone and together')).toContainText(
+      /Your table alone gets “readmitted” right for \d+ % of new rows; together for \d+ %\./,
+      { timeout: 120_000 },
+    )
   const summary = await tabs[0].summary()
   expect(summary?.config).toMatchObject({ workers: 3, privacy: { id: 'masks' } })
   expect(summary?.accuracy?.averaged).toBeGreaterThan(0.8)
-  const simulated = await simulate({ dataset: `table:${files}` as 'own-table' }, '--label readmitted --ignore days_in_hospital', testInfo.outputPath('results'))
+  const simulated = await simulate(
+    { dataset: `table:${files}` as 'own-table' },
+    '--label readmitted --ignore days_in_hospital',
+    testInfo.outputPath('results'),
+  )
   expect(simulated.parametersSha256).toBe(summary?.parametersSha256)
   expect(await violations(ada)).toEqual([])
 
@@ -80,7 +97,9 @@ test('three people learn from a table each, of which no row leaves them, and get
 
   // All have the same model, with a form.
   for (const page of [ada, eve]) {
-    await part(page, 'Try a new row').getByRole('button', { name: /^Show all/ }).click()
+    await part(page, 'Try a new row')
+      .getByRole('button', { name: /^Show all/ })
+      .click()
     await page.getByRole('textbox', { name: 'age' }).fill('ninety')
     await expect(part(page, 'Try a new row')).toContainText('Got "ninety"; allowed: numbers.')
     await page.getByRole('textbox', { name: 'age' }).fill('90,5')
@@ -117,13 +136,18 @@ test('somebody alone tries the hospitals on a phone, then another method on the 
   await expect(verdict).toBeInViewport({ timeout: 120_000 })
   expect(await page.evaluate(() => Math.max(...[...document.querySelectorAll('html, main')].map((one) => one.scrollWidth)))).toBe(390)
   expect(await violations(page)).toEqual([])
-  const simulated = await simulate({ dataset: 'table:hospitals' as 'own-table' }, '--label days_in_hospital', testInfo.outputPath('results'))
+  const simulated = await simulate(
+    { dataset: 'table:hospitals' as 'own-table' },
+    '--label days_in_hospital',
+    testInfo.outputPath('results'),
+  )
   expect(simulated.parametersSha256).toBe((await tab.summary())?.parametersSha256)
 
   await page.setViewportSize({ width: 1280, height: 800 })
   await press(page, /^See what it cost/)
   await expect(page.getByText(/explains \d+ % of the variance of “days in hospital”/)).toBeVisible()
-  await page.getByRole('combobox', { name: 'Model' }).selectOption('mlp')
+  await page.getByRole('combobox', { name: 'Model' }).click()
+  await page.getByRole('option', { name: 'One hidden layer' }).click()
   await tab.showsNextRun(() => press(page, 'Start'))
   await tab.waitForPhase('finished')
   expect((await tab.summary())?.config.model).toBe('mlp')

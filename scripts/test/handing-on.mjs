@@ -40,12 +40,7 @@ await runScript(async () => {
     await stage('npm package without optional packages', () => tryWithoutOptional(tarball))
     await stage('git address', tryGitAddress)
     await stage('container', () => tryContainer(tarball, nodeImage))
-    await stage('static files, below a path and without headers', async () => {
-      run(process.execPath, [path.join(projectFolder, 'node_modules/@playwright/test/cli.js'), 'test', 'static-host'], {
-        cwd: projectFolder,
-        env: process.env,
-      })
-    })
+    await stage('static files, below a path and without headers', async () => runSpec('static-host'))
   } finally {
     rmSync(clean, { recursive: true, force: true })
   }
@@ -71,6 +66,7 @@ async function tryPackage(tarball) {
   const lab = install('package', tarball)
   process.stdout.write(`${megabytes(statSync(tarball).size)} to hand on, ${sizeOf(lab)} installed\n`)
   await tryCommands(lab)
+  await tryLibrary(lab)
   // The path must be relative, as users type it, because npx would execute an absolute one.
   run('npx', ['--yes', `./${path.basename(tarball)}`, 'algorithms'], { cwd: path.dirname(tarball), output: true })
 }
@@ -88,7 +84,26 @@ async function tryWithoutOptional(tarball) {
 
 /** Installs the last commit, without changes that are not committed. */
 async function tryGitAddress() {
-  await tryCommands(install('git', `git+${pathToFileURL(projectFolder)}`, '--allow-git=root'))
+  const lab = install('git', `git+${pathToFileURL(projectFolder)}`, '--allow-git=root')
+  await tryCommands(lab)
+  await tryLibrary(lab)
+}
+
+/** Checks the types of a program that imports the installed library, and runs the manual's examples with it in Node and in Chromium. */
+async function tryLibrary(lab) {
+  const program = `import { simulate } from 'tabswarm'
+    const { value }: { value: string | number } = await (await simulate({ workers: 2 })).predict([1])
+    // @ts-expect-error
+    simulate({ workers: 'two' })`
+  writeFileSync(lab.file('typed.mts'), program)
+  const tsc = path.join(projectFolder, 'node_modules/typescript/bin/tsc')
+  run(process.execPath, [tsc, ...'--noEmit --strict --module nodenext --target es2022 typed.mts'.split(' ')], { cwd: lab.folder })
+  await lab.whileServed((url) => runSpec('library', { INSTALLED_LAB: url, INSTALLED_IN: lab.folder }), '--allow', 'lab.test')
+}
+
+function runSpec(name, env = {}) {
+  const playwright = path.join(projectFolder, 'node_modules/@playwright/test/cli.js')
+  run(process.execPath, [playwright, 'test', `e2e/${name}`], { cwd: projectFolder, env: { ...process.env, ...env } })
 }
 
 function install(name, source, ...flags) {

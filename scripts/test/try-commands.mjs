@@ -151,8 +151,8 @@ export class InstalledLab {
     if (code !== 0) throw new Error(`tabswarm ${args.join(' ')} ended with ${code}: ${output}`)
   }
 
-  whileServed(use) {
-    return this.whileRunning(['--port', '0', '--no-open', '--no-photo-network'], /http:\S+/, use)
+  whileServed(use, ...flags) {
+    return this.whileRunning(['--port', '0', '--no-open', '--no-photo-network', ...flags], /http:\S+/, use)
   }
 }
 

@@ -1,11 +1,12 @@
 import { useEffect, useMemo, useState } from 'react'
+import { readMetricEvent } from '../../engine/index.ts'
+import { simulateIn } from '../../library/index.ts'
 import { isActive } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
 import { useLiveMetrics } from '../lab/run/live-metrics.ts'
-import { SimulatedRun } from '../lab/run/simulated-run.ts'
 import { useLab } from '../lab/store.ts'
-import { PageWorker } from '../lab/threads/page-worker.ts'
+import { inThisPage } from '../lab/threads/page-worker.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { RecordedInsight } from '../record/predictions/recorded-insight.ts'
 import { ALPHAS, type Moment, positionOf, type Race, raceConfig } from './race.ts'
@@ -29,9 +30,9 @@ export function useLiveRace(alpha: number): LiveRace {
   const run = useLab(({ run, replay }) => (replay ? null : run))
   const { metrics, revision } = useLiveMetrics()
   const insight = useInsight((state) => state.insight)
-  const [begun, setBegun] = useState<AloneRun | null>(null)
+  const [begun, setBegun] = useState<AbortController | null>(null)
   const [alone, setAlone] = useState<readonly Moment[]>([])
-  useEffect(() => () => begun?.end(), [begun])
+  useEffect(() => () => begun?.abort(), [begun])
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const together = useMemo(() => momentsOf(metrics, insight), [metrics, revision, insight])
   const config = run?.config
@@ -45,38 +46,32 @@ export function useLiveRace(alpha: number): LiveRace {
       const started = actions.start(raceConfig(alpha, true), true)
       // A refusal is already on the screen.
       started.then(
-        () => setBegun(new AloneRun(alpha, setAlone)),
+        () => setBegun(raceAlone(alpha, setAlone)),
         () => {},
       )
     },
     stop() {
-      begun?.end()
+      begun?.abort()
       actions.stop()
     },
   }
 }
 
-/** The same workers with the same pictures, but none of them hears from the others. */
-class AloneRun {
-  private readonly worker = new PageWorker({ onEvent() {}, onDeath() {} })
-
-  constructor(alpha: number, onMoments: (moments: Moment[]) => void) {
-    const metrics = new MetricsStore()
-    const run = new SimulatedRun({ worker: this.worker, datasetsUrl: new URL('datasets/', location.href).href })
-    run.listen({
-      onState: (state) => !isActive(state) && this.end(),
-      onMetrics(events) {
-        for (const event of events) metrics.add(event)
-        onMoments(momentsOf(metrics))
-      },
-      onInsight() {},
-    })
-    run.start(raceConfig(alpha, false))
+/** The same workers with the same pictures, but none of them hears from the others. The controller ends them. */
+function raceAlone(alpha: number, onMoments: (moments: Moment[]) => void): AbortController {
+  const ending = new AbortController()
+  const metrics = new MetricsStore()
+  const follow = async () => {
+    for await (const told of simulateIn(inThisPage, raceConfig(alpha, false), { signal: ending.signal })) {
+      const event = told.type === 'evaluation' && readMetricEvent(told)
+      if (!event) continue
+      metrics.add(event)
+      onMoments(momentsOf(metrics))
+    }
   }
-
-  end(): void {
-    this.worker.close()
-  }
+  // The curve ends where the run has.
+  follow().catch(() => {})
+  return ending
 }
 
 /** The evaluations that all workers have finished. */

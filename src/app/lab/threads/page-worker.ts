@@ -1,4 +1,5 @@
-import type { WorkerAlive, WorkerCommand, WorkerEvent } from '../../../cluster/index.ts'
+import { fetchPhotoNetwork, type WorkerAlive, type WorkerCommand, type WorkerEvent } from '../../../cluster/index.ts'
+import type { Environment } from '../../../library/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 
 /** A worker that dies again within this time is not replaced, because its replacement would die as well. */
@@ -100,4 +101,14 @@ export class PageWorker {
     this.listener.onDeath(message, replaced)
     for (const [run, take] of this.followers) take({ type: 'failed', run, message })
   }
+}
+
+/** Lets this page use the library, for runs that the dashboard does not show. They take one core, and leave the others to the run that it does show. */
+export const inThisPage: Environment = {
+  cores: 1,
+  get lab() {
+    return new URL('.', location.href)
+  },
+  loadPhotoNetwork: () => fetchPhotoNetwork(new URL('datasets/', location.href).href),
+  startWorker: (onEvent, onDeath) => new PageWorker({ onEvent, onDeath }),
 }

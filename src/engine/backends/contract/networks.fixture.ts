@@ -133,7 +133,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         // A normalization leaves some layers before it a gradient of exactly 0, of which rounding is all that can be seen.
         await compareModel(3, model, [{ name: 'all layers', offset: 0, size: model.size }])
       }
-      return fc.assert(fc.asyncProperty(described, check), { ...settings, numRuns: Number(process.env.RUNS ?? 4) })
+      return fc.assert(fc.asyncProperty(described, check), { ...settings, numRuns: networks === 'all' ? 30 : 2 })
     })
 
     it('residual blocks with batch normalization, the second with a shortcut and stride 2', () =>
