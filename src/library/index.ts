@@ -1,10 +1,10 @@
 /* The library: `import { simulate, join } from 'tabswarm'`. tabswarm.d.ts says what it promises; `cli/library.ts` and `app/pages/library` are its entries. */
 
-import type * as tabswarm from './tabswarm.d.ts'
 import type { Environment } from './environment.ts'
 import { joinIn } from './join.ts'
 import { modelFrom, readModelFile } from './model.ts'
 import { simulateIn } from './simulate.ts'
+import type * as tabswarm from './tabswarm.d.ts'
 
 export const libraryIn = (environment: Environment): Omit<typeof tabswarm, 'ConfigError'> => ({
   simulate: (settings, options) => simulateIn(environment, settings, options),
@@ -16,3 +16,5 @@ export type { Environment } from './environment.ts'
 export { HeadlessWorker } from './headless-worker.ts'
 export { type JoinedRoom, LINK_EXPECTED, roomAt } from './room-link.ts'
 export { simulateIn } from './simulate.ts'
+
+export type * from './tabswarm.d.ts'

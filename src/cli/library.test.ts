@@ -1,11 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import * as library from '../cli/library.ts'
-import { startServer } from '../cli/server/index.ts'
 import { simulate as simulateHere } from '../cluster/index.ts'
 import { chooseBackend, openBackend, parseRunConfig, randomStream } from '../engine/index.ts'
-import { scaledPicture } from './data.ts'
-import type { Data, Input, Room, RunEvent } from './tabswarm.d.ts'
+import type { Data, Input, Room, RunEvent } from '../library/index.ts'
+import * as library from './library.ts'
+import { startServer } from './server/index.ts'
 
 const { simulate, join, loadModel, ConfigError } = library
 
@@ -105,18 +104,6 @@ describe('simulate', () => {
 
 it('refuses a file that is no model', () => {
   expect(() => loadModel(new Uint8Array(20))).toThrow('file: is no safetensors file')
-})
-
-it('scales the middle of a picture, on white', () => {
-  const pixels = [
-    [9, 9, 9, 255],
-    [0, 0, 0, 255],
-    [200, 100, 0, 0],
-    [9, 9, 9, 255],
-  ]
-  const wide = { width: 4, height: 2, data: Uint8Array.from([...pixels, ...pixels].flat()) }
-  expect([...scaledPicture(wide, [1, 1, 3])]).toEqual([128, 128, 128])
-  expect([...scaledPicture(wide, [4, 4, 1]).subarray(0, 4)]).toEqual([0, 0, 255, 255])
 })
 
 describe('in a room', () => {

@@ -1,0 +1,14 @@
+import { expect, it } from 'vitest'
+import { scaledPicture } from './data.ts'
+
+it('scales the middle of a picture, on white', () => {
+  const pixels = [
+    [9, 9, 9, 255],
+    [0, 0, 0, 255],
+    [200, 100, 0, 0],
+    [9, 9, 9, 255],
+  ]
+  const wide = { width: 4, height: 2, data: Uint8Array.from([...pixels, ...pixels].flat()) }
+  expect([...scaledPicture(wide, [1, 1, 3])]).toEqual([128, 128, 128])
+  expect([...scaledPicture(wide, [4, 4, 1]).subarray(0, 4)]).toEqual([0, 0, 255, 255])
+})
