@@ -7,6 +7,7 @@ import { zipSync } from 'fflate'
 import { chromiumFlags, findChromium } from '../scripts/chromium.mjs'
 import { builtLabFolder } from '../src/cli/paths.ts'
 import { startServer } from '../src/cli/server/index.ts'
+import { photoNetwork } from '../src/engine/index.ts'
 import { fabric } from './colored-sheets.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
 
@@ -70,6 +71,10 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
   const missing = new Set<string>()
   context.on('response', (response) => response.status() >= 400 && missing.add(new URL(response.url()).pathname))
   await context.addInitScript(recordIceServers)
+  // A hub without the photo network, so that models learn from pixels.
+  await context.route(photoNetwork.published.url, (route) =>
+    route.fulfill({ status: 404, headers: { 'Access-Control-Allow-Origin': '*' } }),
+  )
   try {
     const tab = new Tab(await context.newPage())
     const { page } = tab
@@ -102,6 +107,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     await dropFabrics(page, 0)
     await dropFabrics(second.page, 10)
     await expect(page.getByRole('row', { name: /^all/ })).toContainText('20')
+    await expect(page.getByText('This tab lacks the photo network')).toBeVisible()
     await expect(page.getByText('The model learns from 32 x 32 pixels')).toBeVisible()
     await page.getByRole('checkbox', { name: 'Look closely' }).check()
     await expect(page.getByText(/The model learns from 64 x 64 pixels .* That takes about \d+ seconds?\./)).toBeVisible()
@@ -121,8 +127,12 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     const [, ...used] = await second.page.evaluate(() => (globalThis as unknown as { iceServers: unknown[] }).iceServers)
     expect(used.length).toBeGreaterThan(0)
     for (const iceServers of used) expect(iceServers).toEqual([{ urls: ice }])
-    // A static host cannot prepare data sets. Everything else must be found.
-    expect([...missing]).toEqual(['/tabswarm/api/datasets'])
+    // A static host cannot prepare data sets, and its pages may ask the hub for the photo network. Everything else must be found.
+    expect([...missing]).toEqual([
+      '/tabswarm/api/datasets',
+      `/tabswarm/datasets/${photoNetwork.packed.path}`,
+      new URL(photoNetwork.published.url).pathname,
+    ])
     for (const { problems } of [tab, second]) expect(problems.filter((text) => !text.includes('404'))).toEqual([])
     // The PeerServer may be shared with strangers. So every browser has a lobby of its own, which others only join through its link.
     const link = page.url()

@@ -107,6 +107,7 @@ it('is as short as possible, and asks for the graphics card that a browser has t
   expect(copied(config, { name: 'wgsl' }, null)).toBe('lab simulate --algorithm gt-dsum')
   const fast = checkDraft({ ...recipes.fast, dataset: 'cifar10', steps: '16', model: 'fast-wide-bn' }).config as RunConfig
   expect(copied(fast)).toBe('lab simulate --recipe fast --dataset cifar10 --model fast-wide-bn --steps 16')
+  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe('lab simulate --recipe photos --train-images 10000 --test-images 500')
   const names = parseRunConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] })
   expect(copied(names)).toBe(`lab simulate --dataset folder:PATH --class-names='Ana'"’"'s, Bo'"'"'s $(cat)'`)
 })

@@ -61,6 +61,12 @@ describe('flags', () => {
     await expect(parse('--recipe', 'fats')).rejects.toThrow(/fats.*fast/)
   })
 
+  it('take the recipe of the photo network with --start-from photos', async () => {
+    const photos = await parse('--start-from', 'photos', '--test-images', '50')
+    expect(photos).toMatchObject({ startFrom: 'photos', model: 'logistic', trainImages: 800, testImages: 50 })
+    expect(await parse('--recipe', 'photos', '--test-images', '50')).toEqual(photos)
+  })
+
   it('share one flag between algorithms that share a hyperparameter', async () => {
     expect((await parse('--algorithm', 'dmsgd', '--beta', '0.5')).algorithm).toEqual({ id: 'dmsgd', beta: 0.5, nesterov: false })
   })

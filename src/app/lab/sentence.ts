@@ -94,7 +94,7 @@ export function startSummary({ room, draft, simulated }: Pick<LabState, 'room' |
   const who = hasClients(config)
     ? `${formatCount(clientsPerRound)} of ${formatCount(clients)} clients`
     : `${workers} ${simulated ? 'simulated ' : ''}${workers === 1 ? 'worker' : 'workers'}`
-  return `Start: ${who}, ${shortLabel(model)} on ${shortLabel(dataset)}, ${stepsText(config, steps)}`
+  return `Start: ${who}, ${shortLabel(model)}${config.startFrom === 'photos' ? ' with a good start' : ''} on ${shortLabel(dataset)}, ${stepsText(config, steps)}`
 }
 
 const dataOf = (dataset: unknown) => (isText(dataset) ? 'texts' : inWordsOf(dataset, 'pictures'))

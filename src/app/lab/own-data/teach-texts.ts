@@ -110,12 +110,11 @@ export const teachTexts = {
   photos: {
     use: 'Start from the photo network',
     help: 'It has seen millions of photos, so ten of each class are often enough. It looks at yours in this tab. DINOv2 by Meta AI, Apache License 2.0.',
-    loading: (got: number, bytes: number) =>
-      `Getting the photo network, only this once: ${Math.floor(got / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
+    loading: (got: number, bytes: number) => `Getting the photo network: ${Math.floor(got / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
     onItsWay: 'The lab is still downloading the photo network, with which models learn from far fewer pictures. You can train without it.',
     missing: 'This tab lacks the photo network, with which models learn from far fewer pictures.',
     again: 'Try again',
-    looking: (count: number) => `The photo network has ${pictures(count)} left to look at.`,
+    looking: (count: number) => `Looking at ${pictures(count)}…`,
     cancel: 'Cancel',
     begins: (self: boolean, others: readonly string[]) =>
       `Training begins when the photo network has seen all pictures in ${some([...(self ? ['this tab'] : []), ...others])}.`,

@@ -30,6 +30,14 @@ it('brings the fast recipe for photos, of which everything can be changed, and t
   expect(checkDraft(withField({ 'privacy.id': 'noise' }, 'dataset', 'cifar10')).issues).toEqual({})
 })
 
+it('keeps the photo network for other pictures, and drops it for text', () => {
+  const photos = withRecipe(withField({}, 'dataset', 'cifar10'), 'photos')
+  expect(photos).toEqual({ dataset: 'cifar10', ...recipes.photos })
+  expect(withField(photos, 'dataset', 'cifar100')).toEqual({ ...photos, dataset: 'cifar100' })
+  expect(withField(photos, 'dataset', 'speeches')).toEqual(withField({}, 'dataset', 'speeches'))
+  expect(withRecipe(photos, 'usual')).toEqual({ dataset: 'cifar10' })
+})
+
 it('leaves other settings alone while the kind of data stays the same', () => {
   expect(withField({ learningRate: '0.05' }, 'dataset', 'mnist')).toEqual({ learningRate: '0.05', dataset: 'mnist' })
   expect(withField({ ...textSettings, steps: '7' }, 'dataset', 'speeches').steps).toBe('7')

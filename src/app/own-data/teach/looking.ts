@@ -14,7 +14,8 @@ export function keepLooking(): void {
     const { network } = usePhotos.getState()
     const waiting = withoutRows()
     usePhotos.setState({ waiting: waiting.length })
-    const isTeaching = room.classes.length > 0 && mayUsePhotos(room) && (screen === 'teach' || waiting.length > 0)
+    // Only the second class shows whether simulated friends will draw.
+    const isTeaching = mayUsePhotos(room) && (waiting.length > 0 || (screen === 'teach' && room.classes.length > 1))
     // The state of the network says what has failed.
     if (isTeaching && network.phase === 'unasked') return openPhotos().then(look, () => {})
     // A run needs the processor more.

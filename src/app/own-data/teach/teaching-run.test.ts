@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
-import { pictureSizeIn } from './teaching-run.ts'
+import { photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
 
 const pictures = [{ key: 'Cat', count: 20 }]
 
@@ -15,4 +15,16 @@ it('a room looks closely if it wants to and no device that learns is too slow fo
   })
   // A tab that only watches may be as slow as it likes.
   expect(pictureSizeIn(roomWith([fast, { ...slow, pictures: [] }]), true)).toMatchObject({ size: 64 })
+})
+
+it('the photo network is needed in tabs that learn, and tabs of older releases could not even watch', () => {
+  const room = roomWith([
+    memberOf('a', 0, { pictures, photos: 'ready', self: false }),
+    memberOf('b', 1, { pictures, photos: 'busy' }),
+    memberOf('c', 2, { pictures, photos: 'missing' }),
+    memberOf('d', 3, { photos: 'missing' }),
+    memberOf('e', 4, { pictures, photos: 'busy', sitsOut: true }),
+    memberOf('f', 5, { photos: undefined }),
+  ])
+  expect(photoAdviceOn(room)).toEqual({ lacking: ['Tab c', 'Tab f'], busy: ['Tab b'] })
 })

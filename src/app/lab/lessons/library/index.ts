@@ -4,6 +4,7 @@ import { attacker } from './attacker.ts'
 import { clientDrift } from './client-drift.ts'
 import { compression } from './compression.ts'
 import { federatedAssignment } from './federated-assignment.ts'
+import { goodStart } from './good-start.ts'
 import { gossip } from './gossip.ts'
 import { gradientTracking } from './gradient-tracking.ts'
 import { inventGossip } from './invent-gossip.ts'
@@ -26,6 +27,7 @@ const library = [
   inventGossip,
   compression,
   megabyte,
+  goodStart,
   participation,
   thousandPhones,
   misbehavingTabs,

@@ -5,15 +5,16 @@ import { chartsFor } from '../../../record/charts/index.ts'
 import { configsOf, isAssignment, parseLesson } from '../schema.ts'
 import { allLessons } from './index.ts'
 
-it('has sixteen lessons, each with an address of its own', () => {
-  expect(new Set(allLessons().map(({ id }) => id)).size).toBe(16)
+it('has seventeen lessons, each with an address of its own', () => {
+  expect(new Set(allLessons().map(({ id }) => id)).size).toBe(17)
 })
 
 describe.each(allLessons())('$id', (lesson) => {
   it('runs on what is part of the lab, in a time that a class has', () => {
     for (const step of lesson.steps)
       for (const config of configsOf(lesson, step).map(parseRunConfig)) {
-        expect(['shapes10', 'speeches']).toContain(config.dataset)
+        // Only real photos show what the photo network knows. The lab's server prepares both by itself.
+        expect(lesson.id === 'a-good-start' ? ['cifar10'] : ['shapes10', 'speeches']).toContain(config.dataset)
         expect(config.workers * config.batchSize * config.steps).toBeLessThanOrEqual(20_000)
       }
   })
