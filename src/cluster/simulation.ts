@@ -13,11 +13,12 @@ import {
   type OpenDataset,
   type RunConfig,
   roundUp,
+  sum,
   type WorkerState,
   yieldToMessages,
 } from '../engine/index.ts'
 import { type ClockState, createMemoryNetwork, type LinkModel, type MemoryNetwork, type Roster, type SimulatedClock } from '../p2p/index.ts'
-import { type OpenLooks, type RowsOf, withRows } from './photos/photo-rows.ts'
+import { type OpenLooks, picturesToLookAt, type RowsOf, withProgress, withRows } from './photos/photo-rows.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training, type TrainingFacts } from './run-worker.ts'
 import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
 import { mergedCounts, refuseMissingClass } from './worker-data.ts'
@@ -128,12 +129,14 @@ class WorkersHere implements LocalSimulation {
   }
 
   async prepare(rowsOf: RowsOf): Promise<void> {
-    const { config, signal } = this.options
+    const { config, ownPictures, onProgress, signal } = this.options
     const openDataset = once(this.options.openDataset)
+    const total = ownPictures ? sum(ownPictures.map((own) => own?.labels.length ?? 0)) : picturesToLookAt(config)
+    const counting = withProgress(rowsOf, total, (fraction) => onProgress?.('photos', fraction))
     for (const [index, rank] of this.ranks.entries()) {
       await yieldToMessages()
       signal?.throwIfAborted()
-      this.workers.push(await this.workerAt(rank, index, { openDataset, rowsOf }))
+      this.workers.push(await this.workerAt(rank, index, { openDataset, rowsOf: counting }))
     }
     this.shards = mergedCounts(this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })))
     // A single worker may lack classes: that shows what it would gain from others.
@@ -174,7 +177,11 @@ class WorkersHere implements LocalSimulation {
         this.tellSavers()
         onPaused?.(step)
       },
-      onProgress: (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
+      // Beside the looking, which is counted for all workers together, the other stages take no time.
+      onProgress:
+        config.startFrom === 'photos'
+          ? undefined
+          : (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
     })
   }
 

@@ -24,6 +24,7 @@ async function run(input: RunConfigInput, more: { ownPictures?: LabeledImages[] 
     return Uint8Array.from({ length: width }, (_, i) => rowByte(picture[8 * i] / 128 - 1))
   }
   const insights: Insight[] = []
+  const progress: number[] = []
   const config = parseRunConfig({ startFrom: 'photos', workers: 2, batchSize: 4, steps: 20, ...input })
   const { summary } = await simulate({
     run: 'photos',
@@ -35,15 +36,17 @@ async function run(input: RunConfigInput, more: { ownPictures?: LabeledImages[] 
       return { looks: [look, look], end: () => void counts.ended++ }
     },
     onInsight: (insight) => insights.push(insight),
+    onProgress: (_, fraction) => progress.push(fraction),
     ...more,
   })
-  return { summary, counts, shown: insights.filter((insight) => insight.type === 'pictures') }
+  return { summary, counts, progress, shown: insights.filter((insight) => insight.type === 'pictures') }
 }
 
 it('looks at each picture once, for all workers and runs, and shows the pictures instead of their rows', async () => {
   const settings = { trainImages: 40, testImages: 10 }
   const first = await run(settings)
   expect(first.counts).toEqual({ opened: 1, looked: 50, ended: 1 })
+  expect([...new Set(first.progress.map((fraction) => Math.round(50 * fraction)))]).toEqual([...new Array(51).keys()])
   expect(first.shown).toHaveLength(2)
   for (const { strip, own } of first.shown)
     for (const { images, labels } of [strip, own]) expect(images.length / labels.length).toBe(32 * 32 * 3)

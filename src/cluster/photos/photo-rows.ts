@@ -77,6 +77,19 @@ export async function withRows<Result>(
   }
 }
 
+/** Reports the progress of all calls together, which have `total` pictures. Those that come a second time count once. */
+export function withProgress(rowsOf: RowsOf, total: number, onProgress: (fraction: number) => void): RowsOf {
+  const counted = new WeakSet<Uint8Array>()
+  let done = 0
+  return (pictures, shape) => {
+    const before = done
+    if (!counted.has(pictures)) done += pictures.length / imageBytes(shape)
+    counted.add(pictures)
+    const count = done - before
+    return rowsOf(pictures, shape, (part) => onProgress(Math.min(1, (before + part * count) / total)))
+  }
+}
+
 /** Time for a picture on one core; see docs/own-pictures.md. */
 const SECONDS_EACH = 0.08
 

@@ -41,7 +41,7 @@ export const goodStart: LessonInput = {
       charts: ['price'],
       text: [
         'DINOv2 is a network that Meta AI has trained on millions of photos, without any labels, and published under the Apache License 2.0. Each worker lets it turn its photos into 384 numbers each. The workers train only one layer on these numbers.',
-        'Looking at the photos takes up to a minute, once. The network itself is never trained here, and never sent between workers.',
+        'Looking at the photos takes about a minute, once. The network itself is never trained here, and never sent between workers.',
       ],
       watch: 'the first evaluation, after ten steps. How many megabytes has it taken?',
       seen: 'After ten steps and 0.3 MB per worker, the averaged model is above 70 %. With the same 400 photos, it and every worker end at about 85 %, for 4.6 MB.',
