@@ -27,6 +27,7 @@ def write_tables():
         "iris": datasets.load_iris(return_X_y=True),
         "digits": datasets.load_digits(return_X_y=True),
         "diabetes": datasets.load_diabetes(return_X_y=True, scaled=False),
+        "noisy": datasets.make_classification(1000, 60, n_informative=5, n_redundant=45, flip_y=0.2, random_state=0),
         "large-classes": datasets.make_classification(100_000, 30, n_informative=15, n_redundant=10, n_classes=4, random_state=0),
         "large-number": datasets.make_regression(100_000, 30, n_informative=20, effective_rank=5, tail_strength=0.1, noise=0.1, random_state=0),
     }

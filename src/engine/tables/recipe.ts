@@ -14,8 +14,12 @@ export const FEWEST_FOR_MASKS = 3
 /** Share of the rows that a run learns from. */
 const LEARNED = 0.8
 const LONGEST_EPOCH = 60_000
-/** From this many rows on, batches are larger: the noise of small ones would be more than that of the data. */
+/** With many rows, the data say more than a short run with small batches can find out. */
 const MANY_ROWS = 5_000
+const paces = {
+  few: { batchSize: 64, steps: 500, localSteps: 5, outerBeta: 0.8, rateForClasses: 0.3 },
+  many: { batchSize: 128, steps: 1_500, localSteps: 10, outerBeta: 0.9, rateForClasses: 0.1 },
+}
 
 /**
  * The settings of a run that learns from the tables of this many workers. It comes close to the logistic or linear regression of all rows in one
@@ -23,7 +27,7 @@ const MANY_ROWS = 5_000
  */
 export function tableRecipe(layout: TableLayout | null, workers: number, masks = workers >= FEWEST_FOR_MASKS): RunConfigInput {
   const rows = Math.round(LEARNED * (layout?.rows ?? 0))
-  const batchSize = rows < MANY_ROWS ? 32 : 128
+  const { batchSize, steps, localSteps, outerBeta, rateForClasses } = rows < MANY_ROWS ? paces.few : paces.many
   const classes = layout?.label.kind === 'category' ? layout.label.categories.length : 0
   return {
     dataset: 'own-table',
@@ -31,18 +35,18 @@ export function tableRecipe(layout: TableLayout | null, workers: number, masks =
     partition: 'owners',
     model: 'logistic',
     // It weighs workers by their rows, so that every row counts the same.
-    algorithm: { id: 'fedavgm', localSteps: 5, outerBeta: 0.8 },
+    algorithm: { id: 'fedavgm', localSteps, outerBeta },
     privacy: { id: masks ? 'masks' : 'none' },
     workers,
     batchSize,
     trainImages: Math.max(workers * batchSize, Math.min(rows, LONGEST_EPOCH)),
-    steps: 400,
+    steps,
     // Least squares diverge beyond 2 / curvature, and if all columns say the same, the curvature is their number.
-    learningRate: classes > 0 ? 0.1 : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
+    learningRate: classes > 0 ? rateForClasses : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
     // A standard normal prior on each weight. With two classes only the difference of their weights counts, so each gets half the variance.
     weightDecay: rounded((classes === 2 ? 2 : 1) / Math.max(rows, 10)),
     schedule: 'cosine',
-    evaluateEvery: 50,
+    evaluateEvery: steps / 10,
     evaluateAveraged: 'always',
     // Graphics cards are no faster with so few weights, and round differently.
     backend: 'simd',

@@ -3,7 +3,7 @@
 import { guessedEncoding, piecesIn } from '../../data/text-files.ts'
 import { shortened } from '../../errors.ts'
 import { TextError, textStream } from '../../text-bytes.ts'
-import type { Table } from '../table.ts'
+import { MOST_ROWS, type Table } from '../table.ts'
 import { type FileRow, Form, meaningOf } from './cells.ts'
 import { Gatherer, type Wishes } from './gather.ts'
 
@@ -11,6 +11,8 @@ import { Gatherer, type Wishes } from './gather.ts'
 const SEPARATORS = ['\t', ';', '|', ',']
 /** So many characters at the beginning show the separator. */
 const START_LENGTH = 65_536
+/** The rows of a larger file are counted first, so that nobody waits long for a refusal. */
+const COUNTED_FROM_BYTES = 20_000_000
 const PIECE_BYTES = 2 ** 18
 /** A row with more characters has a quote that is never closed, or is no row. */
 const LONGEST_ROW = 2 ** 21
@@ -22,14 +24,18 @@ class OtherEncoding extends TextError {}
 
 /** @throws TextError */
 export async function readCsv(file: Blob, name: string, wishes: Wishes, onProgress: (fraction: number) => void): Promise<Table> {
+  const read = async (encoding?: string) => {
+    const lines = file.size > COUNTED_FROM_BYTES ? await linesIn(textIn(file, () => {}, encoding)) : 0
+    return tableIn(textIn(file, onProgress, encoding), name, (separator) => new Gatherer(separator, wishes, lines))
+  }
   try {
-    return await tableIn(textIn(file, onProgress), name, wishes)
+    return await read()
   } catch (error) {
     if (!(error instanceof OtherEncoding)) throw error
   }
   // A table has too few words for a sure guess. A wrong letter does no harm here, as long as it is the same in every row.
   const encoding = (await guessedEncoding(file)) ?? 'windows-1252'
-  const table = await tableIn(textIn(file, onProgress, encoding), name, wishes)
+  const table = await read(encoding)
   const note = `Read the file as ${encoding}, which is a guess. If letters are wrong, save it again as “CSV UTF-8”.`
   return { ...table, notes: [note, ...table.notes] }
 }
@@ -52,7 +58,28 @@ async function* textIn(file: Blob, onProgress: (fraction: number) => void, encod
   }
 }
 
-async function tableIn(pieces: AsyncIterable<string>, name: string, wishes: Wishes): Promise<Table> {
+const [QUOTE, LINE_END, SEMICOLON, BAR, ZERO] = [...'"\n;|0'].map((character) => character.charCodeAt(0))
+
+/** Counts the lines with a letter or digit that end outside of quotes. It stops when they are far too many. */
+async function linesIn(pieces: AsyncIterable<string>): Promise<number> {
+  let lines = 0
+  let [isQuoted, isFilled] = [false, false]
+  for await (const piece of pieces) {
+    for (let i = 0; i < piece.length; i++) {
+      const code = piece.charCodeAt(i)
+      if (code >= ZERO) isFilled ||= code !== SEMICOLON && code !== BAR
+      else if (code === QUOTE) isQuoted = !isQuoted
+      else if (code === LINE_END && isFilled && !isQuoted) {
+        lines++
+        isFilled = false
+      }
+    }
+    if (lines > 1.1 * MOST_ROWS) break
+  }
+  return lines
+}
+
+async function tableIn(pieces: AsyncIterable<string>, name: string, gathererFor: (separator: string) => Gatherer): Promise<Table> {
   // This build works in browsers and in Node.
   const { parse } = await import('csv-parse/browser/esm/sync')
   let reading: { separator: string; gatherer: Gatherer } | undefined
@@ -62,7 +89,7 @@ async function tableIn(pieces: AsyncIterable<string>, name: string, wishes: Wish
     if (!reading) {
       const [hint = '', named] = /^"?sep=(.)"?[,;\t]*\n/i.exec(rest) ?? []
       const separator = named ?? separatorOf(parse, rest.slice(0, Math.min(end, rest.indexOf('\n', START_LENGTH) + 1 || end)))
-      reading = { separator, gatherer: new Gatherer(separator, wishes) }
+      reading = { separator, gatherer: gathererFor(separator) }
       rest = rest.slice(hint.length)
       return take(end - hint.length)
     }
@@ -81,8 +108,9 @@ async function tableIn(pieces: AsyncIterable<string>, name: string, wishes: Wish
         : `is no table: row ${number + 1} has more than ${LONGEST_ROW.toLocaleString('en-US')} characters`,
     )
   for await (const piece of pieces) {
-    if (piece.includes('\0')) throw new TextError('is no table, and no text at all. Choose a CSV file or an Excel file (.xlsx)')
-    rest += piece
+    if (isBinary(piece)) throw new TextError('is no table, and no text at all. Choose a CSV file or an Excel file (.xlsx)')
+    // Some databases fill texts up with NULs.
+    rest += piece.replaceAll('\0', '')
     if (rest.length >= START_LENGTH && piece.includes('\n')) take(rest.lastIndexOf('\n') + 1)
     if (rest.length > LONGEST_ROW) throw unfinished()
   }
@@ -93,6 +121,10 @@ async function tableIn(pieces: AsyncIterable<string>, name: string, wishes: Wish
   return gatherer.finish(name)
 }
 
+const unquoted = (cell: string) => (cell.endsWith('"') ? cell.replace(/^=?"(.*)"$/, '$1').trim() : cell)
+
+const isBinary = (piece: string) => piece.includes('\0') && 50 * (piece.match(/[^\P{Cc}\0\t\n]/gu)?.length ?? 0) > piece.length
+
 /**
  * Splits lines into cells, without the spaces around them. `open` is the last row, if it ends within quotes.
  * @param text ends with \n
@@ -101,8 +133,10 @@ function recordsIn(parse: Parse, text: string, separator: string): { records: st
   const lines = text.split('\n').slice(0, -1)
   const trimmed = (cells: string[]) => cells.map((cell) => cell.trim())
   if (separator === ' ') return { records: lines.map((line) => line.trim().split(/ +/)), open: '' }
-  // Without quotes there is nothing to parse, and splitting is several times as fast.
+  // Splitting is five times as fast as parsing, and right as long as no separator, quote or line end stands within quotes.
   if (!text.includes('"')) return { records: lines.map((line) => trimmed(line.split(separator))), open: '' }
+  const split = lines.map((line) => line.split(separator).map((cell) => unquoted(cell.trim())))
+  if (split.every((cells) => !cells.some((cell) => cell.includes('"')))) return { records: split, open: '' }
   const records: string[][] = []
   let done = 0
   try {
@@ -114,7 +148,7 @@ function recordsIn(parse: Parse, text: string, separator: string): { records: st
       ltrim: true,
       on_record: (cells: string[], info) => {
         // Quotes stay if a space follows them, and in ="007", which keeps Excel from dropping zeros.
-        records.push(trimmed(cells).map((cell) => cell.replace(/^=?"(.*)"$/, '$1')))
+        records.push(trimmed(cells).map(unquoted))
         done = info.lines
         return null
       },

@@ -23,7 +23,15 @@ export interface Wishes {
 
 const count = (number: number) => number.toLocaleString('en-US')
 
-/** Rows that share a fate. Only the first few are remembered, because there may be a million. */
+function refuseLarge(rows: number, columns: number): void {
+  if (rows > MOST_ROWS) throw new TextError(`has more than ${count(MOST_ROWS)} rows, which is the most that is allowed. Use a part of them`)
+  if (rows * columns > MOST_CELLS)
+    throw new TextError(
+      `has more than ${count(MOST_CELLS)} cells, which is the most that is allowed: ${count(Math.floor(MOST_CELLS / columns))} rows of its ${count(columns)} columns. Use fewer rows or columns`,
+    )
+}
+
+/** Rows that are left out, or read with a guess, for the same reason. Only the first few are remembered, because there may be a million. */
 class Noted {
   private readonly numbers: number[] = []
   private total = 0
@@ -48,10 +56,14 @@ export class Gatherer {
   private readonly notes: string[] = []
   private readonly noted = { above: new Noted(), long: new Noted(), short: new Noted(), again: new Noted(), below: new Noted() }
 
-  /** @param separator what separates cells; null in a workbook, whose cells cannot slip into other columns */
+  /**
+   * @param separator what separates cells; null in a workbook, whose cells cannot slip into other columns
+   * @param lines how many rows will come at least, if that is known
+   */
   constructor(
     private readonly separator: string | null,
     private readonly wishes: Wishes,
+    private readonly lines = 0,
   ) {}
 
   add(row: FileRow): void {
@@ -98,6 +110,7 @@ export class Gatherer {
     const { names, doubles } = namesOf(this.header, Math.min(width, MOST_COLUMNS))
     if (doubles.length > 0)
       this.notes.push(`Some columns have the same name, so the later ones are called ${named(doubles.map(shortened))}.`)
+    refuseLarge(this.lines - first - LAST_ROWS, names.length)
     const kept = new Set(this.wishes.keep?.map(keyOfName))
     this.held = rows
     this.columns = names.map((name) => new CellsOfColumn(name, kept.has(keyOfName(name))))
@@ -129,12 +142,7 @@ export class Gatherer {
       for (const name of namesOf(this.header, cells.length).names.slice(columns.length)) columns.push(new CellsOfColumn(name, false))
     }
     if (this.separator !== null && cells.length < columns.length && filledIn(this.header.slice(cells.length)) > 0) this.noted.short.add(row)
-    if (this.rows === MOST_ROWS)
-      throw new TextError(`has more than ${count(MOST_ROWS)} rows, which is the most that is allowed. Use a part of them`)
-    if ((this.rows + 1) * columns.length > MOST_CELLS)
-      throw new TextError(
-        `has more than ${count(MOST_CELLS)} cells, which is the most that is allowed: ${count(this.rows)} rows of its ${count(columns.length)} columns. Use fewer rows or columns`,
-      )
+    refuseLarge(this.rows + 1, columns.length)
     for (let i = Math.min(cells.length, columns.length); i-- > 0; ) if (cells[i] !== '') columns[i].set(this.rows, cells[i])
     this.rows++
   }

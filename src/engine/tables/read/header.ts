@@ -50,7 +50,8 @@ export function beginningOf(rows: readonly FileRow[]): Beginning {
   }
   if (header !== null) {
     const next = header + 1
-    const hasUnits = next < rows.length - 1 && inRow(next, 'word') > 1 && inRow(next, 'value') === 0
+    const fewest = next < rows.length && inRow(next, 'word') + inRow(next, 'missing') === filled[next] ? 1 : 2
+    const hasUnits = next < rows.length - 1 && inRow(next, 'word') >= fewest && inRow(next, 'value') === 0
     return { header, first: hasUnits ? next + 1 : next }
   }
   const first = filled.findIndex((cells, row) => (ofValues.length > 0 ? isWide(row) : cells >= usual))

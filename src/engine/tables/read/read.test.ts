@@ -46,6 +46,8 @@ describe('a CSV file', () => {
     ['a title', `Patients, 2024\n\n${GERMAN}`, /row 1, above/],
     ['a title as Excel fills it up', `Patients;;;\nExported;01.03.2024;;\n;;;\n${GERMAN}`, /rows 1, 2, above/],
     ['units', CSV.replace('\n', '\nyears,cm,,\n'), /row 2, above/],
+    ['one unit', CSV.replace('\n', '\n-,cm,,\n'), /row 2, above/],
+    ['NULs behind texts', CSV.replace('Bonn', 'Bonn\0')],
     ['a footnote', `${CSV}\nSource: our own, 2024\n`, /row 7: sums or remarks/],
     ['named sums', `${CSV}Total,1235.25,,\nMean,411,,\n* estimated,,,`, /rows 6, 7, 8: sums/],
     ['bare sums', `${CSV}156,1235.25,,\n`, /row 6: sums/],
@@ -285,6 +287,18 @@ describe('an Excel file', () => {
   })
 })
 
+it('refuses a large file before it reads its cells', async () => {
+  let done = 0
+  const content = `${Array.from({ length: 1_000 }, (_, i) => `x${i}`)}\n${`1,2,3,4,5,6${','.repeat(994)}\n`.repeat(51_000)}`
+  const onProgress = (fraction: number) => {
+    done = fraction
+  }
+  await expect(read(content, { onProgress })).rejects.toThrow(
+    'more than 50,000,000 cells, which is the most that is allowed: 50,000 rows of its 1,000',
+  )
+  expect(done).toBeLessThan(0.1)
+})
+
 it.each<[string, () => string | Uint8Array]>([
   ['is empty', () => ' \n,,\n'],
   ['has no rows below', () => 'a,b\n'],
@@ -298,6 +312,7 @@ it.each<[string, () => string | Uint8Array]>([
   ['is a file of Numbers', () => zipSync({ 'Index/Document.iwa': strToU8('a') })],
   ['is a PDF file', () => '%PDF-1.7'],
   ['is a picture', () => Uint8Array.of(0xff, 0xd8, 0xff, 0xe0)],
+  ['is no table, and no text at all', () => Uint8Array.from({ length: 5_000 }, (_, i) => i * i * 7 + i)],
   ['is JSON', () => '[{"a": 1}]'],
   ['is damaged', () => workbook({ cut: '<row><c'.concat(' r="ZZZZ1"/></row>') })],
   ['damaged, its end is missing', () => workbook({ a: header('ab') }).slice(0, 300)],
