@@ -133,13 +133,13 @@ test('the same page with the model of a table has a form, which gives the answer
     await writeFile(file, writePage(await readFile('dist/classifier.html', 'utf8'), trained))
     await page.goto(pathToFileURL(file).href)
     await expect(page.getByRole('heading')).toHaveText(`Predict ${label}`)
-    await expect(page.getByText('From 0 of 20 fields')).toBeVisible()
+    await expect(page.getByText('From 0 of 26 fields')).toBeVisible()
     await page.getByLabel('diagnosis').selectOption('<b>heart')
     await page.getByLabel('admitted', { exact: true }).fill('2024-03-01')
     await page.getByLabel('age').fill('81')
     await page.getByLabel('creatinine').fill('1,75')
     await page.keyboard.press('Enter')
-    await expect(page.getByText('From 4 of 20 fields')).toBeVisible()
+    await expect(page.getByText('From 4 of 26 fields')).toBeVisible()
     const [answer] = await answersFor(trained, typed)
     return { layout, answer }
   }
@@ -164,6 +164,6 @@ test('the same page with the model of a table has a form, which gives the answer
   expect(await violations(page)).toEqual([])
 
   await page.getByRole('button', { name: 'Empty all fields' }).click()
-  await expect(page.getByText('From 0 of 20 fields')).toBeVisible()
+  await expect(page.getByText('From 0 of 26 fields')).toBeVisible()
   expect(problems).toEqual([])
 })

@@ -82,6 +82,8 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
       if (!hasMasks(config) && config.workers >= FEWEST_FOR_MASKS && flags.privacy === undefined && flags.config === undefined && !saved)
         tell('These settings do not go together with masks, so workers see what the others send.')
       dealt = dealRows(agreed, config)
+      const rest = sum(agreed.tables.map(({ rows }) => rows)) - sum(dealt.shards.map(({ labels }) => labels.length))
+      if (rest > 0) tell(`Left out ${rest} of the rows, so that all workers have the same number.`)
       return dealt.shards
     },
     findings: (model) => findingLines(model as TableModel, dealt.setAside()),

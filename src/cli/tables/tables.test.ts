@@ -51,14 +51,17 @@ it('gives the settings and rows that tabs would have: from files, a folder, a co
 })
 
 it.each([
-  [{ owners: undefined }, 4, 'dirichlet'],
-  [{ partition: 'iid', workers: '6' }, 6, 'iid'],
-  [{ workers: '2' }, 2, 'owners'],
-  [{ owners: 'No.' }, 4, 'owners'],
-])('deals the rows with %j', async (flags, workers, partition) => {
-  const { config, shards } = await planned(whole, { label, owners: 'hospital', ...flags })
+  [{ owners: undefined }, 4, 'dirichlet', 1],
+  [{ partition: 'iid', workers: '6' }, 6, 'iid', 3],
+  [{ workers: '2' }, 2, 'owners', 0],
+  [{ owners: 'No.' }, 4, 'owners', 0],
+])('deals the rows with %j', async (flags, workers, partition, rest) => {
+  const { config, shards, lines } = await planned(whole, { label, owners: 'hospital', ...flags })
   expect(config).toMatchObject({ workers, partition })
-  expect([shards.length, shards.flatMap(({ labels }) => [...labels]).length]).toEqual([workers, patients.length])
+  expect([shards.length, shards.flatMap(({ labels }) => [...labels]).length]).toEqual([workers, patients.length - rest])
+  expect(lines.filter((line) => line.startsWith('Left out'))).toEqual(
+    rest > 0 ? [`Left out ${rest} of the rows, so that all workers have the same number.`] : [],
+  )
 })
 
 it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { defence: 'median' }])(
@@ -71,7 +74,7 @@ it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { de
 )
 
 it.each([
-  [whole, {}, /--label: expected the column to predict; allowed: No\., hospital, .* Did you mean diagnosis\?/],
+  [whole, {}, /--label: expected the column to predict; allowed: No\., hospital, .* Did you mean readmitted\?/],
   [whole, { label: 'readmited' }, /--label: got "readmited"; allowed: .* Did you mean readmitted\?/],
   [whole, { label, ignore: 'sex,glucos' }, /--ignore: got "glucos".* Did you mean glucose\?/],
   [whole, { label, owners: label }, /--owners: got "readmitted", which is the column to predict/],

@@ -3,6 +3,7 @@ import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
 import { type Column, MOST_ROWS, type Table } from '../table.ts'
 import { type ReadOptions, readTable } from './index.ts'
+import { header, workbook } from './workbook.fixture.ts'
 
 const read = (content: string | Uint8Array, options?: ReadOptions) => readTable(new Blob([content as BlobPart]), 'a.csv', options)
 const day = (iso: string) => Date.parse(iso) / 86_400_000
@@ -245,24 +246,6 @@ describe('any table', () => {
     await fc.assert(property, { seed: 1, numRuns: 2_000 })
   })
 })
-
-function workbook(sheets: Record<string, string>, properties = ''): Uint8Array {
-  const relation = (id: string, type: string, target: string) => `<Relationship Id="${id}" Type="http://x/${type}" Target="${target}"/>`
-  const names = Object.keys(sheets)
-  const formats = [0, 14, 9, 164, 165, 20].map((id) => `<xf numFmtId="${id}"/>`).join('')
-  const files = {
-    '_rels/.rels': `<Relationships>${relation('a', 'officeDocument', 'xl/workbook.xml')}</Relationships>`,
-    'xl/workbook.xml': `<workbook>${properties}${names.map((name, i) => `<sheet name="${name}" r:id="s${i}"/>`).join('')}</workbook>`,
-    'xl/_rels/workbook.xml.rels': `<Relationships>${names.map((_, i) => relation(`s${i}`, 'worksheet', `/xl/${i}.xml`)).join('')}
-      ${relation('t', 'sharedStrings', 'texts.xml')}${relation('u', 'styles', 'styles.xml')}</Relationships>`,
-    'xl/texts.xml': '<sst><si><r><t>R&amp;</t></r><r><t>D</t></r><rPh><t>sound</t></rPh></si></sst>',
-    'xl/styles.xml': `<styleSheet><numFmt numFmtId="164" formatCode="dd\\.mm\\.yyyy"/><numFmt numFmtId="165" formatCode="[Red]0 &quot;days&quot;"/>
-      <cellStyleXfs><xf numFmtId="14"/></cellStyleXfs><cellXfs>${formats}</cellXfs></styleSheet>`,
-    ...Object.fromEntries(names.map((name, i) => [`xl/${i}.xml`, `<worksheet><sheetData>${sheets[name]}</sheetData></worksheet>`])),
-  }
-  return zipSync(Object.fromEntries(Object.entries(files).map(([path, xml]) => [path, strToU8(xml)])))
-}
-const header = (names: string) => `<row>${[...names].map((name) => `<c t="inlineStr"><is><t>${name}</t></is></c>`).join('')}</row>`
 
 describe('an Excel file', () => {
   const styled = [1.234, 45323, 0.07, 45323.75, 3, 0.3125].map((value, style) => `<c s="${style}"><v>${value}</v></c>`).join('')
