@@ -41,8 +41,8 @@ const wordsInBash = (commands: readonly string[]): string[][] => {
 async function configOf([lab, simulate, ...args]: string[]): Promise<RunConfig> {
   expect([lab, simulate]).toEqual(['lab', 'simulate'])
   const command = addConfigFlags(new Command('simulate').exitOverride())
-  // People's pictures and texts are in a folder on the command line.
-  const flags = args.map((arg) => ({ 'folder:PATH': 'own', 'texts:PATH': 'own-texts' })[arg] ?? arg)
+  // People's pictures, texts and tables are in files on the command line.
+  const flags = args.map((arg) => ({ 'folder:PATH': 'own', 'texts:PATH': 'own-texts', 'table:PATH': 'own-table' })[arg] ?? arg)
   command.parse(flags, { from: 'user' })
   return configOfFlags(command.opts())
 }
