@@ -47,7 +47,7 @@ export function addTableFlags(command: Command): Command {
   const flags = [
     new Option('--label <column>', 'the column to predict'),
     offering(
-      new Option('--predict <what>', 'class or number; default: numbers with more than 10 values, or with decimals, are no classes'),
+      new Option('--predict <what>', 'what the label is. Without this flag, words and up to 10 whole numbers are classes'),
       PREDICTED,
     ),
     new Option('--ignore <columns>', 'columns not to learn from, with commas between them. Names and numbers of rows are left out anyway'),
