@@ -155,7 +155,7 @@ function ModelItems({ run }: { run: ShownRun }) {
     <>
       <Menu.Label>{words.model}</Menu.Label>
       <Menu.Item {...common} onClick={() => model && void savePage(model.name, model.trained)}>
-        {hasText ? words.writingPage : words.namingPage}
+        {hasText ? words.writingPage : run.config.dataset === 'own-table' ? words.formPage : words.namingPage}
       </Menu.Item>
       {!hasText && !hasRows(run.config) && (
         <Menu.Item {...common} onClick={() => save('onnx', writeOnnx)}>

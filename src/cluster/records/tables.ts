@@ -25,7 +25,7 @@ export const TASK = {
  * to start from, one view of each test image, everybody in every round. So a new setting opens no loophole before somebody adds it here.
  */
 const FREE: readonly (keyof RunConfig)[] = [
-  ...(['model', 'whitening', 'identityStart'] as const),
+  ...(['model', 'layers', 'whitening', 'identityStart'] as const),
   ...(['algorithm', 'compressor', 'resetCompressor', 'aggregation', 'float16', 'topology', 'links'] as const),
   ...(['steps', 'epochs', 'batchSize', 'learningRate', 'optimizer', 'schedule', 'warmupEpochs', 'warmupSteps'] as const),
   ...(['labelSmoothing', 'biasRate', 'clipNorm', 'weightDecay', 'augment', 'cropBy', 'cropFill', 'mirroring'] as const),

@@ -33,7 +33,16 @@ export const outlineSchema = z.object({ rows: z.int().min(0), columns: z.array(o
 export type Outline = z.output<typeof outlineSchema>
 export type OutlinedColumn = z.output<typeof outlined>
 
-export function outlineOf({ rows, columns }: Table): Outline {
+/** An outline takes a look at every cell, and is asked for at each step towards a run. */
+const outlines = new WeakMap<Table, Outline>()
+
+export function outlineOf(table: Table): Outline {
+  const outline = outlines.get(table) ?? newOutline(table)
+  outlines.set(table, outline)
+  return outline
+}
+
+function newOutline({ rows, columns }: Table): Outline {
   const most = Math.min(MOST_CLASSES, Math.floor(MOST_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)))
   const find = byNameIn(columns)
   return { rows, columns: columns.filter((column) => find(column.name) === column).map((column) => outlineOfColumn(column, most)) }

@@ -48,12 +48,18 @@ export function sumsOf(table: Table, { label, columns }: Wanted): bigint[] {
 
 /** The count, the sum and the sum of squares. Squares are taken around the mean, because floats would lose a small spread of large numbers. */
 function moments(cells: Float64Array): bigint[] {
-  const values = cells.filter((value) => !Number.isNaN(value))
-  if (values.length === 0) return [0n, 0n, 0n]
-  const [first] = values
-  const mean = first + values.reduce((total, value) => total + (value - first), 0) / values.length
-  const squares = values.reduce((total, value) => total + (value - mean) * (value - mean), 0)
-  const [count, center] = [BigInt(values.length), whole(mean)]
+  // Plain loops, because a page waits for this.
+  const first = cells.find((value) => !Number.isNaN(value))
+  if (first === undefined) return [0n, 0n, 0n]
+  let [known, above, squares] = [0, 0, 0]
+  for (let row = 0; row < cells.length; row++)
+    if (!Number.isNaN(cells[row])) {
+      known++
+      above += cells[row] - first
+    }
+  const mean = first + above / known
+  for (let row = 0; row < cells.length; row++) if (!Number.isNaN(cells[row])) squares += (cells[row] - mean) * (cells[row] - mean)
+  const [count, center] = [BigInt(known), whole(mean)]
   return [count, count * center, BigInt(Math.round(squares * Number(UNIT * UNIT))) + count * center * center]
 }
 

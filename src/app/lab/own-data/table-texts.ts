@@ -11,9 +11,10 @@ export const tableTexts = {
   begin: 'Bring your own table',
   title: 'Learn from a table',
   summary: 'Everyone brings a spreadsheet, and all get one model that has learned from them.',
-  private: 'Your rows never leave this tab. Others see the names of your columns and categories.',
+  private: 'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
   begun: (name: string) => `${isolated(name)} has brought a table. Add yours to learn together.`,
   takeAlongHint: 'Saves the model as a page with a form for a new row, which also works offline.',
+  noModelOfPictures: 'is the model of a table, and cannot name pictures',
   yours: 'your table',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
 
@@ -107,7 +108,7 @@ export const tableTexts = {
         isNumber
           ? `Always saying the mean is off by ${formatNumber(guessing)}.`
           : `Always saying the commonest class is right for ${percent(guessing)}.`,
-        ...(alone === null || isClear ? [] : ['With so few rows, a difference like this one can be chance.']),
+        ...(alone === null || isClear ? [] : ['A difference like this one can be chance.']),
       ].join(' '),
     heads: { owner: 'Table', rows: 'Tested rows', alone: 'Alone', together: 'Together' },
     score: (value: number, isNumber: boolean) => (isNumber ? formatNumber : percent)(value),

@@ -16,14 +16,15 @@ const MOST_COLUMNS_SHOWN = 6
 export function Findings() {
   const { trained, findings } = useLearned()
   const top = useRef<HTMLDivElement>(null)
-  const shown = useRef(trained)
+  const known = findings === 'under way' ? null : findings
+  const result = known ?? trained
+  const shown = useRef(result)
   // Narrow screens have the result below the button that was pressed.
   useEffect(() => {
-    if (trained !== shown.current && !document.activeElement?.matches('input[type=text]')) top.current?.scrollIntoView({ block: 'start' })
-    shown.current = trained
-  }, [trained])
+    if (result !== shown.current && !document.activeElement?.matches('input[type=text]')) top.current?.scrollIntoView({ block: 'start' })
+    shown.current = result
+  }, [result])
   if (!trained) return <Card title={words.title} empty={words.empty} />
-  const known = findings === 'under way' ? null : findings
   const isNumber = predictsNumber(trained.layout)
   return (
     <Stack ref={top} gap={12} className="table-findings">

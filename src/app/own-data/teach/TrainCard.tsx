@@ -65,7 +65,13 @@ function Start({ onStart }: { onStart(): void }) {
     const knownSize = opened && (pictureSizes.find((size) => size === opened.trained.imageShape[0]) ?? 32)
     const config = withPhotos ? photoRun(names, workers) : teachingRun(names, workers, knownSize ?? size)
     const started = opened
-      ? actions.startFrom(opened.trained, { startFrom: 'scratch', ...config, model: opened.trained.model, workers })
+      ? actions.startFrom(opened.trained, {
+          startFrom: 'scratch',
+          ...config,
+          model: opened.trained.model,
+          layers: opened.trained.layers,
+          workers,
+        })
       : actions.start({ ...config, workers }, friendsIn(room).length > 0)
     // A refusal appears as a notice.
     started.then(forgetOpened, () => {})

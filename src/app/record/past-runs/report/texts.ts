@@ -5,6 +5,7 @@ export const reportTexts = {
     model: 'Everyone’s model',
     writingPage: 'Page that writes offline (.html)',
     namingPage: 'Page that names pictures offline (.html)',
+    formPage: 'Page with a form for a row, offline (.html)',
     onnx: 'For onnxruntime (.onnx)',
     safetensors: 'For programs (.safetensors)',
     noModel: 'The tabs that train have the model after the first evaluation, until they reload',
