@@ -17,8 +17,8 @@ const LONGEST_EPOCH = 60_000
 /** With many rows, the data say more than a short run with small batches can find out. */
 const MANY_ROWS = 5_000
 const paces = {
-  few: { batchSize: 64, steps: 500, localSteps: 5, outerBeta: 0.8, rateForClasses: 0.3 },
-  many: { batchSize: 128, steps: 1_500, localSteps: 10, outerBeta: 0.9, rateForClasses: 0.1 },
+  few: { batchSize: 64, stepsForClasses: 500, stepsForNumber: 1_000, localSteps: 5, outerBeta: 0.8, rateForClasses: 0.3 },
+  many: { batchSize: 128, stepsForClasses: 1_500, stepsForNumber: 1_500, localSteps: 10, outerBeta: 0.9, rateForClasses: 0.1 },
 }
 
 /**
@@ -27,8 +27,9 @@ const paces = {
  */
 export function tableRecipe(layout: TableLayout | null, workers: number, masks = workers >= FEWEST_FOR_MASKS): RunConfigInput {
   const rows = Math.round(LEARNED * (layout?.rows ?? 0))
-  const { batchSize, steps, localSteps, outerBeta, rateForClasses } = rows < MANY_ROWS ? paces.few : paces.many
+  const { batchSize, localSteps, outerBeta, ...pace } = rows < MANY_ROWS ? paces.few : paces.many
   const classes = layout?.label.kind === 'category' ? layout.label.categories.length : 0
+  const steps = classes > 0 ? pace.stepsForClasses : pace.stepsForNumber
   return {
     dataset: 'own-table',
     table: layout ? JSON.stringify(layout) : '',
@@ -42,7 +43,7 @@ export function tableRecipe(layout: TableLayout | null, workers: number, masks =
     trainImages: Math.max(workers * batchSize, Math.min(rows, LONGEST_EPOCH)),
     steps,
     // Least squares diverge beyond 2 / curvature, and if all columns say the same, the curvature is their number.
-    learningRate: classes > 0 ? rateForClasses : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
+    learningRate: classes > 0 ? pace.rateForClasses : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
     // A standard normal prior on each weight. With two classes only the difference of their weights counts, so each gets half the variance.
     weightDecay: rounded((classes === 2 ? 2 : 1) / Math.max(rows, 10)),
     schedule: 'cosine',
