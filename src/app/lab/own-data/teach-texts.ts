@@ -113,6 +113,7 @@ export const teachTexts = {
     loading: (got: number, bytes: number) => `Getting the photo network: ${Math.floor(got / 1e6)} of ${Math.round(bytes / 1e6)} MB`,
     onItsWay: 'The lab is still downloading the photo network, with which models learn from far fewer pictures. You can train without it.',
     missing: 'This tab lacks the photo network, with which models learn from far fewer pictures.',
+    credit: 'This model uses DINOv2 by Meta AI, Apache License 2.0.',
     again: 'Try again',
     looking: (count: number) => `Looking at ${pictures(count)}…`,
     cancel: 'Cancel',

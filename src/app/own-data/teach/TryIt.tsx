@@ -101,6 +101,7 @@ export function TryIt({ camera, onCamera }: Props) {
           {hasPhotos && <PhotoNote />}
           <AllAnswers models={models} answers={answers} aloneProgress={aloneProgress} live={camera} />
           <TakeAlong trained={models.together} shown={picture && answers?.together ? { picture, probabilities: answers.together } : null} />
+          {hasPhotos && <p className="small dim">{words.photos.credit}</p>}
         </>
       ) : (
         <>
