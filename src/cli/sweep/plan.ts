@@ -8,6 +8,7 @@ import {
   isDrawnAnew,
   parseRunConfig,
   type RunConfig,
+  USUAL_LAYERS,
 } from '../../engine/index.ts'
 import {
   activeFields,
@@ -146,6 +147,7 @@ const usual: Readonly<Record<string, unknown>> = {
   clientsPerRound: 10,
   localEpochs: 1,
   table: '',
+  layers: USUAL_LAYERS,
 }
 
 /**
