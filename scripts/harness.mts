@@ -6,9 +6,9 @@ import { parseArgs } from 'node:util'
 import type { Browser, Page } from 'playwright'
 import { launchChromium } from '../src/cli/chromium.ts'
 import { startServer } from '../src/cli/server/index.ts'
-import type { HeadlessWorker } from '../src/library/index.ts'
 import { readInvitation } from '../src/cli/worker/invitation.ts'
 import { sleep, sum } from '../src/engine/index.ts'
+import type { HeadlessWorker } from '../src/library/index.ts'
 import { setUp } from './setup.mjs'
 
 /** Nothing that a script waits for takes longer. */

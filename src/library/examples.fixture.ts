@@ -4,7 +4,9 @@ const page = readFileSync(new URL('../../docs/library.md', import.meta.url), 'ut
 
 /** The examples of docs/library.md in a language, for a lab at this address. */
 export const examplesIn = (language: 'js' | 'html', lab: string): string[] =>
-  [...page.matchAll(/```(\w+)\n(.*?)```/gs)].flatMap(([, own, code]) => (own === language ? [code.replaceAll('http://localhost:5173/', lab)] : []))
+  [...page.matchAll(/```(\w+)\n(.*?)```/gs)].flatMap(([, own, code]) =>
+    own === language ? [code.replaceAll('http://localhost:5173/', lab)] : [],
+  )
 
 /** What the scripts print, in their order. */
 export const printed = [

@@ -49,7 +49,12 @@ export function createLabApp(server: Server, { datasets, built, settings = () =>
   // Only pages that --allow names get this far. They can load the library, and what it reads.
   app.use(['/library', '/datasets', `/${SETTINGS_FILE}`], ({ headers: { origin }, method }, response, next) => {
     response.vary('Origin')
-    if (origin) response.set({ 'Access-Control-Allow-Origin': origin, 'Access-Control-Allow-Headers': 'Range', 'Access-Control-Expose-Headers': 'Content-Range' })
+    if (origin)
+      response.set({
+        'Access-Control-Allow-Origin': origin,
+        'Access-Control-Allow-Headers': 'Range',
+        'Access-Control-Expose-Headers': 'Content-Range',
+      })
     if (method === 'OPTIONS') response.sendStatus(204)
     else next()
   })

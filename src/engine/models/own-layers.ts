@@ -22,7 +22,13 @@ const MOST_VALUES = 4_000_000
 const named = { name: z.string().min(1).max(40).optional(), from: z.string().optional() }
 
 const layerSchema = z.discriminatedUnion('op', [
-  z.strictObject({ ...named, op: z.literal('conv'), out: z.int().min(1).max(512), kernel: z.literal([1, 3, 5]).default(3), stride: z.literal([1, 2]).default(1) }),
+  z.strictObject({
+    ...named,
+    op: z.literal('conv'),
+    out: z.int().min(1).max(512),
+    kernel: z.literal([1, 3, 5]).default(3),
+    stride: z.literal([1, 2]).default(1),
+  }),
   z.strictObject({ ...named, op: z.literal('dense'), out: z.int().min(1).max(4_096) }),
   z.strictObject({ ...named, op: z.literal('group-norm'), groups: z.int().min(1) }),
   z.strictObject({ ...named, op: z.literal('max-pool'), size: z.int().min(2).max(8).default(2) }),
@@ -45,7 +51,8 @@ function readLayers(json: string): OwnLayer[] {
   } catch {
     // It is refused like any other value that is no list.
   }
-  if (!Array.isArray(list) || list.length > MOST_LAYERS) throw refusal(`allowed: a list of up to ${MOST_LAYERS} layers in JSON, such as ${USUAL_LAYERS}`)
+  if (!Array.isArray(list) || list.length > MOST_LAYERS)
+    throw refusal(`allowed: a list of up to ${MOST_LAYERS} layers in JSON, such as ${USUAL_LAYERS}`)
   return list.map((layer, i) => {
     if (!ops.includes(layer?.op)) throw refusal(`layer ${i + 1}: op is ${shown(layer?.op)}; ${allowedNames(layer?.op, ops)}`)
     const { data, error } = layerSchema.safeParse(layer, { reportInput: true })
@@ -71,7 +78,8 @@ export function ownLayers({ imageShape, classes }: DataShape, extras: ModelExtra
     }
     last = added(g, at, layer, wireOf('from', layer.from), wireOf)
     unused.set(last, at)
-    if (layer.name !== undefined && wires.has(layer.name)) throw refusal(`${at}: name is ${shown(layer.name)}; allowed: one that no earlier layer has`)
+    if (layer.name !== undefined && wires.has(layer.name))
+      throw refusal(`${at}: name is ${shown(layer.name)}; allowed: one that no earlier layer has`)
     if (layer.name !== undefined) wires.set(layer.name, last)
   }
   unused.delete(last)
