@@ -65,7 +65,7 @@ it('removes what has the wrong checksum', async () => {
 })
 
 it('says when the server is not there or has nothing', async () => {
-  const what = await from((_request, response) => response.writeHead(503).end())
+  const what = await from((_request, response) => response.writeHead(503, { Connection: 'close' }).end())
   await expect(download(what, () => {})).rejects.toThrow(/HTTP 503/)
   server.closeAllConnections()
   await new Promise((resolve) => server.close(resolve))

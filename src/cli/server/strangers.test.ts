@@ -5,6 +5,7 @@ import { connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
+import { staticHeaders } from './headers.ts'
 import { type LabServer, startServer } from './index.ts'
 import { MAX_CLIENTS } from './peer-server.ts'
 
@@ -64,8 +65,10 @@ describe('a web page that a visitor has open elsewhere', () => {
   it('is told by every answer what it may not do with the lab, as static hosts are advised to', async () => {
     const { headers } = await fetch(`${lab.url}tabswarm.json`)
     const advice = await readFile(new URL('../../../docs/hosting.md', import.meta.url), 'utf8')
-    for (const name of ['Content-Security-Policy', 'Cross-Origin-Resource-Policy', 'Referrer-Policy', 'X-Content-Type-Options'])
-      expect(advice).toContain(`\n${name}: ${headers.get(name)}\n`)
+    for (const [name, value] of Object.entries(staticHeaders)) {
+      expect(advice).toContain(`\n${name}: ${value}\n`)
+      expect(headers.get(name)).toBe(value.replace(/ https:\S+/g, '').replace("frame-ancestors 'self'", "frame-ancestors 'none'"))
+    }
   })
 })
 

@@ -38,6 +38,8 @@ describe('starting', () => {
         passages: null,
         largePicturesSeconds: null,
         photos: 'missing',
+        table: null,
+        asksSums: null,
         row: null,
         model: null,
         headless: false,
