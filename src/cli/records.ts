@@ -73,7 +73,7 @@ export async function recordsPage(folder: string): Promise<string> {
 Reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Network, method and training are yours to choose; [all else is fixed](../src/cluster/records/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ.
 
 \`\`\`sh
-npm run -s lab -- simulate --recipe fast ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
+npm run -s lab -- simulate --recipe fast --model fast-gn ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
 npm run -s lab -- record results/RUN --by NAME --out records/METHOD.json
 npm run -s lab -- record records/METHOD.json    # runs it again: does it hold?
 npm run -s lab -- record records --markdown > docs/records.md
@@ -81,5 +81,7 @@ npm run -s lab -- record records --markdown > docs/records.md
 
 The dashboard exports and opens records too.
 
-${sections.join('\n')}`
+${sections.join('\n')}
+Entries by Tabswarm are barely tuned. In their copy of CIFAR-10, 103 images have been through JPEG, so with the official files a check gives other bits and answers "undecided".
+`
 }
