@@ -1,5 +1,5 @@
 import { Box, Button, Slider } from '@mantine/core'
-import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, Table2Icon, UsersRoundIcon } from 'lucide-react'
+import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, UsersRoundIcon } from 'lucide-react'
 import { isEmbedded } from '../base/embedded.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
@@ -89,7 +89,6 @@ export default function Front() {
       {!isEmbedded && (
         <nav className="front-doors">
           <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />
-          <Door icon={<Table2Icon />} text={words.table} go={() => showScreen('table')} />
           <LessonChoice onOpen={openLesson}>
             <button type="button">
               <BookOpenIcon />

@@ -18,7 +18,6 @@ export const front = {
   worker: (number: number, things: string) => `Worker ${number} has ${things}`,
   result: (together: string, alone: string) => `Pictures named right: together ${together}, alone ${alone}`,
   teach: 'Teach it your pictures',
-  table: 'Bring a spreadsheet',
   again: 'Move the slider and race again.',
   learn: 'Take a lesson',
   lead: 'Lead a class',

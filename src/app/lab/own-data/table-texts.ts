@@ -9,6 +9,7 @@ const quoted = (name: string) => `“${isolated(name)}”`
 /** The words of the screen “Learn from a table”. */
 export const tableTexts = {
   begin: 'Bring your own table',
+  instead: 'I have a spreadsheet instead',
   title: 'Learn from a table',
   summary: 'Everyone brings a spreadsheet, and all get one model that has learned from them.',
   private: 'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',

@@ -1,7 +1,9 @@
+import { LockIcon, Table2Icon } from 'lucide-react'
+import { tableTexts } from '../../lab/own-data/table-texts.ts'
+import { showScreen } from '../../lab/page-actions.ts'
 import '@mantine/dropzone/styles.layer.css'
 import './teach.css'
-import { Group, Stack } from '@mantine/core'
-import { LockIcon } from 'lucide-react'
+import { Button, Group, Stack } from '@mantine/core'
 import { useState } from 'react'
 import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
@@ -29,6 +31,11 @@ export default function Teach() {
         <Group component="p" c="var(--good)" gap={5} wrap="nowrap">
           <LockIcon size={14} /> {words.private}
         </Group>
+        {!anyClasses && (
+          <Button variant="subtle" leftSection={<Table2Icon />} onClick={() => showScreen('table')}>
+            {tableTexts.instead}
+          </Button>
+        )}
       </Group>
       <Classes camera={camera} onCamera={setCamera} />
       {anyClasses && (
