@@ -1,4 +1,4 @@
-import { ActionIcon, Button, Group, Modal, SimpleGrid, TextInput } from '@mantine/core'
+import { ActionIcon, Button, Group, Loader, Modal, SimpleGrid, TextInput } from '@mantine/core'
 import { Dropzone } from '@mantine/dropzone'
 import { CameraIcon, ImageIcon, PencilIcon, XIcon } from 'lucide-react'
 import { memo, type ReactNode, useEffect, useRef, useState } from 'react'
@@ -38,12 +38,13 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
   // A picture of another class draws nothing here.
   const pictures = useOwnPictures(useShallow(({ pictures }) => pictures.filter((picture) => picture.key === key)))
   const steered = useLab(({ room }) => isSteered(room))
-  const [reading, setReading] = useState(false)
+  // Dropzone's own `loading` would throw away the files that come meanwhile.
+  const [reading, setReading] = useState(0)
   const [drawing, setDrawing] = useState(false)
   const openFiles = useRef<() => void>(null)
   const read = async (files: File[]) => {
-    setReading(true)
-    await onFiles(files).finally(() => setReading(false))
+    setReading((count) => count + 1)
+    await onFiles(files).finally(() => setReading((count) => count - 1))
   }
   return (
     <Dropzone
@@ -54,10 +55,11 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
       enablePointerEvents
       openRef={openFiles}
       inputProps={{ 'aria-label': words.filesOf(name), accept: 'image/*' }}
-      loading={reading}
+      aria-busy={reading > 0}
     >
       <Group component="header" gap={8} wrap="nowrap">
         <ClassName taught={taught} locked={locked || steered} />
+        {reading > 0 && <Loader size="xs" />}
         <span className="number dim" aria-live="polite">
           {words.count(pictures.length)}
         </span>
