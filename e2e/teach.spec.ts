@@ -57,7 +57,7 @@ async function expectSameAnswersOffline(page: Page, file: string): Promise<void>
   const offline = await page.context().newPage()
   await offline.goto(pathToFileURL(file).href)
   await offline.getByLabel('Choose a picture').setInputFiles(sheet('Blue', 901))
-  for (const answer of new Set(answers)) await expect(offline.locator('.answers')).toContainText(answer)
+  for (const answer of new Set(answers)) await expect(offline.locator('.answers:visible')).toContainText(answer)
   await expect(offline.locator('.answers .first')).toHaveText('Blue')
   await offline.close()
 }
