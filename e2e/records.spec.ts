@@ -17,7 +17,7 @@ test('a record from the dashboard holds there and on the command line, and a for
   await expect(card.getByRole('button', { name: 'Save record' })).toHaveCount(0)
 
   await exportAfter(true)
-  await card.getByText('Why it is no entry').click()
+  await card.getByText('Why it does not qualify').click()
   await expect(card.getByText('workers: got 3; allowed: 16')).toBeVisible()
   await card.getByRole('textbox', { name: 'Your name' }).fill('A test')
   const [download] = await Promise.all([page.waitForEvent('download'), card.getByRole('button', { name: 'Save record' }).click()])

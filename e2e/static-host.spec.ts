@@ -107,7 +107,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     await dropFabrics(page, 0)
     await dropFabrics(second.page, 10)
     await expect(page.getByRole('row', { name: /^all/ })).toContainText('20')
-    await expect(page.getByText('This tab lacks the photo network')).toBeVisible()
+    await expect(page.getByText('This tab could not get the photo network')).toBeVisible()
     await expect(page.getByText('The model learns from 32 x 32 pixels')).toBeVisible()
     await page.getByRole('checkbox', { name: 'Look closely' }).check()
     await expect(page.getByText(/The model learns from 64 x 64 pixels .* That takes about \d+ seconds?\./)).toBeVisible()

@@ -60,7 +60,7 @@ function rowOf({ name, by, config: { algorithm }, result }: Entry): string[] {
   ]
 }
 
-/** The text of docs/records.md. @throws ResultsError if a file in the folder is no entry */
+/** The text of docs/records.md. @throws ResultsError if a file in the folder does not qualify */
 export async function recordsPage(folder: string): Promise<string> {
   const entries = await entriesIn(folder)
   const flags = Object.entries(TASK).map(([path, value]) => `${flagOf({ path })} ${value}`)

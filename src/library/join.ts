@@ -1,6 +1,6 @@
 /* A program in a room: it finds the room, brings its data, and follows the runs. To the others it is a tab like any other. */
 
-import { keyFor, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
+import { isActive, keyFor, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
 import {
   columnChoiceSchema,
   FEWEST_PICTURES,
@@ -291,4 +291,4 @@ class ProgramInRoom implements tabswarm.Room {
   }
 }
 
-const isUnderWay = (run: RunState | null) => run !== null && ['preparing', 'running', 'paused'].includes(run.phase)
+const isUnderWay = (run: RunState | null) => run !== null && isActive(run)

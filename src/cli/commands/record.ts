@@ -107,14 +107,14 @@ function dataOf({ config }: RunRecord): Promise<string | null> {
   return dataSha256Of(config.dataset, (name) => ensureDataset(name, { onProgress: ({ stage, fraction }) => line.update(stage, fraction) }))
 }
 
-/** What a record says, and whether that is an entry of the tables. */
+/** What a record says, and whether it qualifies for the tables. */
 function claimOf(record: RunRecord): string {
   const { accuracy, steps, bytes, images } = record.result
   const [shownBytes, shownImages] = [bytes, images].map((count) => count.toLocaleString('en-US'))
   const issues = whyNoEntry(record).map(({ field, message }) => `  ${field}: ${message}`)
   return [
     `${record.by}: ${(100 * accuracy).toFixed(2)} % on ${record.config.dataset} after ${steps} steps, ${shownBytes} bytes and ${shownImages} images`,
-    issues.length === 0 ? 'It keeps the rules of the tables.' : 'It is no entry of the tables:',
+    issues.length === 0 ? 'It qualifies for the tables.' : 'It does not qualify for the tables:',
     ...issues,
     '',
   ].join('\n')

@@ -73,7 +73,8 @@ function unusedIn(table: Table, { columns }: TableLayout): string[] {
     }
     return others.size > 0 ? [`In ${column.name}, these are new to the model, and count as unknown: ${named([...others])}.`] : []
   })
-  const others = table.columns.map(({ name }) => name).filter((name) => !byNameIn(columns)(name))
+  const learned = byNameIn(columns)
+  const others = table.columns.map(({ name }) => name).filter((name) => !learned(name))
   const absent = lacking.map((name) => `There is no column ${name}, so it counts as unknown${didYouMean(name, others) || '.'}`)
   return [...absent, ...unknown]
 }

@@ -231,7 +231,7 @@ export const nothingSaid: About = {
 export const keepsOut = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
   keepsTo === 'itself' || (keepsTo === 'pictures' && dataset !== 'own') || (keepsTo === 'table' && dataset !== 'own-table')
 
-export const isActive = ({ phase }: RunStatus): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
+export const isActive = ({ phase }: { phase: RunPhase }): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
 
 const readPlan = reader(plan, noPlan)
 /** Returns the host's decisions about runs. */

@@ -1,4 +1,4 @@
-/* The rules of the two tables in docs/records.md. A record that keeps them is an entry of both. */
+/* The rules of the two tables in docs/records.md. A record that follows them appears in both. */
 
 import { type ConfigIssue, parseRunConfig, type RunConfig, type RunConfigInput, shown } from '../../engine/index.ts'
 import type { RunRecord } from './record.ts'
@@ -38,7 +38,7 @@ export const tables = [
   { title: 'Fewest images', least: 'images' },
 ] as const
 
-/** Why a record is no entry of the tables; empty if it is one. */
+/** Why a record does not qualify for the tables; empty if it does. */
 export function whyNoEntry({ config, result }: Pick<RunRecord, 'config' | 'result'>): ConfigIssue[] {
   const task = parseRunConfig({ ...TASK, startFrom: 'scratch' })
   const fixed = (Object.keys(task) as (keyof RunConfig)[]).filter((field) => !FREE.includes(field))

@@ -129,5 +129,7 @@ it('brings the recording of one tab to all others, and removes a tab that sends 
   expect(tabs[2].heard).toEqual([[1, 200], [2]])
   tabs[1].share(new Uint8Array([13]))
   await world.settle()
+  expect(tabs[0].heard).toEqual([[2], [13]])
+  expect(tabs[2].heard).toHaveLength(2)
   expect(pages[0].room.getState().tabs.find(({ id }) => id === pages[1].id)?.link).not.toBe('open')
 })

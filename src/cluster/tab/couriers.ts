@@ -108,10 +108,9 @@ const recording = z.base64().max(Math.ceil(MOST_RECORDING_BYTES / 3) * 4)
  * @param take returns false for a file that no tab would send
  */
 export function shareRecordings(room: Room, take: (file: Uint8Array<ArrayBuffer>) => Promise<boolean>): (file: Uint8Array) => void {
-  const { send, listen } = room.channel('tabswarm:recording', recording)
-  listen(async (text, from) => {
-    const isRight = await take(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)))
-    if (!isRight && room.isHost) room.accuse(from, 'it sent a recording that makes no sense')
-  })
+  const read = (text: string) => take(Uint8Array.from(atob(text), (character) => character.charCodeAt(0)))
+  // The host reads a recording first, so that nonsense reaches nobody else.
+  const { send, listen } = room.channel('tabswarm:recording', recording, read)
+  listen((text) => void (room.isHost || read(text)))
   return (file) => send(base64Of(file))
 }

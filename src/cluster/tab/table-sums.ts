@@ -25,8 +25,7 @@ import {
   type TableLayout,
 } from '../../engine/index.ts'
 import { Exchange, gatherPartners, type PeerId, type Room } from '../../p2p/index.ts'
-import { keepsOut, lineUp, planOf, type RunCoordinator } from '../coordinator/index.ts'
-import { isActive } from '../coordinator/plan.ts'
+import { isActive, keepsOut, lineUp, planOf, type RunCoordinator } from '../coordinator/index.ts'
 import { RunRefused } from '../run.ts'
 
 /** Long enough to open channels over a slow network. */

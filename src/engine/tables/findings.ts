@@ -1,13 +1,15 @@
 /* What a model of a table says about rows, how good it is on those that were set aside, and which columns it depends on. */
 
-import { numberSteps, placesOf, predictsNumber, type TableLayout, widthOf } from '../data/layout.ts'
+import { type LaidOutColumn, numberSteps, placesOf, predictsNumber, type TableLayout, widthOf } from '../data/layout.ts'
+import { asSentence } from '../errors.ts'
 import { randomStream, shuffle } from '../random.ts'
 import { meanOf, sum } from '../sums.ts'
 import { classify } from '../trained/classify.ts'
 import type { TrainedModel } from '../trained/trained-model.ts'
+import { readAllowed } from '../typed-number.ts'
 import { inputsIn } from './encode.ts'
 import { labelsIn } from './sums.ts'
-import { rowsAt, type Table } from './table.ts'
+import { type Column, rowsAt, type Table } from './table.ts'
 
 export type TableModel = TrainedModel & { layout: TableLayout }
 
@@ -106,8 +108,32 @@ export async function importantColumns(trained: TableModel, table: Table): Promi
   return layout.columns.map(({ name }, i) => ({ name, share: changes[i] / all })).sort((a, b) => b.share - a.share)
 }
 
+/** A predicted number as pages show it, such as 12,300. */
+export const shownFor = (number: number, layout: TableLayout): string =>
+  roundedFor(number, layout).toLocaleString('en-US', { maximumSignificantDigits: 15 })
+
 /** Rounds a predicted number to the second digit of its column's deviation, because more digits would say nothing. */
 export function roundedFor(number: number, { label }: TableLayout): number {
   const [, exponent] = ('deviation' in label ? label.deviation : 1).toExponential().split('e')
   return Number(number.toFixed(Math.max(0, Math.min(100, 1 - Number(exponent)))))
+}
+
+const DAY_MS = 86_400_000
+
+/**
+ * Turns what somebody typed into a form into a table of one row, with the problems by field. An empty field is missing.
+ * @param cells by name of the column. Dates are written as a browser's field gives them: 2024-02-01
+ */
+export function typedRow({ columns }: TableLayout, cells: ReadonlyMap<string, string>): { row: Table; problems: Map<string, string> } {
+  const problems = new Map<string, string>()
+  const typedColumn = ({ name, kind }: LaidOutColumn): Column => {
+    const typed = cells.get(name)?.trim() ?? ''
+    if (typed === '') return { name, kind: 'text' }
+    if (kind === 'category') return { name, kind, categories: [typed], codes: Int32Array.of(0) }
+    if (kind === 'date') return { name, kind, values: Float64Array.of(Date.parse(typed) / DAY_MS) }
+    const { value, said } = readAllowed(typed, {})
+    if (value === null) problems.set(name, asSentence(String(said)))
+    return { name, kind, values: Float64Array.of(value ?? Number.NaN) }
+  }
+  return { row: { name: 'The form', rows: 1, columns: columns.map(typedColumn), notes: [] }, problems }
 }

@@ -1,6 +1,6 @@
 /*
- * Kinds of messages that the layers above, and programs that use the library, add without touching the room: each has a name and a schema. Everything goes
- * through the host, which also passes on the kinds that it does not know.
+ * Adds kinds of messages without changing the room, for the layers above and for programs that use the library. Each kind has a name and a schema.
+ * Everything goes through the host, which also passes on the kinds that it does not know.
  *
  *     const chat = room.channel('chat', z.string().max(200))
  *     chat.listen((text, from) => console.log(from, text))
@@ -22,6 +22,9 @@ type Checked<Value> = { value: Value; issues?: undefined } | { issues: readonly 
 
 /** Checks what arrives. A function returns the value, or throws. */
 export type Schema<Value> = StandardSchema<Value> | ((value: unknown) => Value)
+
+/** Asked on the host before a value is passed on. If it says no or throws, the sender is disconnected. */
+export type Admit<Value> = (value: Value) => Promise<boolean>
 
 export interface Channel<Value> {
   /**
@@ -55,6 +58,8 @@ export class NamedChannels {
   private readonly own = new Ration(BYTES)
   /** On the host. Tabs get twice their ration, because what a slow link has held up arrives at once. */
   private readonly rations = new Map<PeerId, Ration>()
+  /** On the host, for the channels that have an `Admit`. */
+  private readonly guards = new Map<string, (item: Item) => void>()
 
   constructor(private readonly room: Room) {
     room.onMessage((from, body) => this.receive(from, body))
@@ -62,9 +67,10 @@ export class NamedChannels {
   }
 
   /** @throws RangeError for a wrong name */
-  open<Value>(name: string, schema: Schema<Value>): Channel<Value> {
+  open<Value>(name: string, schema: Schema<Value>, admit?: Admit<Value>): Channel<Value> {
     if (typeof name !== 'string' || !NAME.test(name))
       throw new RangeError(`name: got ${JSON.stringify(name)?.slice(0, 60)}; allowed: up to 40 letters, digits and . : - _`)
+    if (admit) this.guard(name, schema, admit)
     return {
       send: (value, to) => {
         const bytes = bytesOf(value)
@@ -108,9 +114,27 @@ export class NamedChannels {
     for (const item of data.items.filter(({ from }) => from === sender)) {
       const bytes = bytesOf(item.value)
       if (bytes > MOST_CHANNEL_BYTES || !ration.take(bytes)) return room.accuse(sender, 'it sent too much through a channel')
-      this.deliver(item)
-      this.pass(item)
+      const guard = this.guards.get(item.name)
+      if (guard) guard(item)
+      else this.accept(item)
     }
+  }
+
+  private guard<Value>(name: string, schema: Schema<Value>, admit: Admit<Value>): void {
+    // One after the other, to keep the order.
+    let last = Promise.resolve()
+    this.guards.set(name, (item) => {
+      last = last.then(async () => {
+        const result = await checked(schema, item.value)
+        if (!result.issues && (await admit(result.value).catch(() => false))) this.accept(item)
+        else this.room.accuse(item.from, `it sent a message for ${name} that makes no sense`)
+      })
+    })
+  }
+
+  private accept(item: Item): void {
+    this.deliver(item)
+    this.pass(item)
   }
 
   private deliver(item: Item): void {

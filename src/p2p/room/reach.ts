@@ -12,6 +12,16 @@ export const reasons = {
   otherSecret: 'it does not know the secret of this room',
 } as const
 
+export const SIGNALLING_LOST =
+  'The signalling server is out of reach. Open links stay, but nobody new can join until it is back; trying again.'
+
+/** Why somebody cannot join, for reasons that a person in this room can do something about. */
+export const STRANGERS: Partial<Record<string, string>> = {
+  [reasons.noWay]: 'Somebody wants to join this room, but their device and this one cannot reach each other.',
+  [reasons.olderThere]: 'Somebody wants to join this room with an older version of the lab: their page has to be reloaded.',
+  [reasons.olderHere]: 'Somebody wants to join this room with a newer version of the lab: reload this page.',
+}
+
 /** The route of a channel's packets. */
 export interface Way {
   /** Kind of address that each side uses: its own (`host`), the one seen from outside (`srflx`, `prflx`), or that of a relay. */

@@ -27,8 +27,8 @@ import { Links, MAX_DIALING } from './links.ts'
 import { HostClaim, type KeepPlan } from './lock.ts'
 import { Membership } from './membership.ts'
 import { encodeMessage } from './messages.ts'
-import { type Channel, NamedChannels, type Schema } from './named-channels.ts'
-import { Failures, reasons, type Unreached } from './reach.ts'
+import { type Admit, type Channel, NamedChannels, type Schema } from './named-channels.ts'
+import { Failures, reasons, SIGNALLING_LOST, STRANGERS, type Unreached } from './reach.ts'
 import type { RoomState } from './room-state.ts'
 import { type PeerSession, type RoomKey, roomKey } from './session.ts'
 import type { Measurement, Signalling, SignallingState } from './signalling.ts'
@@ -191,9 +191,9 @@ export class Room {
     return added(this.listeners.message, handler)
   }
 
-  /** Returns a kind of message of its own, which goes from any tab to any other. @throws RangeError for a wrong name */
-  channel<Value>(name: string, schema: Schema<Value>): Channel<Value> {
-    return this.named.open(name, schema)
+  /** Opens a named channel, through which any tab can send to any other. @throws RangeError for a wrong name */
+  channel<Value>(name: string, schema: Schema<Value>, admit?: Admit<Value>): Channel<Value> {
+    return this.named.open(name, schema, admit)
   }
 
   /** Sets which parts of the plan a tab may change that only stands in as host. By default, none. */
@@ -435,15 +435,6 @@ export class Room {
       errors: [...this.errors.values()],
     }
   }
-}
-
-const SIGNALLING_LOST = 'The signalling server is out of reach. Open links stay, but nobody new can join until it is back; trying again.'
-
-/** Why somebody cannot join, for reasons that a person in this room can do something about. */
-const STRANGERS: Partial<Record<string, string>> = {
-  [reasons.noWay]: 'Somebody wants to join this room, but their device and this one cannot reach each other.',
-  [reasons.olderThere]: 'Somebody wants to join this room with an older version of the lab: their page has to be reloaded.',
-  [reasons.olderHere]: 'Somebody wants to join this room with a newer version of the lab: reload this page.',
 }
 
 const tidy = (name: string) => legible(name).slice(0, MAX_NAME_LENGTH)

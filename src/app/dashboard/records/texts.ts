@@ -6,8 +6,8 @@ export const recordTexts = {
   by: (name: string) => `by ${isolated(name)}`,
   claim: ({ accuracy, steps, bytes, images }: Outcome) =>
     `${(100 * accuracy).toFixed(2)} % after ${formatCount(steps)} steps, ${formatBytes(bytes)} and ${formatCount(images)} images`,
-  entry: 'It keeps the rules of the tables “fewest bytes” and “fewest images”.',
-  noEntry: 'Why it is no entry of the tables “fewest bytes” and “fewest images”',
+  entry: 'It qualifies for the tables “fewest bytes” and “fewest images”.',
+  noEntry: 'Why it does not qualify for the tables “fewest bytes” and “fewest images”',
   unrepeatable: 'Nobody could repeat this run to the last bit, so it makes no record:',
   name: 'Your name',
   save: 'Save record',

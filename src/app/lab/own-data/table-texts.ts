@@ -11,7 +11,7 @@ export const tableTexts = {
   begin: 'Bring your own table',
   instead: 'I have a spreadsheet instead',
   title: 'Learn from a table',
-  summary: 'Everyone brings a spreadsheet, and all get one model that has learned from them.',
+  summary: 'Everyone brings a spreadsheet, and everyone gets one model that has learned from them all.',
   private: 'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
   begun: (name: string) => `${isolated(name)} has brought a table. Add yours to learn together.`,
   takeAlongHint: 'Saves the model as a page with a form for a new row, which also works offline.',

@@ -101,7 +101,10 @@ function From({ choice, fit, order }: { choice: ColumnChoice; fit: Fit; order: r
             key={column.name}
             label={
               <>
-                <bdi>{column.name}</bdi> <span className="dim">{describe(column)}</span>
+                <bdi>{column.name}</bdi>{' '}
+                <span style={{ marginInlineStart: 6 }} className="dim">
+                  {describe(column)}
+                </span>
               </>
             }
             checked={'kind' in column}

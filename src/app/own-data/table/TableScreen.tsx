@@ -1,11 +1,11 @@
-import { Group, Stack } from '@mantine/core'
-import { LockIcon } from 'lucide-react'
+import { Stack } from '@mantine/core'
 import { useEffect } from 'react'
 import { AddWorker } from '../../dashboard/room/AddWorker.tsx'
 import { openTables } from '../../lab/own-data/own-table.ts'
 import { useNextTables } from '../../lab/own-data/room-tables.ts'
 import { tableTexts as words } from '../../lab/own-data/table-texts.ts'
 import { canReachOthers } from '../../lab/room/room-on-screen.ts'
+import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Columns } from './Columns.tsx'
 import { Findings } from './Findings.tsx'
 import { useLearned } from './learning.ts'
@@ -22,13 +22,7 @@ export default function TableScreen() {
   usePastedCells()
   return (
     <main className="tables" data-begun={isBegun}>
-      <Group className="wide" gap="2px 14px" align="baseline">
-        <h2>{words.title}</h2>
-        <p>{words.summary}</p>
-        <Group component="p" c="var(--good)" gap={5} wrap="nowrap">
-          <LockIcon size={14} /> {words.private}
-        </Group>
-      </Group>
+      <ScreenHeading words={words} />
       <Stack gap={12}>
         <TableFile />
         {hasTables && <Columns />}

@@ -8,12 +8,12 @@ import {
   type LaidOutColumn,
   messageOf,
   type RowAnswer,
+  shownFor,
   type Table,
   type TableModel,
   typedRow,
 } from '../../../engine/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
-import { formatNumber } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
@@ -45,7 +45,7 @@ export function TryRow({ trained }: { trained: TableModel }) {
     <Card title={words.title} help={words.help} gap={10}>
       <section className="table-answer" aria-label={words.answer(layout.label.name)}>
         <h3>{words.answer(layout.label.name)}</h3>
-        <Answer answer={problems.size > 0 ? null : answer} classNames={trained.classNames} />
+        <Answer answer={problems.size > 0 ? null : answer} trained={trained} />
       </section>
       <div className="table-fields">
         {columns.slice(0, showsAll ? undefined : FIRST_SHOWN).map((column) => (
@@ -97,13 +97,13 @@ function useAnswer(trained: TableModel, row: Table): RowAnswer | null {
   return answer
 }
 
-function Answer({ answer, classNames }: { answer: RowAnswer | null; classNames: readonly string[] }) {
+function Answer({ answer, trained: { classNames, layout } }: { answer: RowAnswer | null; trained: TableModel }) {
   const shares = answer && 'probabilities' in answer ? classNames.map((name, label) => ({ name, share: answer.probabilities[label] })) : []
   const likeliest = shares.toSorted((a, b) => b.share - a.share).slice(0, MOST_CLASSES_SHOWN)
   return (
     <>
       <p role="status" dir="auto">
-        {answer && 'number' in answer ? formatNumber(answer.number) : (likeliest[0]?.name ?? '–')}
+        {answer && 'number' in answer ? shownFor(answer.number, layout) : (likeliest[0]?.name ?? '–')}
       </p>
       <Shares shares={shares.filter((one) => likeliest.includes(one))} />
     </>

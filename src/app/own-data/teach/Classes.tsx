@@ -1,12 +1,14 @@
 import { Button, Group, Stack, TextInput } from '@mantine/core'
 import { Dropzone } from '@mantine/dropzone'
-import { FolderIcon } from 'lucide-react'
+import { FolderIcon, Table2Icon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { keyFor } from '../../../cluster/index.ts'
 import { isActive, isSteered } from '../../base/state.ts'
 import { useActions } from '../../lab/actions.ts'
 import { addPictures } from '../../lab/own-data/own-pictures.ts'
+import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
+import { showScreen } from '../../lab/page-actions.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { ClassCard } from './ClassCard.tsx'
 import { folderClasses } from './folder-classes.ts'
@@ -66,7 +68,14 @@ export function Classes({ camera, onCamera }: Props) {
       )}
       {!learning && !steered && <AddClass />}
       {!learning && (!steered || classes.length > 0) && <FolderZone />}
-      {classes.length === 0 && <OpenModel />}
+      {classes.length === 0 && (
+        <Group gap={0} justify="space-between">
+          <OpenModel />
+          <Button variant="subtle" leftSection={<Table2Icon />} onClick={() => showScreen('table')}>
+            {tableTexts.instead}
+          </Button>
+        </Group>
+      )}
     </section>
   )
 }

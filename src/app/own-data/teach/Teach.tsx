@@ -1,9 +1,6 @@
-import { LockIcon, Table2Icon } from 'lucide-react'
-import { tableTexts } from '../../lab/own-data/table-texts.ts'
-import { showScreen } from '../../lab/page-actions.ts'
 import '@mantine/dropzone/styles.layer.css'
 import './teach.css'
-import { Button, Group, Stack } from '@mantine/core'
+import { Stack } from '@mantine/core'
 import { useState } from 'react'
 import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
@@ -14,6 +11,7 @@ import { friendsIn } from '../../lab/own-data/friends.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import { canReachOthers } from '../../lab/room/room-on-screen.ts'
 import { useLab } from '../../lab/store.ts'
+import { ScreenHeading } from '../ScreenHeading.tsx'
 import { Classes } from './Classes.tsx'
 import { TrainCard } from './TrainCard.tsx'
 import { TryIt } from './TryIt.tsx'
@@ -25,18 +23,7 @@ export default function Teach() {
   const [camera, setCamera] = useState<string | null>(null)
   return (
     <main className="teach" data-begun={anyClasses}>
-      <Group className="wide" gap="2px 14px" align="baseline">
-        <h2>{words.title}</h2>
-        <p>{words.summary}</p>
-        <Group component="p" c="var(--good)" gap={5} wrap="nowrap">
-          <LockIcon size={14} /> {words.private}
-        </Group>
-        {!anyClasses && (
-          <Button variant="subtle" leftSection={<Table2Icon />} onClick={() => showScreen('table')}>
-            {tableTexts.instead}
-          </Button>
-        )}
-      </Group>
+      <ScreenHeading words={words} />
       <Classes camera={camera} onCamera={setCamera} />
       {anyClasses && (
         <>

@@ -1,6 +1,6 @@
 /* The page for the model of a table: a form with a field for each column, whose answer follows what is typed. */
 
-import { answersFor, type LaidOutColumn, messageOf, roundedFor, type TableModel, typedRow } from '../../../engine/index.ts'
+import { answersFor, type LaidOutColumn, messageOf, shownFor, type TableModel, typedRow } from '../../../engine/index.ts'
 import { addRows, find } from './pictures.ts'
 
 /** A screen reader should not speak after every digit. */
@@ -43,7 +43,7 @@ export function answerRows(trained: TableModel): void {
     const known = fields.filter(({ control }) => control.value.trim() !== '').length
     find('#known').textContent = `From ${known} of ${fields.length} fields. Empty ones count as unknown.`
     if ('number' in found) {
-      message.textContent = `About ${roundedFor(found.number, layout).toLocaleString('en-US', { maximumSignificantDigits: 15 })}`
+      message.textContent = `About ${shownFor(found.number, layout)}`
       return
     }
     const { probabilities } = found
