@@ -206,6 +206,8 @@ test('a run that its host has saved goes on in as many tabs, and ends as it woul
   await host.waitForStep(2)
   const file = test.info().outputPath('run.npz')
   await host.saveRun(file)
+  // Saving pauses the run for a moment, which must not be mistaken for the pause below.
+  await other.waitForStep(((await host.state()).run?.step ?? 0) + 1)
   await third.call('pause')
   await other.waitForPhase('paused')
   const paused = (await other.state()).run?.step ?? 0
