@@ -6,6 +6,7 @@ import { canWrite } from './scripts/setup.mjs'
 import { workerPackages } from './vite.config.ts'
 
 const reactPackages = ['react', 'react/jsx-dev-runtime', 'react-dom/client', 'react-error-boundary', 'zustand', 'zustand/react/shallow']
+const seedProperties = 'scripts/test/seed-properties.mjs'
 const usualCache = 'node_modules/.vite'
 /** The longest tests take seconds, but a hundred times as long on a machine that is busy with others. */
 const TEST_TIMEOUT_MS = 600_000
@@ -18,7 +19,7 @@ const onGpuDriver = {
   test: {
     name: 'gpu-driver',
     environment: 'node' as const,
-    setupFiles: ['scripts/test/set-up-tests.mjs'],
+    setupFiles: [seedProperties, 'scripts/test/set-up-tests.mjs'],
     include: ['src/engine/backends/wgsl/*.browser.test.ts'],
     testTimeout: DRIVER_TEST_TIMEOUT_MS,
     hookTimeout: DRIVER_TEST_TIMEOUT_MS,
@@ -40,7 +41,7 @@ export default defineConfig({
         test: {
           name: 'node',
           environment: 'node',
-          setupFiles: ['scripts/test/set-up-tests.mjs'],
+          setupFiles: [seedProperties, 'scripts/test/set-up-tests.mjs'],
           // By default Vitest leaves a core free, which is half of a small machine.
           maxWorkers: '100%',
           include: ['src/**/*.test.ts', 'scripts/**/*.test.mjs'],
@@ -55,6 +56,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'browser',
+          setupFiles: [seedProperties],
           include: ['src/**/*.browser.test.{ts,tsx}'],
           testTimeout: TEST_TIMEOUT_MS,
           hookTimeout: TEST_TIMEOUT_MS,
@@ -69,7 +71,7 @@ export default defineConfig({
           },
         },
         optimizeDeps: {
-          include: [...workerPackages, '@noble/hashes/hmac.js', 'zod', 'peerjs', 'file-selector', ...reactPackages],
+          include: [...workerPackages, '@noble/hashes/hmac.js', 'zod', 'fast-check', 'peerjs', 'file-selector', ...reactPackages],
         },
       },
     ],

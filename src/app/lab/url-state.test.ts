@@ -96,10 +96,20 @@ describe('parseUrl', () => {
     expect(problems).toHaveLength(20)
   })
 
+  it('opens a link of version 0 that names no method, and says what is wrong with a version that is no number', () => {
+    const opened = (query: string) => parseUrl(new URL(query, base))
+    expect(opened('?v=0&steps=10')).toMatchObject({ draft: { steps: '10', evaluateAveraged: 'always' }, problems: [] })
+    for (const version of ['', 'new'])
+      expect(opened(`?steps=10&v=${version}`)).toMatchObject({
+        draft: { steps: '10' },
+        problems: [{ field: 'v', message: expect.stringContaining(`got "${version}"`) }],
+      })
+  })
+
   it('never throws and always leaves a valid draft, whatever stands in the address', () => {
     const key = fc.oneof(
       fc.string(),
-      fc.constantFrom('alpha', 'steps', 'algorithm.id', 'algorithm.beta', 'augment', 'peer', '__proto__', 'algorithm'),
+      fc.constantFrom('alpha', 'steps', 'algorithm.id', 'algorithm.beta', 'augment', 'peer', 'v', '__proto__', 'algorithm'),
     )
     fc.assert(
       fc.property(fc.array(fc.tuple(key, fc.string())), fc.string(), (pairs, fragment) => {

@@ -85,8 +85,9 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
 function ofVersion(query: URLSearchParams, draft: Draft, problems: ConfigIssue[]): Draft {
   // Without any settings, the address is not a link to a run.
   if (Object.keys(draft).length === 0 && !query.has(VERSION) && !query.has('simulated')) return draft
+  const version = withoutTail(query.get(VERSION) ?? '1')
   try {
-    return draftUpToDate(draft, query.has(VERSION) ? Number(withoutTail(query.get(VERSION) ?? '')) : undefined)
+    return draftUpToDate(draft, /^\s*\d/.test(version) && Number.isFinite(Number(version)) ? Number(version) : version)
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))

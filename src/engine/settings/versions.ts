@@ -20,11 +20,11 @@ function leftOut(settings: WrittenConfig, field: string, meant: unknown): void {
  * versions.test.ts compares them.
  */
 const upgrades: readonly ((settings: WrittenConfig) => void)[] = [
-  // Version 0 always wrote every field that it had.
+  // Version 0 wrote every field that it had, but people can name it in a link or a sweep that leaves some out.
   (settings) => {
     leftOut(settings, 'evaluateAveraged', 'always')
-    const algorithm = settings.algorithm as WrittenConfig
-    if (algorithm.id === 'cser') leftOut(algorithm, 'nesterov', false)
+    const { algorithm } = settings
+    if (isObject(algorithm) && algorithm.id === 'cser') leftOut(algorithm, 'nesterov', false)
   },
   // Version 1 evaluated at exact multiples of `evaluateEvery`, even if workers were in the middle of a round.
   (settings) => leftOut(settings, 'evaluateBetweenRounds', false),
