@@ -1,4 +1,4 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, test } from '@playwright/test'
 import { startLab } from './command-line.ts'
@@ -54,3 +54,19 @@ async function metricsOf(folder: string): Promise<string[]> {
   const untimed = (key: string, value: unknown) => (/seconds|imagesPerSecond|Ms$|^waitedFor$/.test(key) ? undefined : value)
   return lines.map((line) => JSON.stringify(JSON.parse(line), untimed)).sort()
 }
+
+test('the command that Ctrl-C prints for a table of one’s own goes on with it', async () => {
+  const [out, table] = ['results', 'plants.csv'].map((name) => test.info().outputPath(name))
+  const rows = Array.from(
+    { length: 90 },
+    (_, i) => `${(i * 7) % 31},${i % 11 ? (i * 5) % 17 : -999},${i % 2 ? 'fern' : 'birch'},${'abc'[i % 3]}`,
+  )
+  await writeFile(table, ['height,width,kind,garden', ...rows].join('\n'))
+  const flags = '--label kind --owners garden --missing=-999 --steps 100000 --evaluate-every 0 --json'
+  const stopped = await interrupted(['simulate', '--dataset', `table:${table}`, ...flags.split(' '), '--out', out], 'SIGINT')
+  const [, command] = /to go on: npm run lab -- (.*)/.exec(stopped.errors) ?? []
+  const resumed = await interrupted([...command.replaceAll("'", '').split(' '), '--json'], 'SIGINT')
+  expect(resumed.code, resumed.errors).toBe(130)
+  const { run, config } = JSON.parse(stopped.output)
+  expect(JSON.parse(resumed.output)).toMatchObject({ status: 'stopped', run, config })
+})

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { type OpenedRun, openSavedRun, type RunSummary, SavedRunError } from '../cluster/index.ts'
-import { isOwnData } from '../engine/index.ts'
+import { isOwnData, type RunConfig } from '../engine/index.ts'
 import { datasetFlagOf, numberIn } from '../form/index.ts'
 import { shellWord, shownCommand } from './paths.ts'
 import { openPieces } from './read-files.ts'
@@ -60,17 +60,18 @@ async function finishedText(folder: string, ended: RunSummary, beside: Beside): 
   return `${isFinished} To train its model further: ${commandAnew(folder, ended, beside)} --from ${shellWord(model)}${steps}`
 }
 
-/** The command for a new run with the same settings. No file says where the user's own pictures, texts or tables are, so that comes from the flags. */
-function commandAnew(folder: string, { config }: RunSummary, beside: Beside): string {
-  const given: Beside = { ...beside, dataset: beside.dataset ?? datasetFlagOf(config.dataset) }
-  const pictures = ['dataset', 'owners', 'missing', 'sheet'].flatMap((flag) =>
+/** No file says where the user's own pictures, texts or tables are, so a command for the same run repeats these flags. */
+export function flagsOfOwnData({ dataset }: RunConfig, beside: Beside): string[] {
+  if (!isOwnData(dataset)) return []
+  const given: Beside = { ...beside, dataset: beside.dataset ?? datasetFlagOf(dataset) }
+  return ['dataset', 'owners', 'missing', 'sheet'].flatMap((flag) =>
     given[flag] === undefined ? [] : [`--${flag} ${shellWord(String(given[flag]))}`],
   )
-  return [
-    `${shownCommand} simulate --config ${shellWord(path.join(folder, 'config.json'))}`,
-    ...(isOwnData(config.dataset) ? pictures : []),
-  ].join(' ')
 }
+
+/** The command for a new run with the same settings. */
+const commandAnew = (folder: string, { config }: RunSummary, beside: Beside): string =>
+  [`${shownCommand} simulate --config ${shellWord(path.join(folder, 'config.json'))}`, ...flagsOfOwnData(config, beside)].join(' ')
 
 /** Reads the saved run in a folder; null if there is none. No process may be writing there. @throws ResultsError or SavedRunError if it is damaged */
 export async function savedIn(folder: string): Promise<OpenedRun | null> {

@@ -273,17 +273,20 @@ export interface RecordedRun {
 /**
  * Carries out a run and writes its results while it goes on. If the run fails, the results so far are kept, and the user is told where.
  * @param options.from the interrupted run that this one continues
+ * @param options.dataFlags what a command that continues this run needs to find its data
  * @throws ResultsError when nothing more can be written; otherwise whatever the run throws
  */
 export async function recordRun<Ended extends RecordedRun>(
   {
     from = null,
+    dataFlags = [],
     links,
     progress,
     signal,
     ...place
   }: ResultsPlace & {
     from?: InterruptedRun | null
+    dataFlags?: readonly string[]
     links?: SavedRun['links']
     progress: Pick<RunProgress, 'event' | 'done'>
     signal: AbortSignal
@@ -308,7 +311,7 @@ export async function recordRun<Ended extends RecordedRun>(
     await results?.end(summary, attachments)
     progress.done(`results in ${results?.path}`)
     if (results?.canGoOn && summary.status === 'stopped')
-      progress.done(`to go on: ${shownCommand} simulate --resume ${shellWord(results.path)}`)
+      progress.done([`to go on: ${shownCommand} simulate --resume ${shellWord(results.path)}`, ...dataFlags].join(' '))
     return summary
   } catch (error) {
     if (results) {

@@ -36,7 +36,7 @@ import { addConfigFlags, configOfFlags, refuseChanges } from '../config-flags.ts
 import { ensureDataset } from '../datasets/index.ts'
 import { parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
-import { type InterruptedRun, readInterrupted } from '../interrupted-run.ts'
+import { flagsOfOwnData, type InterruptedRun, readInterrupted } from '../interrupted-run.ts'
 import { looksFor, type RunOfFolder, runOfFolder, withoutFolder } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
 import { MODEL_FILE, makeResultsFolder, type RecordedRun, recordRun, resultTable } from '../results.ts'
@@ -200,7 +200,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
   if (threads > 1 && !ownPictures && config.dataset !== 'shapes10') await openDataset(config.dataset)
   const place = { root: flags.out, files: pictures?.filesOf?.(config), model: flags.from }
   const summary = await recordRun<RecordedRun & SimulationResult>(
-    { ...place, from: resumed, links, progress, signal },
+    { ...place, from: resumed, dataFlags: flagsOfOwnData(config, flags), links, progress, signal },
     async (recorder) => {
       const { summary } = await (threads > 1
         ? simulateInThreads({ ...options, ...recorder, choice, threads, startThread })
