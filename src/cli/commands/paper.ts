@@ -6,10 +6,10 @@ import {
   besidePublished,
   besideText,
   type Claim,
+  chosenPlan,
   claims,
   comparedText,
   countsText,
-  isRow,
   issueOfOnly,
   isWanted,
   judge,
@@ -152,12 +152,7 @@ async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal):
   const again = `${shownCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --most-seeds ${most} --out ${shellWord(out)}${place}${chosen}`
   for (;;) {
     const known = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
-    // Rows that are not wanted now keep the runs that they have.
-    const plan = planOfClaim(claim, scale, most, (settings) =>
-      isWanted(settings, only)
-        ? seeds.of(settings)
-        : known.filter((run) => run.purpose === 'result' && isRow(run.settings, settings)).length,
-    )
+    const plan = chosenPlan(claim, scale, { seeds, only, known })
     const summary = await runSweep({ ...flags, plan, known, folder: path.join(out, plan.name), again, signal })
     if (knownFolder) await keepSummary(knownFolder, summary)
     const { maps, compared } = judge(claim, summary)

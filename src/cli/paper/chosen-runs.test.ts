@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { SweepSummary } from '../../cluster/index.ts'
+import { projectFolder } from '../paths.ts'
 import { planOfSweep, readSweep, runSweep } from '../sweep/index.ts'
-import { keepSummary, readKnownRuns } from './chosen-runs.ts'
+import { chosenPlan, keepSummary, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
+import { ump } from './claims/ump.ts'
 
 let folder: string
 beforeEach(async () => {
@@ -58,4 +60,12 @@ it('a sweep does not compute again what is known', async () => {
   const summary = await runSweep({ plan, folder: out, known: runs, threads: 1, lease: 60, again: '', signal })
   expect(summary).toMatchObject({ status: 'finished', table: [{ finished: 2, accuracy: { mean: 0.55 } }] })
   expect(await readdir(path.join(out, 'runs'))).toEqual([])
+})
+
+it('rows that are not asked for keep their runs, also with more seeds than the command allows', async () => {
+  const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'ump-night')
+  const { rows } = chosenPlan(ump, 'night', { seeds: new Seeds(3, 3), only: parseOnly('algorithm=qg-dsum'), known })
+  const counts = rows.map(({ choices }) => choices[0].runs.length)
+  expect(Math.max(...counts)).toBe(5)
+  expect(counts.reduce((sum, count) => sum + count)).toBe(known.filter(({ purpose }) => purpose === 'result').length)
 })

@@ -7,7 +7,7 @@ import { readSweepSummary, type SweepSummary } from '../../cluster/index.ts'
 import { allowedNames } from '../../engine/index.ts'
 import { writeWhole } from '../results.ts'
 import { type Settings, settingNames } from '../sweep/index.ts'
-import { isRow } from './claim.ts'
+import { type Claim, isRow, planOfClaim, type Scale } from './claim.ts'
 import type { Compared } from './verdict.ts'
 
 /**
@@ -59,6 +59,15 @@ export class Seeds {
     for (const { settings } of short) this.counts.set(JSON.stringify(settings), Math.max(count, this.of(settings)))
     return short.length > 0
   }
+}
+
+/** The runs that a command asks for. Rows that it does not name keep all runs that they have, also those of more seeds. */
+export function chosenPlan(claim: Claim, scale: Scale, { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] }) {
+  const results = known.filter(({ purpose }) => purpose === 'result')
+  const lastSeed = Math.max(seeds.most, ...results.map(({ settings }) => Number(settings.seed)))
+  return planOfClaim(claim, scale, lastSeed, (settings) =>
+    isWanted(settings, only) ? seeds.of(settings) : results.filter((run) => isRow(run.settings, settings)).length,
+  )
 }
 
 const fileOf = (folder: string, sweep: string) => path.join(folder, `${sweep}.json`)

@@ -9,7 +9,7 @@ import { prSgd } from './claims/pr-sgd.ts'
 import { serverSteps } from './claims/server-steps.ts'
 import { ump } from './claims/ump.ts'
 
-export { issueOfOnly, isWanted, keepSummary, type Only, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
+export { chosenPlan, issueOfOnly, isWanted, keepSummary, type Only, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
 export { type Claim, isRow, planOfClaim, type Scale, scales, scalesOf, usualSeeds, type WantedSettings } from './claim.ts'
 export { type Beside, besideCells, besideHeader, besidePublished, besideText } from './published.ts'
 export { comparedText, countsText, differenceText, mapText, publishedPoints, publishedText } from './text.ts'

@@ -8,6 +8,7 @@ export const unusualValues: Readonly<Record<string, Record<string, Record<string
     '': { s: 0.5, localSteps: 2, momentumChanges: 'each-step' },
     'each-round': { s: 0.5, localSteps: 3, momentumChanges: 'each-round' },
   },
+  'qg-dsum': { '': { s: 0.5, localSteps: 3 } },
   'k-gt': { '': { localSteps: 2 } },
   oldsgd: { '': { localSteps: 2 } },
   'd-psgd-m': { '': { nesterov: true } },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { mixingMatrix, type TopologyName } from '../../engine/index.ts'
+import { findAlgorithm, mixingMatrix, type TopologyName } from '../../engine/index.ts'
 import { inFloat64 } from './float64.fixture.ts'
 
 // What gradient tracking promises with local steps: the optimum of all shards together, however much they differ.
@@ -46,6 +46,7 @@ async function distance(algorithm: { id: string } & Record<string, unknown>, run
 }
 
 const dSum = { id: 'd-sum' }
+const qgDsum = { id: 'qg-dsum' }
 const eachStep = { id: 'gt-dsum', momentumChanges: 'each-step' }
 const eachRound = { id: 'gt-dsum', momentumChanges: 'each-round' }
 
@@ -56,6 +57,13 @@ describe.each([1, 2, 4, 8])('with %i local steps', (localSteps) => {
 
   it('D-SUM stays away from it, the farther the more shards differ', async () => {
     for (const zeta of [1, 100]) expect((await distance(dSum, { localSteps, learningRate: 0.01, zeta })) / zeta).toBeGreaterThan(0.1)
+  })
+
+  it('QG-DSUM has no corrections and stays away from it too, but comes nearer than D-SUM', async () => {
+    const run = { localSteps, learningRate: 0.01 }
+    const near = await distance(qgDsum, run)
+    expect(near).toBeGreaterThan(1e-3)
+    expect(near).toBeLessThan((await distance(dSum, run)) / 2)
   })
 
   // On one worker, heavy ball diverges above 2 (1 + beta) / curvature, which is at least 2.2 here.
@@ -72,4 +80,12 @@ it('with 8 local steps, each-step diverges at a rate that D-SUM and each-round b
   expect(await distance(eachStep, run)).toBeGreaterThan(1e6)
   expect(await distance(dSum, run)).toBeLessThan(1)
   expect(await distance(eachRound, run)).toBeLessThan(0.1)
+})
+
+it('QG-DSUM diverges on a torus, which it therefore refuses, and on none of the graphs that it allows', async () => {
+  const run = { localSteps: 4, learningRate: 0.05 }
+  const allowed = (findAlgorithm('qg-dsum')?.topologies?.names ?? []) as TopologyName[]
+  expect(allowed).toEqual(['ring', 'complete', 'chain', 'star'])
+  for (const topology of allowed) expect(await distance(qgDsum, { ...run, topology }), topology).toBeLessThan(1)
+  expect(await distance(qgDsum, { ...run, topology: 'torus' })).toBeGreaterThan(1e6)
 })

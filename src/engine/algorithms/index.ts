@@ -38,6 +38,7 @@ import { oldsgd } from './oldsgd.ts'
 import { definitionOf, ownRule } from './own-rule.ts'
 import { prSgdM } from './pr-sgd-m.ts'
 import { qgDsgdm } from './qg-dsgdm.ts'
+import { qgDsum } from './qg-dsum.ts'
 import { relaySgd } from './relay-sgd.ts'
 import { scaffold } from './scaffold.ts'
 import { slowmo } from './slowmo.ts'
@@ -48,6 +49,7 @@ import type { AlgorithmDefinition } from './types.ts'
 export const algorithms = [
   dSum,
   gtDsum,
+  qgDsum,
   prSgdM,
   gossipMsgd,
   gmc,

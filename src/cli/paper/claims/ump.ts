@@ -1,5 +1,4 @@
-import type { Claim, Comparison } from '../claim.ts'
-import { full, minutes, night } from '../claim.ts'
+import { type Claim, type ClaimMap, type Comparison, full, minutes, night, type Sweep } from '../claim.ts'
 
 const row = (algorithm: string, alpha: number, topology = 'ring') => ({ algorithm, alpha, topology })
 const tracking = { id: 'gt-dsum', localSteps: 8, momentumChanges: 'each-round' }
@@ -39,6 +38,22 @@ const aheadOf = (title: string, algorithm: string, { where = '', topology = 'rin
   from: 0,
 })
 
+const withoutCorrections = (alpha: number[], learningRate: number): Sweep => ({
+  base: { ...ofNight, learningRate },
+  axes: { alpha, 'algorithm.localSteps': localSteps, algorithm: 'qg-dsum' },
+})
+
+const mapAgainstDSum = (name: string, title: string, algorithm: string): ClaimMap => ({
+  name,
+  says: `${title} is ahead of D-SUM`,
+  rows: { title: 'local steps', values: localSteps },
+  columns: { title: 'alpha', values: alphas },
+  at(steps, alpha) {
+    const place = { 'algorithm.localSteps': steps, alpha }
+    return { more: [{ algorithm, ...place }], less: [{ algorithm: 'd-sum', ...place }], from: 0 }
+  },
+})
+
 /** There are no published numbers here, because the paper's tables were not available. A summary says that accuracy improves by "up to 57.6 %". */
 export const ump: Claim = {
   name: 'ump',
@@ -56,6 +71,9 @@ export const ump: Claim = {
         axes: { alpha: alphas, 'algorithm.localSteps': localSteps, algorithm: [{ id: 'gt-dsum', momentumChanges: 'each-round' }, 'd-sum'] },
         tune: { learningRate: [0.0075, 0.015, 0.03] },
       },
+      // Its rates are not tuned for each setting, as those of the other two are.
+      withoutCorrections([100, 1], 0.03),
+      withoutCorrections([0.1, 0.03], 0.015),
     ],
     full: ['ring', 'one-peer-exponential', 'random-matching'].flatMap((topology) => [
       {
@@ -79,16 +97,5 @@ export const ump: Claim = {
     aheadOf('quasi-global momentum', 'qg-dsgdm'),
     aheadOf('D-SUM', 'd-sum', { where: ' on a graph that changes every round', topology: 'one-peer-exponential' }),
   ],
-  maps: [
-    {
-      name: 'd-sum',
-      says: 'GT-DSUM is ahead of D-SUM',
-      rows: { title: 'local steps', values: localSteps },
-      columns: { title: 'alpha', values: alphas },
-      at(steps, alpha) {
-        const place = { 'algorithm.localSteps': steps, alpha }
-        return { more: [{ algorithm: 'gt-dsum', ...place }], less: [{ algorithm: 'd-sum', ...place }], from: 0 }
-      },
-    },
-  ],
+  maps: [mapAgainstDSum('d-sum', 'GT-DSUM', 'gt-dsum'), mapAgainstDSum('qg-dsum', 'QG-DSUM', 'qg-dsum')],
 }
