@@ -65,9 +65,9 @@ export async function openLab() {
   return { server, browser, close, end }
 }
 
-/** @param version that of Chromium */
-export const machine = (version: string) =>
-  `load ${loadavg()[0].toFixed(1)} on ${cpus().length} cores (${cpus()[0].model}), Chromium ${version}`
+/** @param version that of Chromium, if it takes part */
+export const machine = (version?: string) =>
+  `load ${loadavg()[0].toFixed(1)} on ${cpus().length} cores (${cpus()[0].model}), ${version ? `Chromium ${version}` : `Node ${process.versions.node}`}`
 
 /** Lets workers without a browser join a room, in the same way as `lab worker`. They compute on the processor, on so many cores together. */
 export async function joinRoom(link: string, count: number, cores: number): Promise<HeadlessWorker[]> {

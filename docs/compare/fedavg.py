@@ -13,7 +13,7 @@ from torch import nn
 from torch.nn import functional as F
 
 folder = Path(sys.argv[1])
-case = json.loads((folder / "case.json").read_text())
+case = json.loads((folder / "task.json").read_text())
 config = case["config"]
 height, width, channels = case["imageShape"]
 
@@ -58,9 +58,9 @@ def first_weights():
 workers = range(config["workers"])
 shards = [(images(f"images-{i}.u8"), labels(f"labels-{i}.u8")) for i in workers]
 orders = [np.fromfile(folder / f"order-{i}.u32", np.uint32).astype(np.int64).reshape(config["steps"], -1) for i in workers]
-test_images, test_labels = images("test-images.u8"), labels("test-labels.u8")
+test_images, test_labels = images("images-test.u8"), labels("labels-test.u8")
 local_steps = config["algorithm"]["localSteps"]
-expected = dict(case["accuracies"])
+expected = dict(json.loads((folder / "accuracies.json").read_text()))
 net, common = Net(), first_weights()
 
 print("step   lab      PyTorch")
