@@ -10,6 +10,8 @@ export interface PlanInMemory {
   scratch: number
   /** size of its memory */
   bytes: number
+  /** set while a run of it waits for other threads; no other run may begin then */
+  inUse?: Promise<boolean>
   destroy(): void
 }
 

@@ -11,13 +11,13 @@ import type { BackendName, Batch, PortToHelper } from '../types.ts'
 import { compileForCpu } from './compiled.ts'
 import { Heap, loadModule } from './heap.ts'
 import { PartComputer } from './part-computer.ts'
+import { computeLayer, type LayerHelper, type LayerJob } from './shared-layers.ts'
 import { SimdVector } from './vector.ts'
 
-type HelpPurpose = 'gradient' | 'evaluation'
+type HelpPurpose = 'gradient' | 'evaluation' | 'logits'
 
 /** A request to another thread to compute parts of a batch. */
-interface Request {
-  number: number
+interface PartsJob {
   purpose: HelpPurpose
   model: Pick<Model, 'name' | 'extras' | 'imageShape' | 'classes'>
   parameters: Float32Array<ArrayBuffer>
@@ -27,44 +27,57 @@ interface Request {
 }
 
 export interface PartResult {
-  /** the plan's `results` region */
+  /** the plan's `results` region, or the logits */
   results: Float32Array<ArrayBuffer>
-  /** null for an evaluation */
+  /** null unless a gradient was asked for */
   gradient: Float32Array<ArrayBuffer> | null
-  /** what this part alone makes of the state; null for an evaluation, and for models without state */
+  /** what this part alone makes of the state; null without a gradient, and for models without state */
   state: Float32Array | null
 }
 
+type Request = { number: number } & ({ parts: PartsJob } | { layer: LayerJob })
+
 interface Answer {
   number: number
-  /** the result of each part; null if the thread could not compute them */
-  partResults: PartResult[] | null
+  /** null if the thread could not compute it */
+  found: PartResult[] | LayerJob['values'] | null
 }
 
 /** Another thread, which computes parts of this one's batches. */
-export class Helper {
-  private readonly waiting = new Map<number, (partResults: PartResult[] | null) => void>()
+export class Helper implements LayerHelper {
+  private readonly waiting = new Map<number, (found: Answer['found']) => void>()
   private asked = 0
+  private hasEnded = false
 
   constructor(readonly port: PortToHelper) {
     port.onmessage = ({ data }: { data: Answer }) => {
-      this.waiting.get(data.number)?.(data.partResults)
+      this.waiting.get(data.number)?.(data.found)
       this.waiting.delete(data.number)
     }
   }
 
   /** Resolves with null if the thread is gone or has failed. The caller then computes the parts itself. */
-  compute(purpose: HelpPurpose, model: Model, at: Pick<Request, 'parameters' | 'state'>, parts: Batch[]): Promise<PartResult[] | null> {
+  computeParts(purpose: HelpPurpose, model: Model, at: Pick<PartsJob, 'parameters' | 'state'>, parts: Batch[]) {
     const { name, extras, imageShape, classes } = model
-    const request: Request = { number: this.asked++, purpose, model: { name, extras, imageShape, classes }, ...at, parts }
-    this.port.postMessage(request, [at.parameters.buffer])
-    return new Promise((resolve) => this.waiting.set(request.number, resolve))
+    const job = { purpose, model: { name, extras, imageShape, classes }, ...at, parts }
+    return this.ask<PartResult[]>({ number: this.asked++, parts: job }, at.parameters.buffer)
+  }
+
+  computeLayer(layer: LayerJob) {
+    return this.ask<LayerJob['values']>({ number: this.asked++, layer }, layer.values.buffer)
   }
 
   /** To be called when the thread no longer helps: everything that it still had to compute resolves with null. */
   end(): void {
+    this.hasEnded = true
     for (const resolve of this.waiting.values()) resolve(null)
     this.waiting.clear()
+  }
+
+  private async ask<T extends Answer['found']>(request: Request, handedOver: ArrayBuffer): Promise<T | null> {
+    if (this.hasEnded) return null
+    this.port.postMessage(request, [handedOver])
+    return new Promise((resolve) => this.waiting.set(request.number, resolve as (found: Answer['found']) => void))
   }
 }
 
@@ -86,7 +99,7 @@ export function shareOut(
     const [first, end] = [share, share + 1].map((s) => Math.floor((parts.length * s) / shares))
     // These must be copies, because sending a view would send its whole buffer.
     const own = parts.slice(first, end).map((part) => copyOf(partOf(model, batch, part)))
-    const partResults = helpers[share - 1].compute(purpose, model, { parameters: at.copy(), state }, own)
+    const partResults = helpers[share - 1].computeParts(purpose, model, { parameters: at.copy(), state }, own)
     for (let i = first; i < end; i++) shared[i] = partResults.then((results) => results?.[i - first] ?? null)
   }
   return shared
@@ -98,41 +111,53 @@ export async function helpWithBatches(port: PortToHelper, backend: BackendName):
   const plans = new Plans((plan) => compileForCpu(plan, heap))
   const computers = new Map<Model, PartComputer>()
 
-  async function compute({ purpose, model: asked, parameters, state, parts }: Request): Promise<PartResult[]> {
+  async function computeParts({ purpose, model: asked, parameters, state, parts }: PartsJob): Promise<PartResult[]> {
     const model = buildModel(asked.name as ModelName, asked, asked.extras)
     const computer = computers.get(model) ?? new PartComputer(model, heap, plans)
     computers.set(model, computer)
     const at = new SimdVector(model.size, heap)
-    const gradient = new SimdVector(model.size, heap)
+    const gradient = purpose === 'gradient' ? new SimdVector(model.size, heap) : null
     try {
       at.write(parameters)
       const partResults: PartResult[] = []
       for (const part of parts) {
         if (state) computer.state?.write(state)
         partResults.push(
-          purpose === 'gradient'
+          gradient
             ? {
                 results: await computer.learn(at, part, gradient.address),
                 gradient: gradient.copy(),
                 state: computer.state?.copy() ?? null,
               }
-            : { results: await computer.evaluate(at, part), gradient: null, state: null },
+            : {
+                results: await (purpose === 'logits' ? computer.logits(at, part, 'evaluation') : computer.evaluate(at, part)),
+                gradient: null,
+                state: null,
+              },
         )
       }
       return partResults
     } finally {
       at.dispose()
-      gradient.dispose()
+      gradient?.dispose()
     }
+  }
+
+  async function compute(request: Request): Promise<[Answer['found'], ArrayBuffer[]]> {
+    if ('layer' in request) {
+      computeLayer(request.layer, heap)
+      return [request.layer.values, [request.layer.values.buffer]]
+    }
+    const found = await computeParts(request.parts)
+    return [found, found.flatMap(({ results, gradient }) => [results.buffer, ...(gradient ? [gradient.buffer] : [])])]
   }
 
   /** Requests run one after the other, because their steps share memory. */
   let last = Promise.resolve()
   port.onmessage = ({ data }: { data: Request }) => {
     last = last.then(async () => {
-      const partResults = await compute(data).catch(() => null)
-      const buffers = partResults?.flatMap(({ results, gradient }) => [results.buffer, ...(gradient ? [gradient.buffer] : [])])
-      port.postMessage({ number: data.number, partResults } satisfies Answer, buffers ?? [])
+      const [found, buffers] = await compute(data).catch((): [null, []] => [null, []])
+      port.postMessage({ number: data.number, found } satisfies Answer, buffers)
     })
   }
   port.postMessage('ready', [])

@@ -1,18 +1,19 @@
 import { initialState } from '../../models/index.ts'
-import type { Model } from '../../models/types.ts'
+import type { Mode, Model } from '../../models/types.ts'
 import { RESULTS } from '../../plan/index.ts'
 import { EVALUATED_TOGETHER } from '../parts.ts'
-import type { Plans } from '../plans.ts'
-import { countOf, seedsFor } from '../plans.ts'
+import { countOf, type Plans, seedsFor } from '../plans.ts'
 import type { Batch } from '../types.ts'
 import type { PlanInMemory } from './compiled.ts'
 import type { Heap } from './heap.ts'
+import { type LayerHelper, SharedLayers } from './shared-layers.ts'
 import { SimdVector } from './vector.ts'
 
 /** Computes a model with compiled plans, one for each purpose and batch size. */
 export class PartComputer {
   /** as in `ModelRunner` */
   readonly state: SimdVector | null
+  private readonly shared: SharedLayers
 
   constructor(
     private readonly model: Model,
@@ -20,15 +21,34 @@ export class PartComputer {
     private readonly plans: Plans<PlanInMemory>,
   ) {
     plans.use(model)
+    this.shared = new SharedLayers(heap)
     this.state = model.stateSize > 0 ? new SimdVector(model.stateSize, heap) : null
     this.state?.write(initialState(model))
   }
 
-  /** Writes the gradient to an address. @returns the plan's results */
-  async learn(at: SimdVector, part: Batch, gradient: number): Promise<Float32Array<ArrayBuffer>> {
+  /** Writes the gradient to an address. Helpers share the work of its layers. @returns the plan's results */
+  async learn(at: SimdVector, part: Batch, gradient: number, helpers: readonly LayerHelper[] = []): Promise<Float32Array<ArrayBuffer>> {
     const compiled = await this.plans.get(this.model, countOf(this.model, part), 'gradient')
+    while (compiled.inUse) await compiled.inUse
+    if (helpers.length > 0) {
+      const before = this.state?.copy()
+      const { steps, places } = this.load(compiled, at, part, gradient)
+      compiled.inUse = this.shared.run({ layout: compiled.layout, steps }, places, helpers)
+      const isWhole = await compiled.inUse.finally(() => {
+        compiled.inUse = undefined
+      })
+      if (isWhole) return this.resultsIn(compiled, part.labels.length)
+      if (before) this.state?.write(before)
+    }
     this.run(compiled, at, part, gradient)
     return this.resultsIn(compiled, part.labels.length)
+  }
+
+  async logits(at: SimdVector, part: Batch, mode: Mode): Promise<Float32Array<ArrayBuffer>> {
+    const compiled = await this.plans.get(this.model, countOf(this.model, part), 'logits', { mode })
+    this.run(compiled, at, part)
+    const { logits } = compiled.plan
+    return this.heap.floats(compiled.layout.of(logits), logits.size).slice()
   }
 
   /** Evaluates at most EVALUATED_TOGETHER images. @returns the plan's results */
@@ -38,7 +58,18 @@ export class PartComputer {
     return this.resultsIn(compiled, part.labels.length)
   }
 
-  run({ layout, plan, scratch, steps }: PlanInMemory, at: SimdVector, batch: Batch, gradient = 0): void {
+  run(compiled: PlanInMemory, at: SimdVector, batch: Batch, gradient = 0): void {
+    const { steps, places } = this.load(compiled, at, batch, gradient)
+    for (const step of steps) step.run(places)
+  }
+
+  dispose(): void {
+    this.state?.dispose()
+    this.plans.leave(this.model)
+  }
+
+  /** Writes a batch into the plan's memory. @returns the steps that compute with it, and their places */
+  private load({ layout, plan, scratch, steps }: PlanInMemory, at: SimdVector, batch: Batch, gradient: number) {
     const { heap } = this
     const { images, labels } = batch
     heap.bytes(layout.labels, labels.length).set(labels)
@@ -57,12 +88,7 @@ export class PartComputer {
     }
     const places = { parameters: at.address, gradient, state: this.state?.address ?? 0, scratch }
     // The first step creates normalized images from stored ones.
-    for (let i = asTheyAre ? 1 : 0; i < steps.length; i++) steps[i].run(places)
-  }
-
-  dispose(): void {
-    this.state?.dispose()
-    this.plans.leave(this.model)
+    return { steps: asTheyAre ? steps.slice(1) : steps, places }
   }
 
   private resultsIn({ layout, plan }: PlanInMemory, count: number): Float32Array<ArrayBuffer> {

@@ -1,8 +1,7 @@
 import type { Model } from '../../models/types.ts'
 import { RESULTS } from '../../plan/index.ts'
 import { EVALUATED_TOGETHER, evaluatedParts, learnedParts, partOf } from '../parts.ts'
-import type { Plans } from '../plans.ts'
-import { countOf, resultsOf } from '../plans.ts'
+import { countOf, type Plans, resultsOf } from '../plans.ts'
 import type { Batch, ModelRunner } from '../types.ts'
 import type { PlanInMemory } from './compiled.ts'
 import type { Heap } from './heap.ts'
@@ -14,6 +13,18 @@ import { SimdVector, simdVectors } from './vector.ts'
 export function simdRunner(model: Model, heap: Heap, plans: Plans<PlanInMemory>, helpers: () => readonly Helper[] = () => []): ModelRunner {
   const computer = new PartComputer(model, heap, plans)
   let lastLoss = Number.NaN
+
+  /** In evaluation, images do not affect each other, so any parts will do. */
+  async function test(purpose: 'evaluation' | 'logits', at: SimdVector, batch: Batch): Promise<Float32Array> {
+    const parts = evaluatedParts(countOf(model, batch))
+    const each = (purpose === 'logits' ? model.classes : RESULTS) * model.positions
+    const results = new Float32Array(each * countOf(model, batch))
+    const shared = shareOut(helpers(), purpose, model, { at, state: computer.state?.copy() ?? null }, batch, parts)
+    const compute = (part: Batch) => (purpose === 'logits' ? computer.logits(at, part, 'evaluation') : computer.evaluate(at, part))
+    for (const [i, part] of parts.entries())
+      results.set((await shared[i])?.results ?? (await compute(partOf(model, batch, part))), each * part.first)
+    return results
+  }
 
   return {
     model,
@@ -38,24 +49,12 @@ export function simdRunner(model: Model, heap: Heap, plans: Plans<PlanInMemory>,
 
     evaluationBatch: 32,
 
-    async evaluate(at, batch) {
-      // In evaluation, images do not affect each other, so any parts will do.
-      const parts = evaluatedParts(countOf(model, batch))
-      const results = new Float32Array(RESULTS * batch.labels.length)
-      const each = RESULTS * model.positions
-      const point = at as SimdVector
-      const shared = shareOut(helpers(), 'evaluation', model, { at: point, state: computer.state?.copy() ?? null }, batch, parts)
-      for (const [i, part] of parts.entries())
-        results.set((await shared[i])?.results ?? (await computer.evaluate(point, partOf(model, batch, part))), each * part.first)
-      return resultsOf(results)
-    },
+    evaluate: async (at, batch) => resultsOf(await test('evaluation', at as SimdVector, batch)),
 
-    async logits(at, batch, mode) {
-      const compiled = await plans.get(model, countOf(model, batch), 'logits', { mode })
-      computer.run(compiled, at as SimdVector, batch)
-      const { logits } = compiled.plan
-      return heap.floats(compiled.layout.of(logits), logits.size).slice()
-    },
+    logits: (at, batch, mode) =>
+      mode === 'evaluation' && helpers().length > 0
+        ? test('logits', at as SimdVector, batch)
+        : computer.logits(at as SimdVector, batch, mode),
 
     async prepare(batch) {
       const sizes = new Set(learnedParts(model, batch).map(({ count }) => count))
@@ -79,13 +78,13 @@ interface Learning {
 async function learn({ model, heap, computer, helpers }: Learning, at: SimdVector, batch: Batch, sum: SimdVector): Promise<Float32Array> {
   const count = countOf(model, batch)
   const parts = learnedParts(model, count)
+  if (parts.length === 1) return computer.learn(at, batch, sum.address, model.normalizes ? helpers : [])
   const each = RESULTS * model.positions
   const results = new Float32Array(each * count)
-  // A batch in one part changes the state by itself.
-  const before = parts.length > 1 ? (computer.state?.copy() ?? null) : null
+  const before = computer.state?.copy() ?? null
   const after = before?.slice()
   const shared = shareOut(helpers, 'gradient', model, { at, state: before }, batch, parts)
-  const next = parts.length > 1 ? new SimdVector(model.size, heap) : sum
+  const next = new SimdVector(model.size, heap)
   for (const [i, part] of parts.entries()) {
     const gradient = i === 0 ? sum : next
     const helped = await shared[i]
@@ -94,12 +93,12 @@ async function learn({ model, heap, computer, helpers }: Learning, at: SimdVecto
     if (helped?.gradient) gradient.write(helped.gradient)
     // Each gradient is the mean over its part's images, so it is weighted by their share.
     if (i > 0) sum.add(part.count / count, next)
-    else if (parts.length > 1) sum.scale(part.count / count)
+    else sum.scale(part.count / count)
     // So is the change of the state.
     const changed = helped ? helped.state : computer.state?.copy()
     if (before && after && changed) for (let k = 0; k < after.length; k++) after[k] += (part.count / count) * (changed[k] - before[k])
   }
   if (after) computer.state?.write(after)
-  if (next !== sum) next.dispose()
+  next.dispose()
   return results
 }

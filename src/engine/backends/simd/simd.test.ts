@@ -1,6 +1,7 @@
-import { describe, expect, it, vi } from 'vitest'
+import { sha256 } from '@noble/hashes/sha2.js'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
-import { buildModel, initialParameters } from '../../models/index.ts'
+import { buildModel, initialParameters, type ModelName } from '../../models/index.ts'
 import { batchOf as storedBatchOf } from '../../speed/index.ts'
 import { hasFusedMultiplyAdd } from '../choose.ts'
 import { contract } from '../contract/index.fixture.ts'
@@ -86,27 +87,64 @@ it('times every operation of a training step, and knows what its products comput
   expect((found?.gflops ?? 0) * (found?.msPerStep ?? 0) * 1e6).toBeCloseTo(2 * 2 * 256 * 9 * 32 * 64, 0)
 })
 
-it.each([
-  ['gpt-tiny', 20],
-  ['cnn-dropout', 40],
-] as const)('%s learns to the bit as alone when another thread helps', async (name, count) => {
+/** A runner with a batch, and helpers in this thread for it. */
+async function withHelpers(name: ModelName, count: number, helpers: number) {
   const backend = await openSimd({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })
   const model = buildModel(name, shapes10.manifest)
   const batch = await storedBatchOf(count, model)
-  const runner = backend.runner(model)
-  const [x, g] = [runner.space.zeros(), runner.space.zeros()]
-  x.write(initialParameters(model, 1))
-  const compute = async () => {
-    await runner.gradient(x, batch, g)
-    return { loss: await runner.loss(), gradient: await g.read(), evaluation: await runner.evaluate(x, batch) }
+  const ports = []
+  for (let i = 0; i < helpers; i++) {
+    const { port1, port2 } = new MessageChannel()
+    onTestFinished(() => port1.close())
+    await helpWithBatches(port2, 'simd')
+    ports.push(port1)
   }
+  async function compute(seed = 1) {
+    const runner = backend.runner(model)
+    onTestFinished(() => runner.dispose())
+    const [x, g] = [runner.space.zeros(), runner.space.zeros()]
+    x.write(initialParameters(model, seed))
+    await runner.gradient(x, batch, g)
+    const learned = {
+      loss: await runner.loss(),
+      gradient: sha256(new Uint8Array((await g.read()).buffer)),
+      state: await runner.state?.read(),
+    }
+    return { ...learned, evaluation: await runner.evaluate(x, batch), logits: await runner.logits(x, batch, 'evaluation') }
+  }
+  return { backend, ports, compute }
+}
+
+it.each([
+  ['gpt-tiny', 20, 1, 'parts'],
+  ['cnn-dropout', 40, 1, 'parts'],
+  ['fast-bn', 33, 1, 'layer'],
+  ['fast-bn', 33, 3, 'layer'],
+  ['resnet20-bn', 17, 2, 'layer'],
+] as const)('%s with %i images learns to the bit as alone when %i threads help', async (name, count, helpers, shared) => {
+  const { backend, ports, compute } = await withHelpers(name, count, helpers)
   const alone = await compute()
-  const { port1, port2 } = new MessageChannel()
-  await helpWithBatches(port2, 'simd')
-  const asked = vi.spyOn(port1, 'postMessage')
-  backend.shareBatches?.([port1])
+  const spies = ports.map((port) => vi.spyOn(port, 'postMessage'))
+  backend.shareBatches?.(ports)
   expect(await compute()).toEqual(alone)
-  expect(asked).toHaveBeenCalledTimes(2)
-  port1.close()
-  runner.dispose()
+  for (const spy of spies) expect(spy.mock.calls[0][0]).toHaveProperty(shared)
+  expect(spies[0].mock.calls.slice(-2).map(([{ parts }]) => parts.purpose)).toEqual(['evaluation', 'logits'])
+})
+
+it('keeps apart two workers whose layers are shared at the same time', async () => {
+  const { backend, ports, compute } = await withHelpers('fast-bn', 16, 1)
+  const alone = [await compute(1), await compute(2)]
+  backend.shareBatches?.(ports)
+  expect(await Promise.all([compute(1), compute(2)])).toEqual(alone)
+})
+
+it.each(['conv', 'conv-filter-gradient'])('learns as alone when a helper ends in the middle of a %s', async (op) => {
+  const { backend, ports, compute } = await withHelpers('fast-bn', 16, 1)
+  const alone = await compute()
+  const post = ports[0].postMessage.bind(ports[0])
+  const lost = vi.fn(() => queueMicrotask(() => backend.shareBatches?.([])))
+  vi.spyOn(ports[0], 'postMessage').mockImplementation((request) => (request.layer?.operation.op === op ? lost() : post(request)))
+  backend.shareBatches?.(ports)
+  expect(await compute()).toEqual(alone)
+  expect(lost).toHaveBeenCalled()
 })
