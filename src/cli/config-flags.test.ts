@@ -128,7 +128,10 @@ describe('flags', () => {
     ['--compressor topk', /^--compressor: got topk, but --algorithm d-sum sends without compression$/],
     ['--algorithm gmc --reset-compressor byte', /^--reset-compressor: got byte, but --algorithm gmc has no error reset$/],
     ['--optimizer adam', /^--optimizer: got adam, but --algorithm d-sum has a momentum or correction of its own, which is made for sgd$/],
-    ['--algorithm fedavg --optimizer adan', /^--optimizer: got "adan"; allowed: sgd, momentum, adam, adamw, muon\. Did you mean adam/],
+    [
+      '--algorithm fedavg --optimizer adan',
+      /^--optimizer: got "adan"; allowed: sgd, momentum, adam, adamw, muon, muon-sgd\. Did you mean adam/,
+    ],
     ['--algorithm fedavg --optimizer adam --optimizer-beta2 1', /^--optimizer-beta2: got 1; allowed: numbers, at least 0, below 1$/],
     ['--algorithm local --optimizer adam --beta 0.5', /^--beta: got 0.5, but --optimizer adam takes the place of the algorithm’s own/],
     ['--algorithm gmc --topology chian', /^--topology: got "chian"; .*Did you mean chain\?$/],

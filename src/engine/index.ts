@@ -1,5 +1,13 @@
 export * from './algorithms/index.ts'
-export { ADAM_BOX, decayOfGradients, decaysModel, MUON_BOX, type OptimizerConfig, optimizerSchema } from './algorithms/local-step.ts'
+export {
+  ADAM_BOX,
+  decayOfGradients,
+  decaysModel,
+  MUON_BOX,
+  MUON_SGD_BOX,
+  type OptimizerConfig,
+  optimizerSchema,
+} from './algorithms/local-step.ts'
 export { attackNames, DIVERGED, defenceNames, expectedFalse, isAttacker, sendingFactor, taughtImages, weakenedDefence } from './attacks.ts'
 export * from './backends/index.ts'
 export { byName, foldedName, joinNames, LONGEST_CLASS_NAME, MOST_CLASSES, MOST_TAUGHT, splitNames } from './class-names.ts'

@@ -49,4 +49,16 @@ export interface Entries {
 export interface VectorSpace {
   readonly size: number
   zeros(): Vector
+  /** Present if this backend computes them faster than JavaScript. The bits are the same. */
+  products?: Products
 }
+
+/**
+ * Returns [n, m]: the products of the n lines of a with the m lines of b, each added up in order. If the result is known to be symmetric, about half
+ * of it is copied.
+ */
+export type Products = (
+  a: Float64Array,
+  b: Float64Array,
+  sizes: { n: number; m: number; length: number; isSymmetric: boolean },
+) => Float64Array

@@ -1,4 +1,13 @@
-import { ADAM_BOX, type AlgorithmDefinition, algorithms, type Backend, describeRange, linesOf, MUON_BOX } from '../../engine/index.ts'
+import {
+  ADAM_BOX,
+  type AlgorithmDefinition,
+  algorithms,
+  type Backend,
+  describeRange,
+  linesOf,
+  MUON_BOX,
+  MUON_SGD_BOX,
+} from '../../engine/index.ts'
 import { type FieldSpec, fieldsOf } from '../../form/index.ts'
 import { computedBytes, measuredBytes, setting } from './bytes.ts'
 
@@ -86,15 +95,19 @@ No defence is linear: it moves the mean even of honest models, and the correctio
 | \`momentum\` | as in PyTorch's SGD: m = beta1 m + g, x = x - eta m |
 | \`adam\`, \`adamw\` | Kingma and Ba (2015), Loshchilov and Hutter (2019), with PyTorch's formulas, betas and epsilon |
 | \`muon\` | Jordan and others (2024): the weights of convolutions and dense layers, without the last layer's, as matrices; AdamW for the rest |
+| \`muon-sgd\` | as in Jordan's airbench, for [short runs](commands.md#the-fast-recipe) of networks that normalize: matrices keep their length and have no weight decay; the rest takes Nesterov's steps with beta1 |
 
 \`\`\`
 ${ADAM_BOX}
 
-Muon's matrices:
+Matrices with muon:
 ${MUON_BOX}
+
+Matrices with muon-sgd:
+${MUON_SGD_BOX}
 \`\`\`
 
-With \`adam\`, \`weightDecay\` is part of the gradients g; with the others, only of the first line. orthogonal(v) is v with all singular values near 1, by five Newton-Schulz steps; the factor before it (Liu and others 2025, arXiv 2502.16982) makes a step about as long as AdamW's. The processor computes it, and a graphics card waits for that in every step. b, m, v and t stay with their worker; a [client's](clients.md) momentum ends with its turn.
+With \`adamw\` and \`muon\`, \`weightDecay\` is only in the first line; otherwise it is part of the gradients g. orthogonal(v) is v with all singular values near 1, by five Newton-Schulz steps (\`muon-sgd\`: three); with \`muon\`, the factor before it (Liu and others 2025, arXiv 2502.16982) makes a step about as long as AdamW's. The processor computes it, and a graphics card waits for that in every step. b, m, v and t stay with their worker; a [client's](clients.md) momentum ends with its turn.
 
 ${sections.join('\n')}`
 }

@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { plainVectors } from '../backends/index.ts'
+import { openSimd } from '../backends/simd/backend.ts'
 import { randomStream } from '../random.ts'
 import { localStep, type OptimizerConfig, optimizerSchema } from './local-step.ts'
 import { Memory, type Remembered } from './memory.ts'
@@ -111,6 +112,22 @@ describe('Muon', () => {
     }
   })
 
+  it.each([
+    [1, 2],
+    [13, 7],
+    [7, 13],
+    [288, 37],
+  ])('has the same bits with the products of WebAssembly, for %i x %i', async (rows, columns) => {
+    const { products } = (await openSimd({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })).vectors(1)
+    const plain = Float32Array.from({ length: rows * columns }, () => random.uniform() - 0.5)
+    const fast = plain.slice()
+    const spy = vi.fn(products)
+    orthogonalize(plain, { offset: 0, rows, columns }, 1)
+    orthogonalize(fast, { offset: 0, rows, columns }, 1, { products: spy })
+    expect(spy).toHaveBeenCalled()
+    expect(fast).toEqual(plain)
+  })
+
   it('leaves a matrix of zeros alone', () => {
     const zeros = new Float32Array(8)
     orthogonalize(zeros, { offset: 0, rows: 2, columns: 4 }, 1)
@@ -130,8 +147,36 @@ describe('Muon', () => {
   })
 })
 
-/** What five steps of the iteration make of a singular value. */
-const limit = (value: number): number => [1, 2, 3, 4, 5].reduce((x) => 3.4445 * x - 4.775 * x ** 3 + 2.0315 * x ** 5, value)
+describe('Muon with SGD', () => {
+  const optimizer = optimizerSchema.parse({ id: 'muon-sgd', matrixBeta: 0.5, matrixRate: 2, beta1: 0.8 })
+  const matrices = [{ offset: 1, rows: 1, columns: 2 }]
+
+  it('turns a matrix of fixed length, and takes Nesterov’s steps for the rest', async () => {
+    const worker = createWorker(optimizer, 0, undefined, matrices)
+    let [x, m] = [start, [0, 0, 0]]
+    for (const g of gradients) {
+      m = m.map((old, k) => (k === 0 ? 0.8 : 0.5) * old + g[k])
+      const ahead = g.map((value, k) => value + (k === 0 ? 0.8 : 0.5) * m[k])
+      const [length, step] = [x, ahead].map(([, a, b]) => Math.hypot(a, b))
+      x = x.map((value, k) => (k === 0 ? value - 0.1 * ahead[0] : (Math.SQRT2 * value) / length - (0.2 * limit(1, 3) * ahead[k]) / step))
+      expect(await worker.step(g)).toEqual(x.map((value) => expect.closeTo(value, 5)))
+    }
+    const restored = createWorker(optimizer, 0, await worker.memory.save(), matrices)
+    expect(await restored.step(gradients[1])).toEqual(await worker.step(gradients[1]))
+  })
+
+  it('lets weight decay shrink only the rest', async () => {
+    const decayed = gradients[0].map((value, k) => value + 0.5 * start[k])
+    const found = await createWorker(optimizer, 0.5, undefined, matrices).step(decayed)
+    const without = await createWorker(optimizer, 0, undefined, matrices).step(gradients[0])
+    expect(found.slice(1)).toEqual(without.slice(1))
+    expect(found[0]).toBeCloseTo(without[0] - 0.1 * 1.8 * 0.5 * start[0], 6)
+  })
+})
+
+/** What the iteration makes of a singular value. */
+const limit = (value: number, steps = 5): number =>
+  steps === 0 ? value : limit(3.4445 * value - 4.775 * value ** 3 + 2.0315 * value ** 5, steps - 1)
 
 /** Singular values of a matrix [m, n] by Jacobi rotations of its columns, or of its rows if they are fewer. */
 function singularValues(matrix: Float32Array, m: number, n: number): number[] {

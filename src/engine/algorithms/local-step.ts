@@ -9,7 +9,7 @@ import type { Memory } from './memory.ts'
 import { type Equation, line } from './notation.ts'
 import { type Matrix, orthogonalize } from './orthogonal.ts'
 import type { AlgorithmParts, StepContext } from './types.ts'
-import { momentumStep } from './vector-algebra.ts'
+import { lengthOf, momentumStep } from './vector-algebra.ts'
 
 const adamFields = {
   beta1: z.number().min(0).lt(1).default(0.9).describe('How much of the old mean gradient is kept at each step'),
@@ -22,6 +22,8 @@ const adamFields = {
     .describe('Added to the root mean square, by which steps are divided: larger values adapt less'),
 }
 
+const matrixBeta = z.number().min(0).lt(1).describe('Momentum of weights that are matrices, whose steps Muon makes orthogonal')
+
 /** With less, which float32 takes for zero, a parameter without gradients would become 0 / 0. */
 const LEAST_EPSILON = 1e-30
 
@@ -30,16 +32,24 @@ export const optimizerSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('momentum'), beta1: adamFields.beta1 }),
   z.strictObject({ id: z.literal('adam'), ...adamFields }),
   z.strictObject({ id: z.literal('adamw'), ...adamFields }),
+  z.strictObject({ id: z.literal('muon'), matrixBeta: matrixBeta.default(0.95), ...adamFields }),
   z.strictObject({
-    id: z.literal('muon'),
-    matrixBeta: z.number().min(0).lt(1).default(0.95).describe('Momentum of weights that are matrices, whose steps Muon makes orthogonal'),
-    ...adamFields,
+    id: z.literal('muon-sgd'),
+    matrixBeta: matrixBeta.default(0.6),
+    matrixRate: z
+      .number()
+      .positive()
+      .max(100)
+      .default(0.2)
+      .describe('Learning rate of matrices, as a multiple of that of the other weights'),
+    beta1: adamFields.beta1,
   }),
 ])
 
 export type OptimizerConfig = z.output<typeof optimizerSchema>
-type AdamConfig = Exclude<OptimizerConfig, { id: 'sgd' | 'momentum' }>
+type AdamConfig = Exclude<OptimizerConfig, { id: 'sgd' | 'momentum' | 'muon-sgd' }>
 type MuonConfig = Extract<OptimizerConfig, { id: 'muon' }>
+type MuonSgdConfig = Extract<OptimizerConfig, { id: 'muon-sgd' }>
 
 /** whether weight decay shrinks the model itself, and is no part of the gradients */
 export const decaysModel = ({ id }: OptimizerConfig): boolean => id === 'adamw' || id === 'muon'
@@ -64,6 +74,7 @@ export function localStep(
 
   function stepOf(): Step {
     if (optimizer.id === 'muon') return muon(optimizer, matrices, weightDecay, memory)
+    if (optimizer.id === 'muon-sgd') return muonSgd(optimizer, matrices, weightDecay, memory)
     if (optimizer.id === 'momentum') return momentumSgd({ beta: optimizer.beta1 }, memory)
     if (optimizer.id !== 'sgd') return adam(optimizer, weightDecay, memory)
     return momentum ? momentumSgd(momentum, memory) : plainSgd
@@ -121,13 +132,40 @@ function muon(config: MuonConfig, matrices: readonly Matrix[], weightDecay: numb
     for (const matrix of matrices) {
       const { offset, rows, columns } = matrix
       steps.set(values.subarray(offset, offset + rows * columns), offset)
-      orthogonalize(steps, matrix, 0.2 * Math.sqrt(Math.max(rows, columns)))
+      orthogonalize(steps, matrix, 0.2 * Math.sqrt(Math.max(rows, columns)), { products: memory.space.products })
       // Without a gradient, Adam leaves them alone.
       g.scalePart(0, offset, rows * columns)
     }
     ahead.write(steps)
     others(x, g, eta)
     x.add(-eta, ahead)
+  }
+}
+
+/**
+ * Muon as in K. Jordan's airbench (2024) and `MUON_SGD_BOX`, for short runs of networks that normalize: matrices are kept at one length, so a step
+ * turns them by an angle that only the learning rate decides. Everything else takes Nesterov's steps.
+ */
+function muonSgd({ matrixBeta, matrixRate, beta1 }: MuonSgdConfig, matrices: readonly Matrix[], weightDecay: number, memory: Memory): Step {
+  const b = memory.vector('momentum of matrices')
+  const ahead = memory.scratch()
+  const others = momentumSgd({ beta: beta1, nesterov: true }, memory)
+  return async (x, g, eta) => {
+    // Weight decay is taken out of the gradient: made orthogonal, it would count as much as what there is to learn.
+    ahead.set(g).add(-weightDecay, x)
+    b.scale(matrixBeta).add(1, ahead)
+    const steps = await ahead.add(matrixBeta, b).read()
+    for (const { offset, rows, columns } of matrices) g.scalePart(0, offset, rows * columns)
+    others(x, g, eta)
+    const weights = await x.read()
+    for (const matrix of matrices) {
+      const { offset, rows, columns } = matrix
+      const end = offset + rows * columns
+      const factor = Math.sqrt(columns) / (lengthOf(weights.subarray(offset, end)) || 1)
+      orthogonalize(steps, matrix, eta * matrixRate, { iterations: 3, products: memory.space.products })
+      for (let k = offset; k < end; k++) weights[k] = factor * weights[k] - steps[k]
+    }
+    x.write(weights)
   }
 }
 
@@ -148,13 +186,24 @@ x = x - eta (m / (1 - beta1^t)) / (sqrt(v / (1 - beta2^t)) + epsilon)`
 export const MUON_BOX = `b = matrixBeta b + g
 x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(g + matrixBeta b)`
 
+export const MUON_SGD_BOX = `b = matrixBeta b + g
+x = sqrt(columns) x / |x| - eta matrixRate orthogonal(g + matrixBeta b)`
+
+const muonSgdLines = [
+  line`b_i \leftarrow \matrixBeta\, b_i + g_i - \weightDecay\, x_i`,
+  line`x_i \leftarrow \sqrt{\text{columns}}\, \frac{x_i}{\lVert x_i \rVert} - \learningRate\, \matrixRate\, \text{orthogonal}(g_i - \weightDecay\, x_i + \matrixBeta\, b_i) \quad (\text{matrices})`,
+  momentumLines[0],
+  line`x_i \leftarrow x_i - \learningRate\, (g_i + \firstBeta\, m_i) \quad (\text{other weights})`,
+]
+
 const matrixLines = [
   line`b_i \leftarrow \matrixBeta\, b_i + g_i`,
   line`x_i \leftarrow x_i - \learningRate\, \tfrac{1}{5} \sqrt{\max(\text{rows}, \text{columns})}\, \text{orthogonal}(g_i + \matrixBeta\, b_i) \quad (\text{matrices})`,
 ]
 
 /** The equations of a worker's own step with another optimizer than `sgd`. */
-export const optimizerLines = (optimizer: OptimizerConfig): Equation[] =>
-  optimizer.id === 'momentum'
-    ? momentumLines
-    : [...(decaysModel(optimizer) ? [decayLine] : []), ...(optimizer.id === 'muon' ? matrixLines : []), ...stepLines]
+export function optimizerLines(optimizer: OptimizerConfig): Equation[] {
+  if (optimizer.id === 'momentum') return momentumLines
+  if (optimizer.id === 'muon-sgd') return muonSgdLines
+  return [...(decaysModel(optimizer) ? [decayLine] : []), ...(optimizer.id === 'muon' ? matrixLines : []), ...stepLines]
+}

@@ -1,9 +1,12 @@
 /*
  * The nearest thing to an orthogonal matrix, as Muon needs it (Jordan 2024). With G = U S V' it is about U V': all directions of the gradient count
  * alike, however small they are. Keller Jordan's iteration X = a X + b (X X') X + c (X X')^2 X, begun with G / |G|, brings singular values to between 0.7 and
- * 1.2. It multiplies X by polynomials of X X', so it can be done with that small square matrix alone. Everything is computed here, in float64, so that
+ * 1.2. It multiplies X by polynomials of X X', so it can be done with that small square matrix alone. Everything is computed in float64, so that
  * every engine gets the same bits.
  */
+
+import type { Products } from '../vector.ts'
+import { lengthOf } from './vector-algebra.ts'
 
 /** A part of a flat vector that is a matrix, row by row. */
 export interface Matrix {
@@ -13,49 +16,56 @@ export interface Matrix {
 }
 
 const [A, B, C] = [3.4445, -4.775, 2.0315]
-const ITERATIONS = 5
 
 /** Replaces the matrix by `length` times its orthogonal form. A matrix of zeros stays as it is. */
-export function orthogonalize(vector: Float32Array, { offset, rows, columns }: Matrix, length: number): void {
+export function orthogonalize(
+  vector: Float32Array,
+  { offset, rows, columns }: Matrix,
+  length: number,
+  { iterations = 5, products = plainProducts }: { iterations?: number; products?: Products } = {},
+): void {
   const values = vector.subarray(offset, offset + rows * columns)
-  const norm = Math.sqrt(values.reduce((sum, value) => sum + value * value, 0))
+  const norm = lengthOf(values)
   if (norm === 0) return
-  // Lines of the matrix whose products are taken: its rows if they are fewer, otherwise its columns.
+  const ofRows = new Float64Array(values.length)
+  const ofColumns = new Float64Array(values.length)
+  for (let k = 0; k < values.length; k++) ofRows[k] = values[k] / norm
+  // Eight rows at a time, so that whole cache lines are written.
+  for (let first = 0; first < rows; first += 8)
+    for (let c = 0; c < columns; c++)
+      for (let r = first; r < Math.min(rows, first + 8); r++) ofColumns[c * rows + r] = ofRows[r * columns + c]
+  // The square matrix is that of the rows if they are fewer, otherwise that of the columns.
   const byRows = rows <= columns
-  const [n, long] = byRows ? [rows, columns] : [columns, rows]
-  const lines = new Float64Array(n * long)
-  for (let r = 0; r < rows; r++)
-    for (let c = 0; c < columns; c++) lines[byRows ? r * long + c : c * long + r] = values[r * columns + c] / norm
-  const factor = polynomial(products(lines, lines, n, long), n)
+  const [n, long, lines] = byRows ? [rows, columns, ofRows] : [columns, rows, ofColumns]
+  const times = (a: Float64Array, b: Float64Array, size = n) => products(a, b, { n, m: n, length: size, isSymmetric: true })
   // The factor is symmetric, so its rows are its columns.
-  const across = new Float64Array(n * long)
-  for (let i = 0; i < n; i++) for (let k = 0; k < long; k++) across[k * n + i] = lines[i * long + k]
-  const result = rectangle(factor, across, n, long, n)
-  for (let r = 0; r < rows; r++)
-    for (let c = 0; c < columns; c++) values[r * columns + c] = length * result[byRows ? r * long + c : c * long + r]
+  const factor = polynomial(times(lines, lines, long), n, iterations, times)
+  const sizes = { n: rows, m: columns, length: n, isSymmetric: false }
+  const result = byRows ? products(factor, ofColumns, sizes) : products(ofRows, factor, sizes)
+  for (let k = 0; k < values.length; k++) values[k] = length * result[k]
 }
 
 /** Returns P with P X = the result of all iterations, from X X' [n, n]. */
-function polynomial(gram: Float64Array, n: number): Float64Array {
+function polynomial(
+  gram: Float64Array,
+  n: number,
+  iterations: number,
+  times: (a: Float64Array, b: Float64Array) => Float64Array,
+): Float64Array {
   let square = gram
   let total: Float64Array | null = null
-  for (let i = 0; i < ITERATIONS; i++) {
-    const factor = products(square, square, n, n).map((value, k) => C * value + B * square[k])
+  for (let i = 0; i < iterations; i++) {
+    const factor = times(square, square)
+    for (let k = 0; k < n * n; k++) factor[k] = C * factor[k] + B * square[k]
     for (let k = 0; k < n; k++) factor[k * n + k] += A
-    total = total ? products(factor, total, n, n) : factor
+    total = total ? times(factor, total) : factor
     // All of these are polynomials of the same symmetric matrix, so they commute, and their products are symmetric.
-    if (i < ITERATIONS - 1) square = products(products(factor, square, n, n), factor, n, n)
+    if (i < iterations - 1) square = times(times(factor, square), factor)
   }
   return total as Float64Array
 }
 
-/** Returns the products of each two lines [n, length] of a and b, which must be symmetric [n, n]. */
-function products(a: Float64Array, b: Float64Array, n: number, length: number): Float64Array {
-  return rectangle(a, b, n, n, length, true)
-}
-
-/** Returns [n, m]: the products of the n lines of a with the m lines of b. */
-function rectangle(a: Float64Array, b: Float64Array, n: number, m: number, length: number, isSymmetric = false): Float64Array {
+const plainProducts: Products = (a, b, { n, m, length, isSymmetric }) => {
   const result = new Float64Array(n * m)
   // Blocks of 2 x 4 lines, so that each value that is loaded counts several times.
   for (let i = 0; i < n; i += 2) {

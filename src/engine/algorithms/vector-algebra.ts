@@ -13,3 +13,10 @@ export async function center(v: Vector, scratch: Vector, context: StepContext): 
   await context.average({ tracker: scratch })
   v.add(-1, scratch)
 }
+
+/** Euclidean length. A loop, because `reduce` would take several times as long. */
+export function lengthOf(values: Float32Array): number {
+  let squares = 0
+  for (let k = 0; k < values.length; k++) squares += values[k] * values[k]
+  return Math.sqrt(squares)
+}

@@ -32,7 +32,7 @@ describe('parseRunConfig', () => {
     [{ maxStaleRounds: 2, algorithm: { id: 'gt-dsum' } }, 'maxStaleRounds', /^got 2; allowed: 0 with GT-DSUM, which .* D-SUM, /],
     [{ maxStaleRounds: 2, topology: 'random-matching' }, 'maxStaleRounds', /^got 2; allowed: 0 on random-matching, where/],
     [{ optimizer: { id: 'adam' } }, 'optimizer.id', /^got "adam"; allowed: sgd with D-SUM, whose .* go with: .*FedAvg/],
-    [{ optimizer: { id: 'rmsprop' } }, 'optimizer.id', /^got "rmsprop"; allowed: sgd, momentum, adam, adamw, muon$/],
+    [{ optimizer: { id: 'rmsprop' } }, 'optimizer.id', /^got "rmsprop"; allowed: sgd, momentum, adam, adamw, muon, muon-sgd$/],
     [{ optimizer: { id: 'adam', epsilon: 0 }, algorithm: { id: 'fedavg' } }, 'optimizer.epsilon', /^got 0; .*>0/],
     [{ privacy: { id: 'mask' } }, 'privacy.id', /^got "mask"; allowed: none, masks, noise, masks-and-noise\. Did you mean/],
     [{ resetCompressor: { id: 'none' } }, 'resetCompressor.id', /^got "none"; allowed: matching, top-k, /],

@@ -89,7 +89,7 @@ export const training = {
     schema: optimizerSchema
       .prefault({ id: 'sgd' })
       .describe(
-        'How each worker gets from a gradient to its next model. sgd: with the momentum of the algorithm, if it has one. Others take its place: SGD with a momentum of its own; Adam or AdamW, whose steps hardly depend on the size of the gradients; or Muon, which also makes the steps of matrices orthogonal',
+        'How each worker gets from a gradient to its next model. sgd: with the momentum of the algorithm, if it has one. Others take its place: SGD with a momentum of its own; Adam or AdamW, whose steps hardly depend on the size of the gradients; or Muon, which also makes the steps of matrices orthogonal, with AdamW (muon) or with SGD (muon-sgd) for the other weights',
       ),
     group: 'Training',
     label: 'Local optimizer',
@@ -107,10 +107,10 @@ export const training = {
   },
   schedule: {
     schema: z
-      .enum(['constant', 'cosine', 'step', 'triangle'])
+      .enum(['constant', 'cosine', 'step', 'triangle', 'linear'])
       .default('constant')
       .describe(
-        'Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs',
+        'Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step',
       ),
     group: 'Training',
     label: 'Rate schedule',
@@ -157,7 +157,7 @@ export const training = {
     unit: 'times',
     whyIdle: (chosen) =>
       unlessImages(chosen) ??
-      (['sgd', 'momentum'].includes(chosen('optimizer.id'))
+      (['sgd', 'momentum', 'muon-sgd'].includes(chosen('optimizer.id'))
         ? null
         : `--optimizer ${chosen('optimizer.id')} gives every weight a rate of its own; allowed: 1`),
     idleValues: ['1'],

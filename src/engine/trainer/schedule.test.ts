@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { learningRateAt } from './schedule.ts'
 
 const base = { learningRate: 0.1, schedule: 'constant' as const, warmupEpochs: 0, warmupSteps: 0, steps: 800 }
-const at = (change: Partial<Omit<typeof base, 'schedule'>> & { schedule?: 'constant' | 'cosine' | 'step' }, step: number) =>
+const at = (change: Partial<Omit<typeof base, 'schedule'>> & { schedule?: 'constant' | 'cosine' | 'step' | 'linear' }, step: number) =>
   learningRateAt({ ...base, ...change }, step, 100)
 
 describe('learningRateAt', () => {
@@ -16,6 +16,12 @@ describe('learningRateAt', () => {
 
   it('drops to a tenth at half and again at three quarters', () => {
     expect([399, 400, 599, 600].map((step) => at({ schedule: 'step' }, step))).toEqual([0.1, 0.1 * 0.1, 0.1 * 0.1, 0.1 * 0.01])
+  })
+
+  it('falls in a line, with every step', () => {
+    expect([0, 1, 400, 799].map((step) => at({ schedule: 'linear' }, step))).toEqual(
+      [0.1, 0.099875, 0.05, 0.000125].map((rate) => expect.closeTo(rate, 12)),
+    )
   })
 
   it('warms up linearly, then leaves the schedule alone', () => {

@@ -5,7 +5,7 @@ const HIGHEST_AT = 0.23
 
 /**
  * Returns the learning rate of a gradient step (0-based). Schedules change per epoch, as in the papers. cosine: eta_m = eta/2 (1 + cos(m pi /
- * M)) in epoch m of M. step: x0.1 after half of the epochs, and again after three quarters. triangle changes with every step. Warm-up rises linearly with each step.
+ * M)) in epoch m of M. step: x0.1 after half of the epochs, and again after three quarters. triangle and linear change with every step. Warm-up rises linearly with each step.
  */
 export function learningRateAt(
   config: Pick<RunConfig, 'learningRate' | 'schedule' | 'warmupEpochs' | 'warmupSteps' | 'steps'>,
@@ -13,17 +13,17 @@ export function learningRateAt(
   batchesPerEpoch: number,
 ): number {
   const epochs = Math.ceil(config.steps / batchesPerEpoch)
-  const progress = Math.floor(step / batchesPerEpoch) / epochs
+  const isSmooth = config.schedule === 'triangle' || config.schedule === 'linear'
+  const progress = isSmooth ? step / config.steps : Math.floor(step / batchesPerEpoch) / epochs
   const warmup = Math.min(1, (step + 1) / Math.max(config.warmupSteps, config.warmupEpochs * batchesPerEpoch))
-  const factor = config.schedule === 'triangle' ? triangle(step / config.steps) : factorAt(config.schedule, progress)
-  return config.learningRate * warmup * factor
+  return config.learningRate * warmup * factorAt(config.schedule, progress)
 }
 
 /** Rises from 0.2 to 1 over the first 23 % of a run, and falls to 0.07, as in K. Jordan, arXiv 2404.00498. */
 const triangle = (progress: number): number =>
   progress < HIGHEST_AT ? 0.2 + (0.8 * progress) / HIGHEST_AT : 1 - (0.93 * (progress - HIGHEST_AT)) / (1 - HIGHEST_AT)
 
-function factorAt(schedule: Exclude<RunConfig['schedule'], 'triangle'>, progress: number): number {
+function factorAt(schedule: RunConfig['schedule'], progress: number): number {
   switch (schedule) {
     case 'constant':
       return 1
@@ -31,6 +31,10 @@ function factorAt(schedule: Exclude<RunConfig['schedule'], 'triangle'>, progress
       return (1 + cos(progress * Math.PI)) / 2
     case 'step':
       return progress < 0.5 ? 1 : progress < 0.75 ? 0.1 : 0.01
+    case 'triangle':
+      return triangle(progress)
+    case 'linear':
+      return 1 - progress
     default:
       schedule satisfies never
       throw new Error('unreachable')

@@ -1,13 +1,13 @@
 import { decayOfGradients } from '../algorithms/local-step.ts'
 import type { Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
+import { lengthOf } from '../algorithms/vector-algebra.ts'
 import type { Batch } from '../backends/types.ts'
 import type { VectorKind } from '../events.ts'
 import { scalarCount } from '../message.ts'
 import { participationAt, restsAt } from '../participation.ts'
 import { gradientNoiseOf, shareOfNoise } from '../privacy.ts'
 import type { Vector } from '../vector.ts'
-import type { RoundArray } from './communicator.ts'
-import { beginExchange, exchangeVectors, tradeCounted, weightedAverage, withNumbers } from './communicator.ts'
+import { beginExchange, exchangeVectors, type RoundArray, tradeCounted, weightedAverage, withNumbers } from './communicator.ts'
 import type { Losses } from './losses.ts'
 import { noisyGradient } from './noise.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
@@ -217,13 +217,6 @@ export class StepContexts {
     this.times.waitMs += waitMs - before.waitMs
     return result
   }
-}
-
-/** A loop, because `reduce` would take several times as long. */
-function lengthOf(values: Float32Array): number {
-  let squares = 0
-  for (let k = 0; k < values.length; k++) squares += values[k] * values[k]
-  return Math.sqrt(squares)
 }
 
 const valuesOf = (arrays: readonly RoundArray[], kind: VectorKind) => arrays.find((array) => array.kind === kind)?.values ?? null

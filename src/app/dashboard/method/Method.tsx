@@ -211,6 +211,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
     learningRate: rateOfRun ? methodTexts.rateNow(config.schedule) : methodTexts.rate(config.schedule),
     weightDecay: decaysModel(config.optimizer) ? methodTexts.decoupledDecay : methodTexts.weightDecay,
     matrixBeta: ofAdam.get('optimizer.matrixBeta') ?? '',
+    matrixRate: ofAdam.get('optimizer.matrixRate') ?? '',
     firstBeta: ofAdam.get('optimizer.beta1') ?? '',
     secondBeta: ofAdam.get('optimizer.beta2') ?? '',
     epsilon: ofAdam.get('optimizer.epsilon') ?? '',

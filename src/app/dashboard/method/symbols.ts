@@ -28,6 +28,7 @@ export const symbols: Readonly<Record<string, string>> = {
   firstServerLr: String.raw`\alpha`,
   squareBeta: String.raw`\beta_{\text{square}}`,
   matrixBeta: String.raw`\beta_{\text{matrix}}`,
+  matrixRate: String.raw`r_{\text{matrix}}`,
   firstBeta: String.raw`\beta_1`,
   secondBeta: String.raw`\beta_2`,
   epsilon: String.raw`\epsilon`,
@@ -87,7 +88,6 @@ export function symbolValues(config: RunConfig, rateNow: number | null): Record<
   if (optimizer.id === 'sgd') return values
   // The optimizer takes the place of the algorithm's own momentum.
   const { beta: _unused, ...rest } = values as Record<string, number>
-  if (optimizer.id === 'momentum') return { ...rest, firstBeta: optimizer.beta1 }
-  const ofMatrices: Record<string, number> = optimizer.id === 'muon' ? { matrixBeta: optimizer.matrixBeta } : {}
-  return { ...rest, ...ofMatrices, firstBeta: optimizer.beta1, secondBeta: optimizer.beta2, epsilon: optimizer.epsilon }
+  const { id: _id, beta1, beta2, ...ofOptimizer } = { beta2: undefined, ...optimizer }
+  return { ...rest, ...ofOptimizer, firstBeta: beta1, ...(beta2 !== undefined && { secondBeta: beta2 }) }
 }

@@ -1,5 +1,5 @@
 import { eachValue, type Message } from '../../message.ts'
-import type { Entries, Vector, VectorSpace } from '../../vector.ts'
+import type { Entries, Products, Vector, VectorSpace } from '../../vector.ts'
 import { sampleOf } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
 
@@ -115,5 +115,19 @@ export class SimdVector implements Vector {
 }
 
 export function simdVectors(size: number, heap: Heap): VectorSpace {
-  return { size, zeros: () => new SimdVector(size, heap) }
+  return { size, zeros: () => new SimdVector(size, heap), products: productsIn(heap) }
 }
+
+const productsIn =
+  (heap: Heap): Products =>
+  (a, b, { n, m, length, isSymmetric }) => {
+    const ofA = heap.allocate(2 * (a.length + b.length + n * m + heap.kernels.productsScratch(length)))
+    const ofB = ofA + 8 * a.length
+    const result = ofB + 8 * b.length
+    heap.doubles(ofA, a.length).set(a)
+    heap.doubles(ofB, b.length).set(b)
+    heap.kernels.products(ofA, ofB, result, n, m, length, Number(isSymmetric), result + 8 * n * m)
+    const found = heap.doubles(result, n * m).slice()
+    heap.release(ofA)
+    return found
+  }

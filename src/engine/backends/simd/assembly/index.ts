@@ -9,6 +9,7 @@ export { moveRunning, normApply, normGradient, normScratch, normStatistics, runn
 export { multiplyAdds } from './peak'
 export { add, dropout, gelu, relu, reluGradient } from './pointwise'
 export { maxPool, maxPoolGradient, meanPool, meanPoolGradient } from './pool'
+export { products, productsScratch } from './products'
 export { firstRow, firstRowGradient, patches, tokens, tokensGradient } from './tokens'
 export { addRatio, addScaled, addSquare, reaching, scale } from './vector'
 export { winogradConv, winogradConvScratch, winogradFilterGradient, winogradFilterScratch, winogradInputGradient } from './winograd'

@@ -1,0 +1,67 @@
+// Products of lines in float64, with the bits of plain JavaScript: each sum is added up in order, and nothing is fused. Lanes are lines of b.
+
+/** Returns the number of float64 values of scratch for `products`. */
+export function productsScratch(length: i32): i32 {
+  return 8 * length + 16
+}
+
+/** Computes c [n, m], the products of the n lines of a with the m lines of b. If c is known to be symmetric, about half of it is copied, from the same places as in orthogonal.ts. */
+export function products(a: usize, b: usize, c: usize, n: i32, m: i32, length: i32, isSymmetric: bool, scratch: usize): void {
+  const line = (<usize>length) << 3
+  const block = scratch + 8 * line
+  for (let j = 0; j < m; j += 8) {
+    for (let lane = 0; lane < 8; lane++) {
+      const from = b + <usize>min(j + lane, m - 1) * line
+      for (let k: usize = 0; k < line; k += 8) store<f64>(scratch + 8 * k + ((<usize>lane) << 3), load<f64>(from + k))
+    }
+    const rows = isSymmetric ? min(n, j + 8) : n
+    for (let i = 0; i < rows; i += 2) {
+      twoByEight(a + <usize>i * line, a + <usize>min(i + 1, n - 1) * line, scratch, length, block)
+      for (let row = i; row < min(i + 2, n); row++)
+        for (let column = j; column < min(j + 8, m); column++) {
+          const value = load<f64>(block + ((<usize>(8 * (row - i) + column - j)) << 3))
+          if (isSymmetric && column < (row & ~3)) continue
+          store<f64>(c + ((<usize>(row * m + column)) << 3), value)
+          if (isSymmetric) store<f64>(c + ((<usize>(column * m + row)) << 3), value)
+        }
+    }
+  }
+}
+
+function twoByEight(a0: usize, a1: usize, b: usize, length: i32, block: usize): void {
+  let c00 = f64x2.splat(0)
+  let c01 = c00
+  let c02 = c00
+  let c03 = c00
+  let c10 = c00
+  let c11 = c00
+  let c12 = c00
+  let c13 = c00
+  do {
+    const x0 = v128.load64_splat(a0)
+    const x1 = v128.load64_splat(a1)
+    let y = v128.load(b)
+    c00 = f64x2.add(c00, f64x2.mul(x0, y))
+    c10 = f64x2.add(c10, f64x2.mul(x1, y))
+    y = v128.load(b, 16)
+    c01 = f64x2.add(c01, f64x2.mul(x0, y))
+    c11 = f64x2.add(c11, f64x2.mul(x1, y))
+    y = v128.load(b, 32)
+    c02 = f64x2.add(c02, f64x2.mul(x0, y))
+    c12 = f64x2.add(c12, f64x2.mul(x1, y))
+    y = v128.load(b, 48)
+    c03 = f64x2.add(c03, f64x2.mul(x0, y))
+    c13 = f64x2.add(c13, f64x2.mul(x1, y))
+    a0 += 8
+    a1 += 8
+    b += 64
+  } while (--length)
+  v128.store(block, c00)
+  v128.store(block, c01, 16)
+  v128.store(block, c02, 32)
+  v128.store(block, c03, 48)
+  v128.store(block, c10, 64)
+  v128.store(block, c11, 80)
+  v128.store(block, c12, 96)
+  v128.store(block, c13, 112)
+}
