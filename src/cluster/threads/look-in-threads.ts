@@ -2,7 +2,7 @@
 
 import { type ImageShape, type Look, openPhotoNetwork } from '../../engine/index.ts'
 import { type LoadPhotoNetwork, lookHere, type OpenLooks } from '../photos/index.ts'
-import type { ThreadCommand, ThreadEvent } from './protocol.ts'
+import type { ThreadCommand, ThreadEvent, ThreadPort } from './protocol.ts'
 import type { StartThread } from './thread-link.ts'
 
 /** Each thread needs about 250 MB while it opens the network. */
@@ -45,7 +45,7 @@ function lookInThread(packed: Uint8Array, startThread: StartThread) {
 }
 
 /** The far side: from now on, answers each picture that comes through the port with its row. Rejects if that fails. */
-export function answerPictures(port: MessagePort, packed: Uint8Array): Promise<never> {
+export function answerPictures(port: ThreadPort, packed: Uint8Array): Promise<never> {
   const opening = openPhotoNetwork(packed)
   return new Promise((_, reject) => {
     opening.catch(reject)

@@ -7,14 +7,14 @@ import { helpWithBatches, LabError, type MetricEvent, type OpenDataset, openBack
 import type { OpenLooks } from '../photos/photo-rows.ts'
 import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation.ts'
 import { answerPictures } from './look-in-threads.ts'
-import type { ThreadCommand, ThreadEvent } from './protocol.ts'
+import type { ThreadCommand, ThreadEvent, ThreadPort } from './protocol.ts'
 
 /** Events are collected for this long, because their receiver shares the processor with the workers. */
 const BATCH_MS = 100
 
 type PrepareCommand = Extract<ThreadCommand, { type: 'prepare' }>
 
-export function serveThread(port: MessagePort, openDataset: OpenDataset, openLooks?: OpenLooks): void {
+export function serveThread(port: ThreadPort, openDataset: OpenDataset, openLooks?: OpenLooks): void {
   const server = new ThreadServer(port, openDataset, openLooks)
   port.onmessage = ({ data }: MessageEvent<ThreadCommand>) => server.take(data)
 }
@@ -28,7 +28,7 @@ class ThreadServer {
   private postedAtMs = performance.now()
 
   constructor(
-    private readonly port: MessagePort,
+    private readonly port: ThreadPort,
     private readonly openDataset: OpenDataset,
     private readonly openLooks?: OpenLooks,
   ) {}

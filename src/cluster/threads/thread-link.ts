@@ -6,11 +6,11 @@
 import { type Backend, type Insight, LabError, type MetricEvent } from '../../engine/index.ts'
 import type { TrainingFacts } from '../run-worker.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
-import type { ThreadCommand, ThreadEvent } from './protocol.ts'
+import type { ThreadCommand, ThreadEvent, ThreadPort } from './protocol.ts'
 
 /** A thread in which `serveThread` listens at the other end of the port. */
 export interface SimulationThread {
-  port: MessagePort
+  port: ThreadPort
   /** Ends the thread at once, whatever it is doing. */
   end(): void | Promise<void>
 }
@@ -134,7 +134,7 @@ function deferred<T>() {
 
 /** Starts threads that compute parts of the backend's batches, each from the moment when it is ready until `end`. The results stay the same. */
 export function startBatchHelpers({ choice, shareBatches }: Backend, count: number, startThread: StartThread): { end(): void } {
-  let ready: MessagePort[] = []
+  let ready: ThreadPort[] = []
   const end = () => {
     ready = []
     // The backend itself now computes the parts that they had been asked for.

@@ -1,4 +1,5 @@
-import type { Cores, StartThread } from '../../../cluster/index.ts'
+import { type Cores, type StartThread, serveThread, type ThreadPort } from '../../../cluster/index.ts'
+import { browserDatasets } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 
 const LOCK = 'tabswarm core'
@@ -40,26 +41,19 @@ function take(locks: LockManager, name: string): Promise<(() => void) | null> {
   })
 }
 
-/** The first and only message to a thread. Everything else goes through the port. */
-export interface PageThreadStart {
-  port: MessagePort
-  datasetsUrl: string
-}
-
-/** Starts threads in the browser. @param start starts a script that does what thread.ts does */
+/** Starts threads in the browser. @param start starts a script that calls `serveStarter` */
 export const threadsOf =
   (start: () => Worker) =>
   (datasetsUrl: string): StartThread =>
   (onBroken) => {
     const worker = start()
     worker.onerror = ({ message }) => onBroken(new Error(message || 'the script of a thread could not be loaded'))
-    const { port1, port2 } = new MessageChannel()
-    worker.postMessage({ port: port2, datasetsUrl } satisfies PageThreadStart, [port2])
-    return {
-      port: port1,
-      end() {
-        port1.close()
-        worker.terminate()
-      },
-    }
+    worker.postMessage(datasetsUrl)
+    // The worker itself is the port, because Chromium copies what a MessageChannel is asked to transfer.
+    return { port: worker, end: () => worker.terminate() }
   }
+
+/** Makes this thread serve the one that has started it with `threadsOf`. */
+export function serveStarter(): void {
+  self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) => serveThread(self as ThreadPort, browserDatasets(datasetsUrl))
+}

@@ -1,14 +1,13 @@
 /* The library's training worker. Its threads run the same script, because they can load no other. */
 
-import { serveThread, TrainingWorker, type WorkerCommand } from '../../../cluster/index.ts'
-import { browserDatasets, chooseBackend } from '../../../engine/index.ts'
+import { TrainingWorker, type WorkerCommand } from '../../../cluster/index.ts'
+import { chooseBackend } from '../../../engine/index.ts'
 import { browserName } from '../../lab/threads/browser-name.ts'
-import { fairShare, type PageThreadStart, takeCores, threadsOf } from '../../lab/threads/cores.ts'
+import { fairShare, serveStarter, takeCores, threadsOf } from '../../lab/threads/cores.ts'
 
 const THREAD = 'thread '
 
-if (self.name.startsWith(THREAD))
-  self.onmessage = ({ data: { port, datasetsUrl } }: MessageEvent<PageThreadStart>) => serveThread(port, browserDatasets(datasetsUrl))
+if (self.name.startsWith(THREAD)) serveStarter()
 else {
   const worker = new TrainingWorker((event, transfer = []) => self.postMessage(event, { transfer }), {
     name: browserName(navigator.userAgent),
