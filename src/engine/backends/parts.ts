@@ -47,10 +47,10 @@ export function learnedParts(model: Model, count: number): BatchPart[] {
   return Array.from({ length: parts }, (_, i) => ({ first: firstOf(i), count: firstOf(i + 1) - firstOf(i) }))
 }
 
-export function evaluatedParts(count: number): BatchPart[] {
-  return Array.from({ length: Math.ceil(count / EVALUATED_TOGETHER) }, (_, i) => {
-    const first = i * EVALUATED_TOGETHER
-    return { first, count: Math.min(EVALUATED_TOGETHER, count - first) }
+export function evaluatedParts(count: number, together = EVALUATED_TOGETHER): BatchPart[] {
+  return Array.from({ length: Math.ceil(count / together) }, (_, i) => {
+    const first = i * together
+    return { first, count: Math.min(together, count - first) }
   })
 }
 

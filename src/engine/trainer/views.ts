@@ -1,3 +1,4 @@
+import { concatBytes } from '@noble/hashes/utils.js'
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import type { EvaluationResult, ModelRunner } from '../backends/types.ts'
@@ -13,6 +14,9 @@ interface View {
   crop: readonly [down: number, right: number, flags: number]
   weight: number
 }
+
+/** Several views of a small batch are computed at once, because each call sends the whole model to the threads that help. */
+const MOST_VIEWED = 256
 
 const straight: View = { crop: [0, 0, 0], weight: 2 }
 const shifted: View[] = [
@@ -37,11 +41,21 @@ export async function evaluateViews(
   const views = viewsOf(count, canFlip)
   const weights = views.reduce((sum, { weight }) => sum + weight, 0)
   const all = new Float32Array(labels.length * classes)
-  for (const { crop, weight } of views) {
+  const together = Math.max(1, Math.floor(MOST_VIEWED / labels.length))
+  for (let first = 0; first < views.length; first += together) {
+    const some = views.slice(first, first + together)
     // A test image can be cropped itself, so the view comes on top.
-    const crops = images.crops.map((value, i) => (i % 3 === 2 ? value ^ crop[2] : value + crop[i % 3]))
-    const logits = await runner.logits(at, { images: { ...images, crops }, labels }, 'evaluation')
-    for (let i = 0; i < all.length; i++) all[i] += (weight * logits[i]) / weights
+    const crops = Int8Array.from(
+      some.flatMap(({ crop }) => Array.from(images.crops, (value, i) => (i % 3 === 2 ? value ^ crop[2] : value + crop[i % 3]))),
+    )
+    const repeated = (bytes: Uint8Array) => concatBytes(...some.map(() => bytes))
+    const logits = await runner.logits(
+      at,
+      { images: { ...images, bytes: repeated(images.bytes), crops }, labels: repeated(labels) },
+      'evaluation',
+    )
+    for (const [v, { weight }] of some.entries())
+      for (let i = 0; i < all.length; i++) all[i] += (weight * logits[v * all.length + i]) / weights
   }
   const result = { predictions: new Uint8Array(labels.length), probabilities: new Float32Array(labels.length), lossSum: 0 }
   for (const [i, label] of labels.entries()) {

@@ -9,6 +9,9 @@ import { type Helper, shareOut } from './helpers.ts'
 import { PartComputer } from './part-computer.ts'
 import { SimdVector, simdVectors } from './vector.ts'
 
+/** Number of images whose logits are computed at once. Filters are prepared anew for each part, which takes as long as several images. */
+const LOGITS_TOGETHER = 32
+
 /** Computes loss and gradient of a model in parts, on this thread and on its current helpers. */
 export function simdRunner(model: Model, heap: Heap, plans: Plans<PlanInMemory>, helpers: () => readonly Helper[] = () => []): ModelRunner {
   const computer = new PartComputer(model, heap, plans)
@@ -16,7 +19,7 @@ export function simdRunner(model: Model, heap: Heap, plans: Plans<PlanInMemory>,
 
   /** In evaluation, images do not affect each other, so any parts will do. */
   async function test(purpose: 'evaluation' | 'logits', at: SimdVector, batch: Batch): Promise<Float32Array> {
-    const parts = evaluatedParts(countOf(model, batch))
+    const parts = evaluatedParts(countOf(model, batch), purpose === 'logits' ? LOGITS_TOGETHER : EVALUATED_TOGETHER)
     const each = (purpose === 'logits' ? model.classes : RESULTS) * model.positions
     const results = new Float32Array(each * countOf(model, batch))
     const shared = shareOut(helpers(), purpose, model, { at, state: computer.state?.copy() ?? null }, batch, parts)
@@ -52,7 +55,7 @@ export function simdRunner(model: Model, heap: Heap, plans: Plans<PlanInMemory>,
     evaluate: async (at, batch) => resultsOf(await test('evaluation', at as SimdVector, batch)),
 
     logits: (at, batch, mode) =>
-      mode === 'evaluation' && helpers().length > 0
+      mode === 'evaluation' && countOf(model, batch) > LOGITS_TOGETHER
         ? test('logits', at as SimdVector, batch)
         : computer.logits(at as SimdVector, batch, mode),
 

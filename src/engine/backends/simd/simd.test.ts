@@ -128,7 +128,9 @@ it.each([
   backend.shareBatches?.(ports)
   expect(await compute()).toEqual(alone)
   for (const spy of spies) expect(spy.mock.calls[0][0]).toHaveProperty(shared)
-  expect(spies[0].mock.calls.slice(-2).map(([{ parts }]) => parts.purpose)).toEqual(['evaluation', 'logits'])
+  const purposes = spies[0].mock.calls.map(([{ parts }]) => parts?.purpose)
+  expect(purposes).toContain('evaluation')
+  expect(purposes.includes('logits')).toBe(count > 32)
 })
 
 it('keeps apart two workers whose layers are shared at the same time', async () => {
