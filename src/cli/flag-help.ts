@@ -1,5 +1,5 @@
 import { describeRange } from '../engine/index.ts'
-import { algorithmFields, type FieldSpec, isHyperparameter, scriptDefault, usageOf } from '../form/index.ts'
+import { algorithmFields, type FieldSpec, isHyperparameter, runFields, scriptDefault, usageOf } from '../form/index.ts'
 
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
 const MOST_NAMED = 8
@@ -17,9 +17,11 @@ export function helpOf(field: FieldSpec): string {
   return [field.help, rangeOf(field), whose].filter(Boolean).join('; ')
 }
 
-/** A flag's default, and those of algorithms that have another one: `0.5; in def-a 0.3` */
+/** A flag's default, and those of algorithms or optimizers that have another one: `0.5; in def-a 0.3` */
 export function defaultOf(field: FieldSpec): string {
-  const others = usersOf(field).filter(([, own]) => own.initial !== field.initial && !isOff(own, field))
+  const whole = runFields.find(({ path }) => path === field.path.replace(/\..*/, '.id'))
+  const users = whole?.kind === 'variant' ? having(field.path, whole.variants) : []
+  const others = users.filter(([, own]) => own.initial !== field.initial && !isOff(own, field))
   return [scriptDefault(field), ...others.map(([id, own]) => `in ${id} ${own.initial}`)].join('; ')
 }
 
@@ -37,9 +39,10 @@ export function hyperparameterHelp(id: string): [usage: string, help: string][] 
 const rangeOf = (field: FieldSpec) => (field.kind === 'number' ? describeRange(field) : '')
 
 /** The algorithms that have this hyperparameter, each with its own range and default. Empty for other fields. */
-function usersOf({ path }: FieldSpec): [id: string, own: FieldSpec][] {
-  if (!isHyperparameter({ path })) return []
-  return Object.entries(algorithmFields()).flatMap(([id, fields]) => {
+const usersOf = (field: FieldSpec) => (isHyperparameter(field) ? having(field.path, algorithmFields()) : [])
+
+function having(path: string, variants: Record<string, readonly FieldSpec[]>): [id: string, own: FieldSpec][] {
+  return Object.entries(variants).flatMap(([id, fields]) => {
     const own = fields.find((field) => field.path === path)
     return own ? [[id, own] as [string, FieldSpec]] : []
   })

@@ -11,8 +11,12 @@ import { type Matrix, orthogonalize } from './orthogonal.ts'
 import type { AlgorithmParts, StepContext } from './types.ts'
 import { lengthOf, momentumStep } from './vector-algebra.ts'
 
+const momentumField = (usual: number, help = 'How much of the old mean gradient is kept at each step') =>
+  z.number().min(0).lt(1).default(usual).describe(help)
+const matrixBetaField = (usual: number) => momentumField(usual, 'Momentum of weights that are matrices, whose steps Muon makes orthogonal')
+
 const adamFields = {
-  beta1: z.number().min(0).lt(1).default(0.9).describe('How much of the old mean gradient is kept at each step'),
+  beta1: momentumField(0.9),
   beta2: z.number().min(0).lt(1).default(0.999).describe('How much of the old mean square of the gradients is kept at each step'),
   epsilon: z
     .number()
@@ -22,8 +26,6 @@ const adamFields = {
     .describe('Added to the root mean square, by which steps are divided: larger values adapt less'),
 }
 
-const matrixBeta = z.number().min(0).lt(1).describe('Momentum of weights that are matrices, whose steps Muon makes orthogonal')
-
 /** With less, which float32 takes for zero, a parameter without gradients would become 0 / 0. */
 const LEAST_EPSILON = 1e-30
 
@@ -32,17 +34,17 @@ export const optimizerSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('momentum'), beta1: adamFields.beta1 }),
   z.strictObject({ id: z.literal('adam'), ...adamFields }),
   z.strictObject({ id: z.literal('adamw'), ...adamFields }),
-  z.strictObject({ id: z.literal('muon'), matrixBeta: matrixBeta.default(0.95), ...adamFields }),
+  z.strictObject({ id: z.literal('muon'), matrixBeta: matrixBetaField(0.95), ...adamFields }),
   z.strictObject({
     id: z.literal('muon-sgd'),
-    matrixBeta: matrixBeta.default(0.6),
+    matrixBeta: matrixBetaField(0.6),
     matrixRate: z
       .number()
       .positive()
       .max(100)
       .default(0.2)
       .describe('Learning rate of matrices, as a multiple of that of the other weights'),
-    beta1: adamFields.beta1,
+    beta1: momentumField(0.85),
   }),
 ])
 
