@@ -6,16 +6,13 @@
  * FOLDER has the binary files of CIFAR-10. PYTHON names the Python that has PyTorch, if it is not python3.
  */
 import { spawn } from 'node:child_process'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
-import { drawFigure, figureWidths, svgOf } from '../../src/export/index.ts'
 import { beginTable } from '../harness.mts'
-
-/** accuracy on all test images, as a fraction, after each epoch */
-type Curve = { seconds: number; accuracy: number }[]
+import { type Curve, curveIn, drawCurves } from './curves.mts'
 
 const inProject = (file: string) => fileURLToPath(new URL(`../../${file}`, import.meta.url))
 const FIGURE = 'docs/figures/fast-pytorch.svg'
@@ -26,7 +23,10 @@ const [lab, pytorch] = [await trainInLab(), await trainInPyTorch()]
 const cells = ({ seconds, accuracy }: Curve[number]) => [`${(100 * accuracy).toFixed(1)} %`, `${Math.round(seconds)} s`]
 const printRow = beginTable('epoch', 'the lab', '', 'PyTorch', '')
 for (const [i, point] of lab.entries()) printRow(i + 1, ...cells(point), ...cells(pytorch[i]))
-await writeFile(inProject(FIGURE), drawn())
+await writeFile(
+  inProject(FIGURE),
+  drawCurves('Accuracy on CIFAR-10 over time, in the lab and in PyTorch', { 'the lab': lab, PyTorch: pytorch }),
+)
 console.log(`\n${FIGURE} has the curves`)
 
 async function trainInLab(): Promise<Curve> {
@@ -35,12 +35,9 @@ async function trainInLab(): Promise<Curve> {
   const flags = `--recipe fast --dataset cifar10 ${size} --learning-rate 0.73 --beta 0.85 --s 1 --epochs ${epochs}`
   await run(process.execPath, inProject('scripts/lab.mjs'), 'simulate', ...flags.split(' '), '--out', out)
   const [name] = await readdir(out)
-  const events = (await readFile(path.join(out, name, 'metrics.jsonl'), 'utf8'))
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line))
+  const curve = await curveIn(path.join(out, name))
   await rm(out, { recursive: true })
-  return events.filter(({ type }) => type === 'evaluation')
+  return curve
 }
 
 async function trainInPyTorch(): Promise<Curve> {
@@ -58,18 +55,4 @@ async function run(program: string, ...words: string[]): Promise<string> {
   const [printed, code] = await Promise.all([text(child.stdout), ended])
   if (code !== 0) throw new Error(`${program} ${words[0]} ended with code ${code}`)
   return printed
-}
-
-function drawn(): string {
-  const along = (curve: Curve) => curve.map(({ seconds, accuracy }) => ({ x: seconds / 60, y: 100 * accuracy }))
-  const figure = {
-    title: 'Accuracy on CIFAR-10 over time, in the lab and in PyTorch',
-    x: { label: 'Minutes' },
-    y: { label: 'Accuracy on CIFAR-10 (%)' },
-    lines: [
-      { name: 'the lab', points: along(lab) },
-      { name: 'PyTorch', points: along(pytorch) },
-    ],
-  }
-  return svgOf(drawFigure(figure, figureWidths.page))
 }
