@@ -31,14 +31,12 @@ export function vit(name: string, forSmallData: boolean, { imageShape, classes }
     let h = dense(`${block}.attention.qkv`, g.layerNorm(`${block}.norm1`, x), 3 * WIDTH, null)
     const temperature = forSmallData ? `${block}.attention.temperature` : null
     h = g.attention(`${block}.attention.heads`, h, { heads: HEADS, temperature, mask: forSmallData ? 'self' : 'none' })
-    // Only the class token is read at the end, so nothing more is computed for the others.
-    if (i === BLOCKS - 1) [x, h] = [g.firstToken('class', x), g.firstToken('class.heads', h)]
     x = g.add(`${block}.attention`, x, dense(`${block}.attention.out`, h, WIDTH))
     h = dense(`${block}.mlp.dense1`, g.layerNorm(`${block}.norm2`, x), MLP_WIDTH)
     h = dense(`${block}.mlp.dense2`, g.gelu(`${block}.mlp.gelu`, h), WIDTH)
     x = g.add(block, x, h)
   }
-  x = g.layerNorm('norm', x)
+  x = g.layerNorm('norm', g.firstToken('class', x))
   dense('head', x, classes)
   return g.build(name)
 }

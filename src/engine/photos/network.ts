@@ -53,13 +53,12 @@ export function photoModel(): Model {
   let x = g.tokens('embedding', dense('patch', g.patches('patches', g.input, { size: PATCH, shift: 0 }), WIDTH))
   for (let i = 0; i < BLOCKS; i++) {
     const qkv = dense(`${i}.qkv`, g.layerNorm(`${i}.norm1`, x, EPSILON), 3 * WIDTH)
-    let heads = g.attention(`${i}.heads`, qkv, { heads: HEADS, temperature: null, mask: 'none' })
-    if (i === BLOCKS - 1) [x, heads] = [g.firstToken('class', x), g.firstToken('class.heads', heads)]
+    const heads = g.attention(`${i}.heads`, qkv, { heads: HEADS, temperature: null, mask: 'none' })
     x = g.add(`${i}.attention`, x, dense(`${i}.out`, heads, WIDTH))
     const wide = dense(`${i}.fc1`, g.layerNorm(`${i}.norm2`, x, EPSILON), 4 * WIDTH)
     x = g.add(`${i}.mlp`, x, dense(`${i}.fc2`, g.gelu(`${i}.gelu`, wide), WIDTH))
   }
-  g.layerNorm('norm', x, EPSILON)
+  g.layerNorm('norm', g.firstToken('class', x), EPSILON)
   built = g.build(photoNetwork.name)
   return built
 }

@@ -1,4 +1,5 @@
 import type { Mode, Model } from '../models/types.ts'
+import { withEarlyFirstToken } from './first-token.ts'
 import { fuse } from './fuse.ts'
 import { layOut, type PlanMemory } from './memory.ts'
 import type { Operation, Region } from './operations.ts'
@@ -35,14 +36,15 @@ export function compilePlan(
   mode: Mode = purpose.endsWith('gradient') ? 'training' : 'evaluation',
 ): NetworkPlan {
   const p = new PlanWriter(batch, purpose, mode)
+  const graph = withEarlyFirstToken(model)
   const values: Region[] = []
   const written: WrittenLayer[] = []
-  for (const { node, inputs, residual, relu, output } of fuse(model)) {
+  for (const { node, inputs, residual, relu, output } of fuse(graph)) {
     const layer = writeLayer(p, {
       layer: node.layer,
-      name: model.nodes[output].name,
+      name: graph.nodes[output].name,
       inputs: inputs.map((input) => values[input]),
-      inputShape: inputs.length > 0 ? model.nodes[inputs[0]].shape : [],
+      inputShape: inputs.length > 0 ? graph.nodes[inputs[0]].shape : [],
       shape: node.shape,
       residual: residual === null ? null : values[residual],
       relu,
@@ -52,7 +54,7 @@ export function compilePlan(
   }
 
   const images = values[0]
-  const logits = values[model.nodes.length - 1]
+  const logits = values[graph.nodes.length - 1]
   const results = purpose === 'logits' ? null : p.perImage('results', model.positions * RESULTS)
   if (results) {
     const dLogits = purpose.endsWith('gradient') ? p.region('d logits', logits.size) : null
