@@ -174,7 +174,7 @@ export async function isAnybodyIn(signalling: Signalling, room: string, secret: 
       })
       const deadline = setTimeout(() => settle(null), CLAIM_TIMEOUT_MS)
     })
-  // The signpost stands for all spellings of the name, but takes a second to appear.
+  // The signpost stands for all spellings of the name, but appears a moment after the front desk.
   return (await isTaken(roomKey(room, secret).frontDesk)) || isTaken(signpostOf(room, secret))
 }
 

@@ -160,6 +160,20 @@ describe('a name with other capitals', () => {
     expectTogether([second, third], second)
   })
 
+  it('leads to the same room if the first two tabs are slow to tick', async () => {
+    const first = [world.join({ room: 'class-7' })]
+    const slow = [vi.spyOn(first[0], 'tick').mockReturnValue()]
+    await run(200)
+    first.push(world.join({ room: 'class-7' }))
+    slow.push(vi.spyOn(first[1], 'tick').mockReturnValue())
+    await run(500)
+    const third = world.join({ room: 'Class-7' })
+    await run(2_000)
+    for (const spy of slow) spy.mockRestore()
+    await run(4_000)
+    expectTogether([...first, third], first[0])
+  })
+
   it('does not part tabs that write it alike, also if their release distinguishes letter case', async () => {
     // Such a tab takes only the ids of its own spelling.
     const page = world.network.page()

@@ -139,7 +139,10 @@ export class Room {
       claim: new HostClaim(frontDesk, storage),
       maxTabs,
       errors: this.errors,
-      onChange: () => this.changed(),
+      onChange: () => {
+        this.signpost.onChange()
+        this.changed()
+      },
       onLoss: (id, reason) => this.listeners.loss.forEach((listener) => listener(id, reason)),
       onMessage: (from, body) => this.listeners.message.forEach((listener) => listener(from, body)),
     })

@@ -34,11 +34,22 @@ export class Signpost {
     this.room = options.room
   }
 
+  private get isWanted(): boolean {
+    // A name without letters has one spelling.
+    return this.room.toLowerCase() !== this.room.toUpperCase() && this.options.isKeeper()
+  }
+
+  /**
+   * Must be called when this tab's place in the room has changed. A founder must not wait for its next tick: a later tab with another spelling could
+   * take the signpost meanwhile, and a room that has a second tab by then would never join it.
+   */
+  onChange(): void {
+    if (this.mayMove && !this.registration && this.isWanted) this.claim()
+  }
+
   /** Must be called every second. */
   tick(): void {
-    // A name without letters has one spelling.
-    if (this.room.toLowerCase() === this.room.toUpperCase()) return
-    if (!this.options.isKeeper()) return this.release()
+    if (!this.isWanted) return this.release()
     if (this.registration) this.registration.tick()
     else if (--this.waitS < 0) this.claim()
   }
