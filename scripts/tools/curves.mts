@@ -27,6 +27,6 @@ export function drawCurves(title: string, curves: Record<string, Curve>): string
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const [folder] = process.argv.slice(2)
   if (!folder) throw new Error('name the folder of a run')
-  const curve = (await curveIn(folder)).map((point) => ({ ...point, label: `${(100 * point.accuracy).toFixed(1)} %` }))
+  const curve = (await curveIn(folder)).map((point) => ({ ...point, label: (100 * point.accuracy).toFixed(1) }))
   process.stdout.write(drawCurves('Accuracy on CIFAR-10 over time', { 'one worker': curve }))
 }
