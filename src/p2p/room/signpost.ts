@@ -44,7 +44,7 @@ export class Signpost {
    * take the signpost meanwhile, and a room that has a second tab by then would never join it.
    */
   onChange(): void {
-    if (this.mayMove && !this.registration && this.isWanted) this.claim()
+    if (this.mayMove && !this.registration && this.isWanted && this.options.isAlone()) this.claim()
   }
 
   /** Must be called every second. */
