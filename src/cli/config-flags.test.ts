@@ -151,7 +151,7 @@ describe('flags', () => {
     expect(help).toMatch(/--evaluate-between-rounds .* \(default false\)/)
     expect(help).toMatch(/--momentum-changes <name> .*; in gt-dsum: each-step, each-round \(default each-round\)/)
     expect(help).toMatch(/--lambda <number> .*; 0 to 10; in gmc-plus, def-a \(default 0.5; in def-a 0.3\)/)
-    expect(help).toMatch(/--optimizer-matrix-beta <number> .*\(default 0.95; in muon-sgd 0.6\)/)
+    expect(help).toMatch(/--optimizer-matrix-beta <number> .*; muon-sgd takes 0.6 unless given \(default 0.95\)/)
     expect(help).toMatch(/--beta <number> .*; in most algorithms .*\(default 0.9\)/)
   })
 

@@ -14,14 +14,19 @@ export function helpOf(field: FieldSpec): string {
   const users = usersOf(field).map(([id, own]) => (isOff(own, field) ? `${id} (0 unless given)` : id))
   const whose =
     users.length > MOST_NAMED ? 'in most algorithms (lab algorithms ID says which)' : users.length > 0 ? `in ${users.join(', ')}` : ''
-  return [field.help, rangeOf(field), whose].filter(Boolean).join('; ')
+  return [field.help, rangeOf(field), whose, ...ownDefaults(field)].filter(Boolean).join('; ')
 }
 
-/** A flag's default, and those of algorithms or optimizers that have another one: `0.5; in def-a 0.3` */
+/** What optimizers with a default of their own take for a field. */
+function ownDefaults({ path, initial }: FieldSpec): string[] {
+  const optimizer = runFields.find((field) => field.path === 'optimizer.id')
+  const users = optimizer?.kind === 'variant' ? having(path, optimizer.variants) : []
+  return users.filter(([, own]) => own.initial !== initial).map(([id, own]) => `${id} takes ${own.initial} unless given`)
+}
+
+/** A flag's default, and those of algorithms that have another one: `0.5; in def-a 0.3` */
 export function defaultOf(field: FieldSpec): string {
-  const whole = runFields.find(({ path }) => path === field.path.replace(/\..*/, '.id'))
-  const users = whole?.kind === 'variant' ? having(field.path, whole.variants) : []
-  const others = users.filter(([, own]) => own.initial !== field.initial && !isOff(own, field))
+  const others = usersOf(field).filter(([, own]) => own.initial !== field.initial && !isOff(own, field))
   return [scriptDefault(field), ...others.map(([id, own]) => `in ${id} ${own.initial}`)].join('; ')
 }
 
