@@ -9,7 +9,7 @@ import { type Helper, shareOut } from './helpers.ts'
 import { PartComputer } from './part-computer.ts'
 import { SimdVector, simdVectors } from './vector.ts'
 
-/** Number of images whose logits are computed at once. Filters are prepared anew for each part, which takes as long as several images. */
+/** Number of images whose logits are computed at once. Filters are prepared again for each part, so smaller parts would waste time. */
 const LOGITS_TOGETHER = 32
 
 /** Computes loss and gradient of a model in parts, on this thread and on its current helpers. */

@@ -121,6 +121,8 @@ it.each([
   ['fast-bn', 33, 1, 'layer'],
   ['fast-bn', 33, 3, 'layer'],
   ['resnet20-bn', 17, 2, 'layer'],
+  // One part with too many images to share its layers: only the tests are shared.
+  ['fast-bn', 131, 1, 'parts'],
 ] as const)('%s with %i images learns to the bit as alone when %i threads help', async (name, count, helpers, shared) => {
   const { backend, ports, compute } = await withHelpers(name, count, helpers)
   const alone = await compute()
