@@ -9,6 +9,7 @@ import {
   openBackend,
   parseRunConfig,
   type RunConfigInput,
+  shapes10,
   type WorkerState,
 } from '../engine/index.ts'
 import { allSaved, createSimulation, simulate } from './simulation.ts'
@@ -87,6 +88,30 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
     expect(saved.map(({ steps }) => steps)).toEqual([2, 2])
     expect(await run(saved)).toEqual(whole)
   })
+})
+
+it.each<RunConfigInput>([
+  {},
+  { candidates: 12 },
+  { model: 'fast-bn', whitening: true, clientsPerRound: 2, localEpochs: 1, trainImages: 60 },
+])('learn the same from a file that is read while they learn as from memory: %j', async (input) => {
+  const from = async (isOnDisk: boolean) => {
+    const events: MetricEvent[] = []
+    let readLater = 0
+    const trainImages = (start: number, count: number) => {
+      if (events.some(({ type }) => type === 'step')) readLater += count
+      return shapes10.trainImages(start, count)
+    }
+    const dataset = { ...shapes10, isOnDisk, trainImages }
+    const config = parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, dataset: 'cifar10', workers: 2, ...input })
+    await simulate({ ...options, config, backend, openDataset: async () => dataset, onEvent: (event) => events.push(event) })
+    const medians = events.flatMap((event) => (event.type === 'evaluation' ? event.clientsMedian : []))
+    return { readLater, learned: { models: [...modelOf(events)], medians } }
+  }
+  const [file, memory] = [await from(true), await from(false)]
+  expect(memory.learned.models).toHaveLength(1)
+  expect(file.learned).toEqual(memory.learned)
+  expect([file.readLater > 0, memory.readLater]).toEqual([true, 0])
 })
 
 it('take one step together along the gradient of all images, if each has a single batch', async () => {

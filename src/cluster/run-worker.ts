@@ -206,7 +206,9 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     begin: config.whitening
       ? async (runner) => {
           // With clients, all workers take the same images of theirs.
-          const some = imagesAt(shard, uniformChoice(shard.labels, WHITENED_BY, config.seed, data.clients ? 0 : worker))
+          const some = data.clients
+            ? await data.clients.imagesAt(uniformChoice(data.clients.labels, WHITENED_BY, config.seed, 0))
+            : imagesAt(shard, uniformChoice(shard.labels, WHITENED_BY, config.seed, worker))
           const images = { bytes: some.images, crops: new Int8Array(some.labels.length * 3), table: data.table }
           start.state = await whitenTogether(runner, exchange, productsOf(images, data.imageShape))
         }

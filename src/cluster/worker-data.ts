@@ -4,6 +4,7 @@ import {
   byteTable,
   type ClientShards,
   classCountsOf,
+  clientsInMemory,
   type DataShape,
   type Dataset,
   hasClients,
@@ -11,18 +12,20 @@ import {
   isOwnData,
   LabError,
   type LabeledImages,
-  loadClients,
   loadEvaluationSet,
   loadShard,
   missingClass,
   type OpenDataset,
+  openClients,
   type Partition,
   partitionOf,
   type RunConfig,
+  SHARD_SAMPLE,
   shapes10,
   shifted,
   shownImagesOf,
   splitOwnPictures,
+  uniformChoice,
 } from '../engine/index.ts'
 import { crc32 } from '../p2p/index.ts'
 import type { RowsOf } from './photos/photo-rows.ts'
@@ -33,6 +36,7 @@ export interface WorkerData extends DataShape {
   table: Float32Array
   /** As in ImageFormat. */
   canFlip?: boolean
+  /** With clients, the images of all of them, or only some to show if they stay in their file. */
   shard: LabeledImages
   /** The images of all clients, if the run has any. */
   clients?: ClientShards
@@ -74,7 +78,7 @@ async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOpti
   const shard = await turned(data.shard, 0)
   const test = await turned(data.test, shard.labels.length)
   const format = imagesOf(config)
-  const clients = data.clients && { ...data.clients, ...shard }
+  const clients = data.clients && clientsInMemory(shard, data.clients.starts)
   return {
     ...data,
     imageShape: format.imageShape,
@@ -131,7 +135,7 @@ async function loadImages({ config, worker, openDataset, ownPictures, onProgress
   }
 }
 
-/** All workers have the images of all clients. */
+/** All workers can read the images of all clients. */
 async function clientData(
   config: RunConfig,
   worker: number,
@@ -139,19 +143,22 @@ async function clientData(
   onProgress?: (fraction: number) => void,
 ): Promise<WorkerData> {
   const partition = await partitionOf(dataset, config)
-  const clients = await loadClients(dataset, partition, onProgress)
-  const { imageShape, classes, canFlip } = dataset.manifest
+  const { imageShape, classes, canFlip, kind } = dataset.manifest
+  // The characters of all texts are counted, and the photo network looks at all pictures, before the first round.
+  const inMemory = !dataset.isOnDisk || kind === 'text' || config.startFrom === 'photos'
+  const clients = await openClients(dataset, partition, { inMemory, onProgress })
+  const { images, labels } = clients
   return {
     imageShape,
     classes,
     table: byteTable(dataset.manifest),
     canFlip,
-    shard: clients,
+    shard: images ? { images, labels } : await clients.imagesAt(uniformChoice(labels, SHARD_SAMPLE, config.seed, worker)),
     clients,
     shardSize: partition.shardSize,
     test: await loadEvaluationSet(dataset, config),
     testIsOwn: false,
-    counts: Array.from({ length: Math.max(config.workers, worker + 1) }, () => classCountsOf(clients.labels, classes)),
+    counts: Array.from({ length: Math.max(config.workers, worker + 1) }, () => classCountsOf(labels, classes)),
     checksum: checksumOfPieces(partition),
   }
 }

@@ -87,7 +87,7 @@ export class WorkerDevice {
       isCommon: hasClients(config),
       mostAlone: config.ownModelTests || undefined,
       // How well a model knows the images from which it has learned would reveal what noise hides.
-      clients: data.clients && !noiseOf(config) ? sampleOfClients(data.clients, config.seed) : undefined,
+      clients: data.clients && !noiseOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
       start,
       evaluated: from.evaluated,
     })

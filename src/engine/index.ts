@@ -82,7 +82,6 @@ export { Evaluator } from './trainer/evaluation.ts'
 export {
   balancedChoice,
   type Insight,
-  imagesAt,
   type JointPredictions,
   type LearningClients,
   learnedIn,

@@ -1,4 +1,5 @@
-import { open, readFile } from 'node:fs/promises'
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { type Dataset, LabError, parseManifest, preparedDataset, speeches } from '../../engine/index.ts'
 import { ownDatasetsFolder, shownCommand } from '../paths.ts'
@@ -15,27 +16,34 @@ export async function openFileDataset(root: string, name: string): Promise<Datas
     throw new LabError('dataset', `the data set "${name}" is not prepared; run: ${shownCommand} datasets ${name}`, { cause: error })
   })
   const manifest = parseManifest(json, place, name)
-  return preparedDataset(manifest, ({ name, bytes }, start, count) => readStretch(path.join(folder, name), start, count, bytes))
+  const dataset = preparedDataset(manifest, async ({ name, bytes }, start, count) =>
+    readStretch(path.join(folder, name), start, count, bytes),
+  )
+  return { ...dataset, isOnDisk: !manifest.blocks }
 }
 
-async function readStretch(file: string, start: number, count: number, expectedBytes: number): Promise<Uint8Array> {
-  const handle = await open(file).catch((error: unknown) => {
-    throw new LabError('dataset', `${file}: cannot be read; prepare the data set again.`, { cause: error })
-  })
+/** Blocks the thread. A client needs a short stretch of each class, and handing that over to Node's pool of threads takes longer than reading it. */
+function readStretch(file: string, start: number, count: number, expectedBytes: number): Uint8Array {
+  let handle: number
   try {
-    const { size } = await handle.stat()
+    handle = openSync(file, 'r')
+  } catch (cause) {
+    throw new LabError('dataset', `${file}: cannot be read; prepare the data set again.`, { cause })
+  }
+  try {
+    const { size } = fstatSync(handle)
     if (size !== expectedBytes)
       throw new LabError('dataset', `${file}: ${size} bytes, expected ${expectedBytes}; prepare the data set again.`)
     const bytes = new Uint8Array(count)
     for (let done = 0; done < count; ) {
-      const { bytesRead } = await handle.read(bytes, done, count - done, start + done)
+      const bytesRead = readSync(handle, bytes, done, count - done, start + done)
       if (bytesRead === 0)
         throw new LabError('dataset', `${file}: ends at byte ${start + done}, expected ${expectedBytes} bytes; prepare the data set again.`)
       done += bytesRead
     }
     return bytes
   } finally {
-    await handle.close()
+    closeSync(handle)
   }
 }
 

@@ -1,76 +1,74 @@
 /*
- * The images of a run's clients. Every worker has all of them, so that any worker can play any client. They lie client by client, and a client is a
+ * The images of a run's clients. Any worker can play any client, so each can read all of them. They are counted client by client, and a client is a
  * stretch of them.
  */
 
 import type { Batch } from '../backends/types.ts'
 import { randomStream, shuffle } from '../random.ts'
 import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
-import { type Dataset, imageBytes } from './dataset.ts'
+import type { Dataset } from './dataset.ts'
 import type { DrawVersion, Partition } from './partition.ts'
-import type { LabeledImages } from './shard.ts'
+import { placesIn, readScattered } from './scattered.ts'
+import { imagesAt, type LabeledImages, placesOfPieces } from './shard.ts'
 import { charactersIn } from './vocabulary.ts'
 
 /** The images of all clients: those of client c begin at starts[c] and end before starts[c + 1]. */
-export interface ClientShards extends LabeledImages {
+export interface ClientShards {
   starts: Uint32Array
+  labels: Uint8Array
+  /** all images; absent if they stay in their file */
+  images?: Uint8Array
+  imagesAt(positions: Iterable<number>): Promise<LabeledImages>
 }
 
-/** The last shards of each partition, because all workers in a thread need the same ones. */
-const loaded = new WeakMap<Partition, Promise<ClientShards>>()
+export const clientsInMemory = (all: LabeledImages, starts: Uint32Array): ClientShards => ({
+  ...all,
+  starts,
+  imagesAt: async (positions) => imagesAt(all, [...positions]),
+})
 
-/** Most images that are read at once, and most between two of a client's that are read too, because asking again would take longer. */
-const AT_ONCE = 5_000
+/** Where the images of all clients are in their file. */
+type Dealt = ReturnType<typeof placesOfPieces> & { starts: Uint32Array }
+
+/** The last shards of each partition, because all workers in a thread need the same ones. */
+const opened = new WeakMap<Partition, { inMemory: boolean; shards: Promise<ClientShards> }>()
+
+/** Most images between two wanted ones that are loaded too. */
 const GAP = 50
 
-/** Loads the images of all clients, in the order of the file. */
-export function loadClients(dataset: Dataset, partition: Partition, onProgress?: (fraction: number) => void): Promise<ClientShards> {
-  const shards = loaded.get(partition) ?? readClients(dataset, partition, onProgress)
-  loaded.set(partition, shards)
-  shards.catch(() => loaded.delete(partition))
+/** Loads the images of all clients if they are wanted `inMemory`. Otherwise, a client's images are read when it learns. */
+export function openClients(
+  dataset: Dataset,
+  partition: Partition,
+  { inMemory, onProgress }: { inMemory: boolean; onProgress?: (fraction: number) => void },
+): Promise<ClientShards> {
+  const known = opened.get(partition)
+  if (known?.inMemory === inMemory) return known.shards
+  const { pieces } = partition
+  const { places, labels } = placesOfPieces(dataset, pieces.flat())
+  const starts = new Uint32Array(pieces.length + 1)
+  for (const [client, own] of pieces.entries()) starts[client + 1] = own.reduce((sum, { count }) => sum + count, starts[client])
+  const shards = inMemory
+    ? readScattered(dataset, places, { read: dataset.trainImages, gap: GAP, onProgress }).then((images) =>
+        clientsInMemory({ images, labels }, starts),
+      )
+    : Promise.resolve(clientsInFile(dataset, { places, labels, starts }))
+  opened.set(partition, { inMemory, shards })
+  shards.catch(() => opened.delete(partition))
   return shards
 }
 
-async function readClients(dataset: Dataset, { pieces }: Partition, onProgress?: (fraction: number) => void): Promise<ClientShards> {
-  const classStart: number[] = []
-  dataset.manifest.trainClassCounts.reduce((start, count, label) => {
-    classStart[label] = start
-    return start + count
-  }, 0)
-  const starts = new Uint32Array(pieces.length + 1)
-  /** stretches of the file, and their place among the clients' images */
-  const stretches = pieces.flatMap((own, client) => {
-    let to = starts[client]
-    const found = own.map(({ class: label, start, count }) => {
-      to += count
-      return { from: classStart[label] + start, count, to: to - count, label }
-    })
-    starts[client + 1] = to
-    return found
-  })
-  const size = imageBytes(dataset.manifest.imageShape)
-  const images = new Uint8Array(starts[pieces.length] * size)
-  const labels = new Uint8Array(starts[pieces.length])
-  stretches.sort((a, b) => a.from - b.from)
-  for (let i = 0; i < stretches.length; ) {
-    const first = stretches[i].from
-    let end = i
-    let last = first
-    while (end < stretches.length && stretches[end].from <= last + GAP && stretches[end].from + stretches[end].count - first <= AT_ONCE) {
-      last = stretches[end].from + stretches[end].count
-      end++
-    }
-    // A single stretch can be longer than what is usually read at once.
-    if (end === i) last = first + stretches[end++].count
-    const bytes = await dataset.trainImages(first, last - first)
-    for (const { from, count, to, label } of stretches.slice(i, end)) {
-      images.set(bytes.subarray((from - first) * size, (from - first + count) * size), to * size)
-      labels.fill(label, to, to + count)
-    }
-    i = end
-    onProgress?.(end / stretches.length)
+function clientsInFile(dataset: Dataset, { places, labels, starts }: Dealt): ClientShards {
+  return {
+    starts,
+    labels,
+    async imagesAt(positions) {
+      const wanted = Uint32Array.from(positions)
+      const inFile = wanted.map((position) => places[position])
+      const images = await readScattered(dataset, inFile, { read: dataset.trainImages, gap: 0 })
+      return { images, labels: Uint8Array.from(wanted, (position) => labels[position]) }
+    },
   }
-  return { images, labels, starts }
 }
 
 /** The clients that take part in this round (0-based), ascending. All workers draw the same ones from the run's seed. */
@@ -121,7 +119,7 @@ export class ClientBatches implements Batches {
     const { clients, clientsPerRound, localEpochs, context } = options
     this.batchesPerEpoch = clients / (clientsPerRound * localEpochs)
     this.imagesPerStep = shards.labels.length / this.batchesPerEpoch
-    this.charactersPerLabel = context ? charactersIn(shards.images) / shards.images.length : 1
+    this.charactersPerLabel = context && shards.images ? charactersIn(shards.images) / shards.images.length : 1
   }
 
   /** The clients that learn in this round (0-based), ascending. Those without images have nothing to learn from. */
@@ -152,23 +150,21 @@ export class ClientBatches implements Batches {
   }
 
   /** Goes to the images of a client, and returns its number of batches. */
-  begin(client: number, round: number): number {
-    this.current = new BatchStream(this.shardOf(client), this.table, { ...this.options, worker: client, round })
+  async begin(client: number, round: number): Promise<number> {
+    this.current = new BatchStream(await this.shardOf(client), this.table, { ...this.options, worker: client, round })
     return this.options.localEpochs * this.current.batchesPerEpoch
   }
 
   /** A client's images as they are, in batches of this size. */
-  *unchanged(client: number, batchSize: number): Generator<Batch> {
-    const shard = this.shardOf(client)
+  async *unchanged(client: number, batchSize: number): AsyncGenerator<Batch> {
+    const shard = await this.shardOf(client)
     const stream = new BatchStream(shard, this.table, { ...this.options, augment: false, batchSize, worker: client, round: 0 })
     for (let i = 0; i < stream.batchesPerEpoch; i++) yield stream.take()
   }
 
-  private shardOf(client: number): LabeledImages {
-    const { images, labels, starts } = this.shards
-    const [first, end] = [starts[client], starts[client + 1]]
-    const size = images.length / labels.length
-    return { images: images.subarray(first * size, end * size), labels: labels.subarray(first, end) }
+  private shardOf(client: number): Promise<LabeledImages> {
+    const { starts } = this.shards
+    return this.shards.imagesAt(placesIn([{ start: starts[client], count: starts[client + 1] - starts[client] }]))
   }
 
   take(): Batch {
@@ -191,12 +187,11 @@ export interface ClientSample extends LabeledImages {
 const MOST_SAMPLED = 2_000
 
 /** Returns all images of some clients, chosen by chance. */
-export function sampleOfClients({ images, labels, starts }: ClientShards, seed: number): ClientSample {
+export async function sampleOfClients({ starts, imagesAt }: ClientShards, seed: number): Promise<ClientSample> {
   const order = shuffle(
     Array.from({ length: starts.length - 1 }, (_, client) => client),
     randomStream(seed, 'tested clients'),
   )
-  const size = images.length / labels.length
   const chosen: number[] = []
   const owners: number[] = []
   let clients = 0
@@ -209,9 +204,7 @@ export function sampleOfClients({ images, labels, starts }: ClientShards, seed: 
     }
     clients++
   }
-  const sample = new Uint8Array(chosen.length * size)
-  for (const [i, image] of chosen.entries()) sample.set(images.subarray(image * size, (image + 1) * size), i * size)
-  return { images: sample, labels: Uint8Array.from(chosen, (image) => labels[image]), owners: Uint16Array.from(owners) }
+  return { ...(await imagesAt(chosen)), owners: Uint16Array.from(owners) }
 }
 
 /**

@@ -107,6 +107,8 @@ export interface DatasetManifest extends ImageFormat {
  */
 export interface Dataset {
   readonly manifest: DatasetManifest
+  /** whether a few images can be read at any time, about as quickly as from memory */
+  readonly isOnDisk?: boolean
   /** original record number of each training image, ascending within each class */
   trainRecords(): Promise<Uint32Array>
   /** owner of each training image, from 0 to `manifest.owners` - 1; absent if nobody knows */

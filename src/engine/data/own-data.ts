@@ -3,12 +3,11 @@
 import { LabError } from '../errors.ts'
 import { randomStream, shuffle } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
-import { imagesAt } from '../trainer/insight.ts'
 import { imageBytes, recordsIn } from './dataset.ts'
 import { type ImagesChoice, shownImagesOf } from './images-of-run.ts'
 import { partitionByOwner } from './owners.ts'
 import { partition } from './partition.ts'
-import type { LabeledImages } from './shard.ts'
+import { imagesAt, type LabeledImages } from './shard.ts'
 
 /** The smallest number of pictures that a worker must bring. */
 export const FEWEST_PICTURES = 5

@@ -1,6 +1,5 @@
 import { LabError } from '../errors.ts'
 import { randomStream, shuffle } from '../random.ts'
-import { type Dataset, imageBytes } from './dataset.ts'
 import type { Partition } from './partition.ts'
 
 /** Stands for the owner of images that no worker may have. */
@@ -61,37 +60,4 @@ export function placesByOwner(owners: Uint32Array): Uint32Array {
     start += count
   }
   return owners.map((owner) => next[owner]++)
-}
-
-/** Most images that are read at once. */
-const LONGEST_STRETCH = 10_000
-
-/**
- * Reads a worker's images from the file that is sorted by owner. In the other one they are scattered, and would need a request each.
- * @param stretches where the images are in the file that is sorted by class
- * @param into gets them in that order
- */
-export async function readByOwner(
-  { trainOwners, trainImagesByOwner, manifest }: Dataset,
-  stretches: readonly { start: number; count: number }[],
-  into: Uint8Array,
-  onProgress?: (fraction: number) => void,
-): Promise<void> {
-  if (!trainOwners || !trainImagesByOwner) return
-  const size = imageBytes(manifest.imageShape)
-  const placeOf = placesByOwner(await trainOwners())
-  const places = new Uint32Array(into.length / size)
-  let filled = 0
-  for (const { start, count } of stretches) {
-    places.set(placeOf.subarray(start, start + count), filled)
-    filled += count
-  }
-  const order = Uint32Array.from(places.keys()).sort((a, b) => places[a] - places[b])
-  for (let from = 0, to = 0; from < order.length; from = to) {
-    const start = places[order[from]]
-    while (to < order.length && to - from < LONGEST_STRETCH && places[order[to]] === start + to - from) to++
-    const bytes = await trainImagesByOwner(start, to - from)
-    for (let i = from; i < to; i++) into.set(bytes.subarray((i - from) * size, (i - from + 1) * size), order[i] * size)
-    onProgress?.(to / order.length)
-  }
 }

@@ -2,8 +2,9 @@
 
 import { LabError } from '../errors.ts'
 import { type Dataset, imageBytes, recordsIn } from './dataset.ts'
-import { NOBODY, partitionByOwner, readByOwner } from './owners.ts'
+import { NOBODY, partitionByOwner, placesByOwner } from './owners.ts'
 import { type DrawVersion, type Partition, type PartitionName, partition } from './partition.ts'
+import { placesIn, readScattered } from './scattered.ts'
 import { datasetFormats, isFormatName } from './sets/index.ts'
 
 /** Images as bytes, [count, height, width, channels], with their labels. */
@@ -12,6 +13,21 @@ export interface LabeledImages {
   labels: Uint8Array
   /** what the photo network has made of own pictures, if it has seen them already */
   rows?: Uint8Array
+}
+
+/** Returns copies of the images at these positions. */
+export function imagesAt({ images, labels, rows }: LabeledImages, positions: number[]): LabeledImages {
+  const chosenFrom = (all: Uint8Array) => {
+    const bytes = all.length / labels.length
+    const chosen = new Uint8Array(positions.length * bytes)
+    for (const [i, position] of positions.entries()) chosen.set(all.subarray(position * bytes, (position + 1) * bytes), i * bytes)
+    return chosen
+  }
+  return {
+    images: chosenFrom(images),
+    labels: Uint8Array.from(positions, (position) => labels[position]),
+    ...(rows && { rows: chosenFrom(rows) }),
+  }
 }
 
 export interface PartitionChoice {
@@ -106,39 +122,35 @@ async function recordsBetween(dataset: Dataset, from: number, to: number): Promi
   })
 }
 
+/** Returns where the images of these pieces are in the file that is sorted by class, and their labels. */
+export function placesOfPieces({ manifest }: Dataset, pieces: Partition['pieces'][number]): { places: Uint32Array; labels: Uint8Array } {
+  const classStart = [0]
+  for (const count of manifest.trainClassCounts) classStart.push(classStart[classStart.length - 1] + count)
+  const places = placesIn(pieces.map(({ class: label, start, count }) => ({ start: classStart[label] + start, count })))
+  const labels = new Uint8Array(places.length)
+  let filled = 0
+  for (const { class: label, count } of pieces) {
+    labels.fill(label, filled, filled + count)
+    filled += count
+  }
+  return { places, labels }
+}
+
 /** Fetches one worker's shard: only its parts of the file sorted by class, or by owner. */
 export async function loadShard(
   dataset: Dataset,
-  { pieces, counts, isByOwner }: Partition,
+  { pieces, isByOwner }: Partition,
   rank: number,
   onProgress?: (fraction: number) => void,
 ): Promise<LabeledImages> {
-  const classStart: number[] = []
-  dataset.manifest.trainClassCounts.reduce((start, count, label) => {
-    classStart[label] = start
-    return start + count
-  }, 0)
-  const size = imageBytes(dataset.manifest.imageShape)
-  const count = counts[rank].reduce((a, b) => a + b, 0)
-  const images = new Uint8Array(count * size)
-  const labels = new Uint8Array(count)
-  let filled = 0
-  for (const piece of pieces[rank]) {
-    labels.fill(piece.class, filled, filled + piece.count)
-    filled += piece.count
-  }
-  const stretches = pieces[rank].map(({ class: label, start, count }) => ({ start: classStart[label] + start, count }))
-  if (isByOwner && dataset.trainImagesByOwner) {
-    await readByOwner(dataset, stretches, images, onProgress)
-    return { images, labels }
-  }
-  let read = 0
-  for (const { start, count } of stretches) {
-    images.set(await dataset.trainImages(start, count), read * size)
-    read += count
-    onProgress?.(read / labels.length)
-  }
-  return { images, labels }
+  const { places, labels } = placesOfPieces(dataset, pieces[rank])
+  const { trainOwners, trainImagesByOwner, trainImages } = dataset
+  if (!isByOwner || !trainOwners || !trainImagesByOwner)
+    return { labels, images: await readScattered(dataset, places, { read: trainImages, gap: 0, onProgress }) }
+  // In the file that is sorted by class, an owner's images would need a request each.
+  const placeOf = placesByOwner(await trainOwners())
+  const byOwner = places.map((place) => placeOf[place])
+  return { labels, images: await readScattered(dataset, byOwner, { read: trainImagesByOwner, gap: 0, onProgress }) }
 }
 
 /** Fetches up to `mostOf(class)` of the images that a worker has of each class, as `images[class]`. */

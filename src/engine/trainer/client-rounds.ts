@@ -124,7 +124,7 @@ export class ClientRounds {
           this.tally.countAtServer(scalars, scalars)
           throw new TurnOver()
         }
-        const count = batches.begin(turn.client, round)
+        const count = await batches.begin(turn.client, round)
         for (let i = 1; i <= count; i++) {
           await untilOver(algorithm.step({ ...context, step: i < count ? INSIDE : LAST, participation, gradient, average }))
           tell(before + i / count)
@@ -183,7 +183,7 @@ export class ClientRounds {
     for (const turn of turnsOf(asked, communicator, false)) {
       await yieldToMessages()
       let loss = 0
-      for (const batch of this.played.batches.unchanged(turn.client, runner.evaluationBatch))
+      for await (const batch of this.played.batches.unchanged(turn.client, runner.evaluationBatch))
         loss += (await runner.evaluate(algorithm.model, batch)).lossSum
       whole[asked.indexOf(turn)] = Math.round((loss / turn.images) * UNIT)
     }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { balancedChoice, imagesAt, uniformChoice } from './insight.ts'
+import { imagesAt } from '../data/shard.ts'
+import { balancedChoice, uniformChoice } from './insight.ts'
 
 const labels = Uint8Array.from({ length: 300 }, (_, i) => (i * i + 3 * i) % 7)
 const counts = (positions: number[]) => {

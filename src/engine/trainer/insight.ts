@@ -78,18 +78,3 @@ export function uniformChoice(labels: Uint8Array, count: number, seed: number, r
 }
 
 const byClass = (positions: number[], labels: Uint8Array) => positions.sort((a, b) => labels[a] - labels[b] || a - b)
-
-/** Returns copies of the images at these positions. */
-export function imagesAt({ images, labels, rows }: LabeledImages, positions: number[]): LabeledImages {
-  const chosenFrom = (all: Uint8Array) => {
-    const bytes = all.length / labels.length
-    const chosen = new Uint8Array(positions.length * bytes)
-    for (const [i, position] of positions.entries()) chosen.set(all.subarray(position * bytes, (position + 1) * bytes), i * bytes)
-    return chosen
-  }
-  return {
-    images: chosenFrom(images),
-    labels: Uint8Array.from(positions, (position) => labels[position]),
-    ...(rows && { rows: chosenFrom(rows) }),
-  }
-}
