@@ -9,7 +9,8 @@ const world = freshWorld()
 
 const STEPS = 14
 const COMPUTE_MS = 1_500
-const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1)
+/** With the last two, a pupil hears from the new host before it hears the teacher's goodbye. */
+const SEEDS = [...Array.from({ length: 20 }, (_, i) => i + 1), 46, 53]
 
 /** Gives a page a worker that follows its orders, and mixes a vector with its neighbors in each step. */
 function withWorker(page: Page): Page {

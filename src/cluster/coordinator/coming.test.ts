@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { config, facts, freshWorld, phases } from './coordinator-world.fixture.ts'
+import { backend, config, facts, freshWorld, phases } from './coordinator-world.fixture.ts'
+import { OwnWorker, type WorkerOrder } from './own-worker.ts'
+import { planOf, type RunStatus } from './plan.ts'
 
 const world = freshWorld()
 
@@ -148,6 +150,22 @@ describe('who holds up the run', () => {
     await world.settle()
     expect(a.state).toMatchObject({ phase: 'running', roster: { number: 3, members: [a.id, b.id, c.id] } })
   })
+})
+
+it('begins again, and asks for a new roster, in a tab that has lost the room so briefly that it is still in the roster', async () => {
+  const [a] = await world.running(2)
+  const status = planOf(a.room.getState()).run as RunStatus
+  const orders: WorkerOrder[] = []
+  const worker = new OwnWorker((order) => orders.push(order), a.id)
+  const ready = () => worker.take({ type: 'ready', run: status.run, browser: '', backend, ...facts }, true)
+  worker.follow({ ...status, phase: 'preparing' }, false)
+  ready()
+  worker.follow(status, false)
+  worker.follow(null, false)
+  worker.follow(status, false)
+  expect(orders).toMatchObject([{ type: 'prepare' }, { type: 'go' }, { type: 'stop' }, { type: 'prepare', worker: 0, joins: true }])
+  ready()
+  expect(worker.report?.renew).toEqual({ roster: 1, message: 'it had lost the room for a moment, and is back.' })
 })
 
 describe('a worker that takes the place of one that died', () => {

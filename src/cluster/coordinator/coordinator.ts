@@ -227,7 +227,7 @@ export class RunCoordinator implements Run {
 
   /** Called when this page's worker has died. Its replacement knows of no run. */
   onWorkerReplaced(): void {
-    this.report(() => this.worker.beginAgain())
+    this.report(() => this.worker.onReplaced())
   }
 
   /** Sends collected metrics and checks deadlines. Must be called up to 4 times per second, from a worker's timer or messages. */

@@ -26,8 +26,8 @@ const PAUSE_DOUBT_MS = 1_000
 export class OwnWorker {
   private status: RunStatus | null = null
   private went = false
-  /** True if the worker has replaced one that died, and is not in the roster yet. */
-  private isReplacement = false
+  /** Why the worker has begun again in the middle of a run, for which it needs a new roster; null if it has not. */
+  private beganAgain: string | null = null
   /** The orders that the worker has received so far. */
   private lastOrders = { until: null as number | null, roster: 0, saving: false }
   private untilSinceMs = 0
@@ -56,6 +56,7 @@ export class OwnWorker {
     if (this.status && (status?.run !== this.status.run || isOut || isOver)) this.stop()
     if (!status || !(isMember || joins)) return
     if (joins ? !this.status : status.run !== this.report?.run && status.phase === 'preparing') this.begin(status, busy, joins?.since)
+    else if (this.isStillAwaited(status)) this.beginAgain(status, busy, 'it had lost the room for a moment, and is back.')
     if (!this.status) return
     this.status = status
     if (!isMember || !this.report?.facts) return
@@ -76,13 +77,21 @@ export class OwnWorker {
     }
   }
 
+  /** A tab stops its worker when it loses the room. If it is back quickly, the host has kept it in the roster, and the others wait for it. */
+  private isStillAwaited(status: RunStatus): boolean {
+    const { report } = this
+    return !this.status && isActive(status) && report?.run === status.run && !report.failure && !report.finished
+  }
+
   /** Called when the worker has been replaced. The new one joins the run as the same worker, like a tab that comes back. */
-  beginAgain(): void {
-    const status = this.status
-    if (!status) return
+  onReplaced(): void {
+    if (this.status) this.beginAgain(this.status, false, 'its training worker broke down, and another one goes on.')
+  }
+
+  private beginAgain(status: RunStatus, busy: boolean, reason: string): void {
     const joins = status.coming.find(({ id }) => id === this.self)
-    this.begin(status, false, status.phase === 'preparing' ? undefined : (joins?.since ?? status.roster.number))
-    this.isReplacement = status.phase !== 'preparing' && !joins
+    this.begin(status, busy, status.phase === 'preparing' ? undefined : (joins?.since ?? status.roster.number))
+    this.beganAgain = status.phase !== 'preparing' && !joins ? reason : null
   }
 
   private begin(status: RunStatus, busy: boolean, joinsSince?: number): void {
@@ -107,7 +116,7 @@ export class OwnWorker {
     }
     this.status = status
     this.went = false
-    this.isReplacement = false
+    this.beganAgain = null
     this.facts = null
     this.last = { step: 0, evaluatedStep: 0, atMs: performance.now() }
     this.lastOrders = { until: null, roster: since, saving: false }
@@ -167,7 +176,7 @@ export class OwnWorker {
     if (!report || !status || !isActive(status)) return
     if (this.facts && !report.facts && linked) {
       this.say({ facts: this.facts })
-      if (this.isReplacement) this.renewRoster('its training worker broke down, and another one goes on.')
+      if (this.beganAgain) this.renewRoster(this.beganAgain)
     }
     const { until, config } = status
     const { step, evaluatedStep, atMs } = this.last

@@ -318,7 +318,8 @@ export class Membership {
         if (session === this.desk.asked || !isNewer(this.documentCopy, message.document)) this.follow(message.document, session.peer)
         break
       case 'changes': {
-        if (!follows) break
+        // A new host may have sent its document before this page had missed the old one. It sends it again when this page has joined.
+        if (!follows || session.peer !== this.documentCopy.host) break
         const document = withChanges(this.documentCopy, message.changes)
         if (document) this.follow(document, session.peer)
         else this.comeAnew('The host has said something that makes no sense. Joining again.')
