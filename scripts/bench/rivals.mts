@@ -4,7 +4,8 @@
  *     sh docs/compare/rivals/install.sh ../rivals
  *     npx tsx scripts/bench/rivals.mts ../rivals --out docs/results/rivals.csv     over half an hour
  *
- * `--turns 1 --cores 2 --tasks pfl --programs simd,fma,pytorch` measures less, and the lab's other engine too.
+ * `--turns 1 --cores 2 --tasks pfl --programs simd,fma,pytorch` measures less, and the lab's other engine too. The program `narrow` is `simd`
+ * without wide vectors, as in a tab.
  */
 
 import { execFile, spawn } from 'node:child_process'
@@ -59,14 +60,20 @@ const tasks: Record<string, RunConfigInput> = {
 }
 /** If Ray fails to start, Flower waits forever. */
 const LONGEST_RUN_MS = 600_000
-const engines = ['simd', 'fma']
+const engines = ['simd', 'narrow', 'fma']
 const rivals = ['pytorch', 'blazefl', 'pfl', 'flower']
 const ENVIRONMENT = { FLWR_TELEMETRY_ENABLED: '0', FLWR_DISABLE_UPDATE_CHECK: '1', RAY_USAGE_STATS_ENABLED: '0', GLOO_SOCKET_IFNAME: 'lo' }
 
 /** `ends`: the second, on any clock, at which each round ended */
 type Outcome = { ends: number[]; accuracy: number; megabytes: number }
 
-const [flags, [installed]] = readFlags({ turns: 3, cores: '1,2', tasks: 'pfl,niid', programs: ['simd', ...rivals].join(), out: '' })
+const [flags, [installed]] = readFlags({
+  turns: 3,
+  cores: '1,2',
+  tasks: 'pfl,niid',
+  programs: ['simd', 'narrow', ...rivals].join(),
+  out: '',
+})
 if (!installed) throw new Error('name the folder that docs/compare/rivals/install.sh has made')
 const chosenTasks = chosen('tasks', Object.keys(tasks))
 const chosenPrograms = chosen('programs', [...engines, ...rivals])
@@ -106,8 +113,14 @@ function chosen(flag: 'tasks' | 'programs', allowed: string[]): string[] {
 
 async function inLab(engine: string, folder: string, cores: number): Promise<Outcome> {
   const out = await mkdtemp(path.join(folder, 'results-'))
-  const settings = ['--config', path.join(folder, 'config.json'), '--backend', engine, '--workers', `${cores}`, '--threads', `${cores}`]
-  const { printed, megabytes } = await run([process.execPath, labScript, 'simulate', ...settings, '--out', out, '--json'], folder, cores)
+  const [backend, env] = engine === 'narrow' ? ['simd', { TABSWARM_WIDE_VECTORS: '0' }] : [engine, {}]
+  const settings = ['--config', path.join(folder, 'config.json'), '--backend', backend, '--workers', `${cores}`, '--threads', `${cores}`]
+  const { printed, megabytes } = await run(
+    [process.execPath, labScript, 'simulate', ...settings, '--out', out, '--json'],
+    folder,
+    cores,
+    env,
+  )
   const [name] = await readdir(out)
   const events = (await readFile(path.join(out, name, 'metrics.jsonl'), 'utf8'))
     .trim()
@@ -130,8 +143,8 @@ function lastObject(printed: string) {
 }
 
 /** Runs a program on the first cores. Returns what it printed, and the most memory that all its processes had together. */
-async function run(words: string[], folder: string, cores: number): Promise<{ printed: string; megabytes: number }> {
-  const env = { ...process.env, ...ENVIRONMENT, TASK: folder, CORES: `${cores}`, PYTHONDONTWRITEBYTECODE: '1' }
+async function run(words: string[], folder: string, cores: number, ownEnv = {}): Promise<{ printed: string; megabytes: number }> {
+  const env = { ...process.env, ...ENVIRONMENT, ...ownEnv, TASK: folder, CORES: `${cores}`, PYTHONDONTWRITEBYTECODE: '1' }
   const child = spawn('taskset', ['--cpu-list', `0-${cores - 1}`, ...words], {
     env,
     timeout: LONGEST_RUN_MS,

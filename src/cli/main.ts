@@ -4,6 +4,7 @@ import { shortLines } from './help-style.ts'
 import { Interrupted } from './interrupt.ts'
 import { commandName, isPackage, projectFolder, shellWord, userFolder } from './paths.ts'
 import { labProgram, refuseCopiedSigns } from './program.ts'
+import { widenVectors } from './wide-vectors.ts'
 
 /** The exit code that shells report for a process killed by SIGPIPE: 128 + 13. */
 const CLOSED_PIPE = 141
@@ -19,6 +20,7 @@ for (const stream of [process.stdout, process.stderr])
 process.chdir(userFolder)
 
 try {
+  widenVectors()
   refuseCopiedSigns(process.argv.slice(2))
   await labProgram().parseAsync()
 } catch (error) {

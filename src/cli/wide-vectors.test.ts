@@ -1,0 +1,36 @@
+import { execFile } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { promisify } from 'node:util'
+import { expect, it, onTestFinished } from 'vitest'
+import { labScript } from './paths.ts'
+import { hasWideVectors } from './wide-vectors.ts'
+
+const machine = { arch: 'x64', version: 'v24.11.0', env: {} } as const
+
+it('is used on x86 with a tested Node, unless it is turned off', () => {
+  expect(hasWideVectors(machine)).toBe(true)
+  for (const other of [
+    { arch: 'arm64' as const },
+    { version: 'v20.19.0' },
+    { version: 'v240.0.0' },
+    { env: { TABSWARM_WIDE_VECTORS: '0' } },
+  ])
+    expect(hasWideVectors({ ...machine, ...other })).toBe(false)
+  expect(() => hasWideVectors({ ...machine, env: { TABSWARM_WIDE_VECTORS: 'off' } })).toThrow('got "off"; allowed: 0, 1')
+})
+
+it.runIf(hasWideVectors(process)).each(['resnet20-gn', 'vit', 'cnn-niid'])('changes no bit of %s', async (model) => {
+  const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
+  onTestFinished(() => rm(out, { recursive: true }))
+  const flags = `--model ${model} --backend simd --workers 2 --steps 6 --batch-size 9 --train-images 100 --test-images 10 --json`
+  const trained = async (TABSWARM_WIDE_VECTORS: string) => {
+    const env = { ...process.env, TABSWARM_WIDE_VECTORS }
+    const { stdout } = await promisify(execFile)(process.execPath, [labScript, 'simulate', ...flags.split(' '), '--out', out], { env })
+    return JSON.parse(stdout).parametersSha256
+  }
+  const narrow = await trained('0')
+  expect(narrow).toMatch(/^[0-9a-f]{64}$/)
+  expect(await trained('1')).toBe(narrow)
+})
