@@ -6,6 +6,7 @@ import type { SweepSummary } from '../../cluster/index.ts'
 import { projectFolder } from '../paths.ts'
 import { planOfSweep, readSweep, runSweep } from '../sweep/index.ts'
 import { chosenPlan, keepSummary, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
+import { pflCifar10 } from './claims/phones.ts'
 import { ump } from './claims/ump.ts'
 
 let folder: string
@@ -62,10 +63,17 @@ it('a sweep does not compute again what is known', async () => {
   expect(await readdir(path.join(out, 'runs'))).toEqual([])
 })
 
-it('rows that are not asked for keep their runs, also with more seeds than the command allows', async () => {
+it('all rows keep their runs, also with more seeds than the command allows', async () => {
   const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'ump-night')
-  const { rows } = chosenPlan(ump, 'night', { seeds: new Seeds(3, 3), only: parseOnly('algorithm=qg-dsum'), known })
+  const { rows } = chosenPlan(ump, 'night', { seeds: new Seeds(1, 1), only: parseOnly('algorithm=qg-dsum'), known })
   const counts = rows.map(({ choices }) => choices[0].runs.length)
   expect(Math.max(...counts)).toBe(5)
   expect(counts.reduce((sum, count) => sum + count)).toBe(known.filter(({ purpose }) => purpose === 'result').length)
+})
+
+it('a run counts for its own row alone, not for one with fewer settings', async () => {
+  const [run] = await readKnownRuns(path.join(projectFolder, 'docs/results'), 'pfl-cifar10-full')
+  const known = [{ ...run, settings: { partition: 'dirichlet', clipClients: 10, seed: 1 } }]
+  const { rows } = chosenPlan(pflCifar10, 'full', { seeds: new Seeds(1, 1), only: parseOnly('partition=iid'), known })
+  expect(rows.map(({ settings }) => settings)).toEqual([{ partition: 'iid' }, { partition: 'dirichlet', clipClients: 10 }])
 })

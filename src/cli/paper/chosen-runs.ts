@@ -61,13 +61,18 @@ export class Seeds {
   }
 }
 
-/** The runs that a command asks for. Rows that it does not name keep all runs that they have, also those of more seeds. */
+/** The runs that a command asks for, and all that are known, so that a command with few seeds loses none of an earlier one. */
 export function chosenPlan(claim: Claim, scale: Scale, { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] }) {
   const results = known.filter(({ purpose }) => purpose === 'result')
   const lastSeed = Math.max(seeds.most, ...results.map(({ settings }) => Number(settings.seed)))
-  return planOfClaim(claim, scale, lastSeed, (settings) =>
-    isWanted(settings, only) ? seeds.of(settings) : results.filter((run) => isRow(run.settings, settings)).length,
-  )
+  // One row can have all settings of another, and more. A run belongs to the longest that it fits.
+  const rows = planOfClaim(claim, scale, 1).rows.map(({ settings }) => settings)
+  rows.sort((a, b) => Object.keys(b).length - Object.keys(a).length)
+  const rowsOfResults = results.map((run) => JSON.stringify(rows.find((row) => isRow(run.settings, row))))
+  return planOfClaim(claim, scale, lastSeed, (settings) => {
+    const row = JSON.stringify(settings)
+    return Math.max(isWanted(settings, only) ? seeds.of(settings) : 0, rowsOfResults.filter((other) => other === row).length)
+  })
 }
 
 const fileOf = (folder: string, sweep: string) => path.join(folder, `${sweep}.json`)
