@@ -1,8 +1,8 @@
 /* The photo network on several processor cores. Each thread has a copy of it, and looks at one picture at a time. */
 
-import { type ImageShape, type Look, openPhotoNetwork } from '../../engine/index.ts'
+import { type ImageShape, type Look, openPhotoNetwork, type ThreadPort } from '../../engine/index.ts'
 import { type LoadPhotoNetwork, lookHere, type OpenLooks } from '../photos/index.ts'
-import type { ThreadCommand, ThreadEvent, ThreadPort } from './protocol.ts'
+import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 import type { StartThread } from './thread-link.ts'
 
 /** Each thread needs about 250 MB while it opens the network. */

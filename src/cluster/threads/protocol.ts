@@ -48,9 +48,3 @@ export type ThreadEvent =
   | { type: 'ended'; finished: boolean; simulatedTime: SimulatedTime | undefined }
   /** `kind` is that of a LabError, or null for a bug of the lab. */
   | { type: 'failed'; kind: LabError['kind'] | null; message: string; stack: string | undefined }
-
-/** One end of the way to another thread: a MessagePort, a Worker, or the inside of one. */
-export interface ThreadPort {
-  postMessage(message: unknown, transfer?: Transferable[]): void
-  onmessage: ((event: MessageEvent) => void) | null
-}

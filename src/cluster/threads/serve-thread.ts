@@ -3,11 +3,11 @@
  * workers, or parts of a worker's batches. Each thread has a backend of its own.
  */
 
-import { helpWithBatches, LabError, type MetricEvent, type OpenDataset, openBackend } from '../../engine/index.ts'
+import { helpWithBatches, LabError, type MetricEvent, type OpenDataset, openBackend, type ThreadPort } from '../../engine/index.ts'
 import type { OpenLooks } from '../photos/photo-rows.ts'
 import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation.ts'
 import { answerPictures } from './look-in-threads.ts'
-import type { ThreadCommand, ThreadEvent, ThreadPort } from './protocol.ts'
+import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 
 /** Events are collected for this long, because their receiver shares the processor with the workers. */
 const BATCH_MS = 100

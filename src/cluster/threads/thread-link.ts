@@ -3,10 +3,10 @@
  * when something fails in the thread.
  */
 
-import { type Backend, type Insight, LabError, type MetricEvent } from '../../engine/index.ts'
+import { type Backend, type Insight, LabError, type MetricEvent, type ThreadPort } from '../../engine/index.ts'
 import type { TrainingFacts } from '../run-worker.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
-import type { ThreadCommand, ThreadEvent, ThreadPort } from './protocol.ts'
+import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 
 /** A thread in which `serveThread` listens at the other end of the port. */
 export interface SimulationThread {

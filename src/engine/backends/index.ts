@@ -1,7 +1,7 @@
 import type { Model } from '../models/types.ts'
 import { isWgsl } from './choose.ts'
 import type { StepProfile } from './step-profile.ts'
-import type { Backend, BackendChoice, BackendName, Batch, PortToHelper } from './types.ts'
+import type { Backend, BackendChoice, BackendName, Batch, ThreadPort } from './types.ts'
 
 /** Starts the chosen backend, and loads its code only then. @throws LabError `backend` */
 export async function openBackend(choice: BackendChoice): Promise<Backend> {
@@ -27,7 +27,7 @@ export const loadNeeds = () => import('./simd/needs.ts')
  * To be called in another thread, which then helps to compute batches. It sends a first message when it is ready; then the other end of the port
  * can be passed to the backend's `shareBatches`.
  */
-export async function helpWithBatches(port: PortToHelper, backend: BackendName): Promise<void> {
+export async function helpWithBatches(port: ThreadPort, backend: BackendName): Promise<void> {
   const { helpWithBatches } = await import('./simd/helpers.ts')
   await helpWithBatches(port, backend)
 }
@@ -45,6 +45,7 @@ export {
   type EvaluationResult,
   type ModelRunner,
   type SelfTest,
+  type ThreadPort,
   type WgslName,
 } from './types.ts'
 export type { DispatchWork } from './wgsl/estimate.ts'

@@ -87,9 +87,9 @@ export interface SelfTest {
   speedup: number
 }
 
-/** The part of a MessagePort that is needed. */
-export interface PortToHelper {
-  postMessage(message: unknown, transfer: Transferable[]): void
+/** One end of the way to another thread: a MessagePort, a Worker, or the inside of one. */
+export interface ThreadPort {
+  postMessage(message: unknown, transfer?: Transferable[]): void
   onmessage: ((event: MessageEvent) => void) | null
 }
 
@@ -105,7 +105,7 @@ export interface Backend {
    * Lets other threads compute parts of each batch, with the same bits. The ports lead to threads in which `helpWithBatches` is ready; with an
    * empty list, this thread computes everything itself again. Absent if threads are of no use.
    */
-  shareBatches?(ports: PortToHelper[]): void
+  shareBatches?(ports: ThreadPort[]): void
   /** Returns false after the device was lost or has reported an error. Everything on it is then lost, and another one must be opened. */
   usable(): boolean
   /** Opens the same backend on another device, which all callers share. Absent if devices cannot be lost. @throws LabError `backend` */

@@ -1,5 +1,5 @@
-import { type Cores, type StartThread, serveThread, type ThreadPort } from '../../../cluster/index.ts'
-import { browserDatasets } from '../../../engine/index.ts'
+import { type Cores, type StartThread, serveThread } from '../../../cluster/index.ts'
+import { browserDatasets, type ThreadPort } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 
 const LOCK = 'tabswarm core'

@@ -7,7 +7,7 @@ import { buildModel, type ModelName } from '../../models/index.ts'
 import type { Model } from '../../models/types.ts'
 import { type BatchPart, partOf } from '../parts.ts'
 import { Plans } from '../plans.ts'
-import type { BackendName, Batch, PortToHelper } from '../types.ts'
+import type { BackendName, Batch, ThreadPort } from '../types.ts'
 import { compileForCpu } from './compiled.ts'
 import { Heap, loadModule } from './heap.ts'
 import { PartComputer } from './part-computer.ts'
@@ -49,7 +49,7 @@ export class Helper implements LayerHelper {
   private asked = 0
   private hasEnded = false
 
-  constructor(readonly port: PortToHelper) {
+  constructor(readonly port: ThreadPort) {
     port.onmessage = ({ data }: { data: Answer }) => {
       this.waiting.get(data.number)?.(data.found)
       this.waiting.delete(data.number)
@@ -106,7 +106,7 @@ export function shareOut(
 }
 
 /** Runs in another thread: reports that it is ready, and from then on computes what a `Helper` asks for. */
-export async function helpWithBatches(port: PortToHelper, backend: BackendName): Promise<void> {
+export async function helpWithBatches(port: ThreadPort, backend: BackendName): Promise<void> {
   const heap = new Heap(await loadModule(backend))
   const plans = new Plans((plan) => compileForCpu(plan, heap))
   const computers = new Map<Model, PartComputer>()
@@ -160,7 +160,7 @@ export async function helpWithBatches(port: PortToHelper, backend: BackendName):
       port.postMessage({ number: data.number, found } satisfies Answer, buffers)
     })
   }
-  port.postMessage('ready', [])
+  port.postMessage('ready')
 }
 
 function copyOf({ images, labels, seeds }: Batch): Batch {
