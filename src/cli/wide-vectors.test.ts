@@ -21,7 +21,8 @@ it('is used on x86 with a tested Node, unless it is turned off', () => {
   expect(() => hasWideVectors({ ...machine, env: { TABSWARM_WIDE_VECTORS: 'off' } })).toThrow('got "off"; allowed: 0, 1')
 })
 
-it.runIf(hasWideVectors(process)).each(['resnet20-gn', 'vit', 'cnn-niid'])('changes no bit of %s', async (model) => {
+it.for(['resnet20-gn', 'vit', 'cnn-niid'])('changes no bit of %s', async (model, { skip }) => {
+  skip(!hasWideVectors(process), 'wide vectors need x86 and a Node from TESTED_NODES')
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
   onTestFinished(() => rm(out, { recursive: true }))
   const flags = `--model ${model} --backend simd --workers 2 --steps 6 --batch-size 9 --train-images 100 --test-images 10 --json`

@@ -22,7 +22,7 @@ export async function openFileDataset(root: string, name: string): Promise<Datas
   return { ...dataset, isOnDisk: !manifest.blocks }
 }
 
-/** Blocks the thread. A client needs a short stretch of each class, and handing that over to Node's pool of threads takes longer than reading it. */
+/** Reads synchronously, because a client needs many short stretches, and each asynchronous call would go through Node's thread pool. */
 function readStretch(file: string, start: number, count: number, expectedBytes: number): Uint8Array {
   let handle: number
   try {

@@ -61,11 +61,11 @@ export class Seeds {
   }
 }
 
-/** The runs that a command asks for, and all that are known, so that a command with few seeds loses none of an earlier one. */
+/** The runs that a command asks for, and all known runs. So asking for fewer seeds never drops a finished run. */
 export function chosenPlan(claim: Claim, scale: Scale, { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] }) {
   const results = known.filter(({ purpose }) => purpose === 'result')
   const lastSeed = Math.max(seeds.most, ...results.map(({ settings }) => Number(settings.seed)))
-  // One row can have all settings of another, and more. A run belongs to the longest that it fits.
+  // A run can fit two rows, such as those with and without clipping. It belongs to the row with more settings.
   const rows = planOfClaim(claim, scale, 1).rows.map(({ settings }) => settings)
   rows.sort((a, b) => Object.keys(b).length - Object.keys(a).length)
   const rowsOfResults = results.map((run) => JSON.stringify(rows.find((row) => isRow(run.settings, row))))

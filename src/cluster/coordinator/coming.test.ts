@@ -165,7 +165,7 @@ it('begins again, and asks for a new roster, in a tab that has lost the room so 
   worker.follow(status, false)
   expect(orders).toMatchObject([{ type: 'prepare' }, { type: 'go' }, { type: 'stop' }, { type: 'prepare', worker: 0, joins: true }])
   ready()
-  expect(worker.report?.renew).toEqual({ roster: 1, message: 'it had lost the room for a moment, and is back.' })
+  expect(worker.report?.renew).toEqual({ roster: 1, message: 'it lost the room for a moment, and is back.' })
 })
 
 describe('a worker that takes the place of one that died', () => {

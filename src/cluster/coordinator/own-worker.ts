@@ -26,8 +26,8 @@ const PAUSE_DOUBT_MS = 1_000
 export class OwnWorker {
   private status: RunStatus | null = null
   private went = false
-  /** Why the worker has begun again in the middle of a run, for which it needs a new roster; null if it has not. */
-  private beganAgain: string | null = null
+  /** Why the worker has restarted in the middle of a run; null if it has not. It asks for a new roster when it is ready. */
+  private restartReason: string | null = null
   /** The orders that the worker has received so far. */
   private lastOrders = { until: null as number | null, roster: 0, saving: false }
   private untilSinceMs = 0
@@ -56,7 +56,7 @@ export class OwnWorker {
     if (this.status && (status?.run !== this.status.run || isOut || isOver)) this.stop()
     if (!status || !(isMember || joins)) return
     if (joins ? !this.status : status.run !== this.report?.run && status.phase === 'preparing') this.begin(status, busy, joins?.since)
-    else if (this.isStillAwaited(status)) this.beginAgain(status, busy, 'it had lost the room for a moment, and is back.')
+    else if (this.isStillAwaited(status)) this.beginAgain(status, busy, 'it lost the room for a moment, and is back.')
     if (!this.status) return
     this.status = status
     if (!isMember || !this.report?.facts) return
@@ -91,7 +91,7 @@ export class OwnWorker {
   private beginAgain(status: RunStatus, busy: boolean, reason: string): void {
     const joins = status.coming.find(({ id }) => id === this.self)
     this.begin(status, busy, status.phase === 'preparing' ? undefined : (joins?.since ?? status.roster.number))
-    this.beganAgain = status.phase !== 'preparing' && !joins ? reason : null
+    this.restartReason = status.phase !== 'preparing' && !joins ? reason : null
   }
 
   private begin(status: RunStatus, busy: boolean, joinsSince?: number): void {
@@ -116,7 +116,7 @@ export class OwnWorker {
     }
     this.status = status
     this.went = false
-    this.beganAgain = null
+    this.restartReason = null
     this.facts = null
     this.last = { step: 0, evaluatedStep: 0, atMs: performance.now() }
     this.lastOrders = { until: null, roster: since, saving: false }
@@ -176,7 +176,7 @@ export class OwnWorker {
     if (!report || !status || !isActive(status)) return
     if (this.facts && !report.facts && linked) {
       this.say({ facts: this.facts })
-      if (this.beganAgain) this.renewRoster(this.beganAgain)
+      if (this.restartReason) this.renewRoster(this.restartReason)
     }
     const { until, config } = status
     const { step, evaluatedStep, atMs } = this.last

@@ -8,7 +8,7 @@ import { randomStream, shuffle } from '../random.ts'
 import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
 import type { Dataset } from './dataset.ts'
 import type { DrawVersion, Partition } from './partition.ts'
-import { placesIn, readScattered } from './scattered.ts'
+import { readScattered } from './scattered.ts'
 import { imagesAt, type LabeledImages, placesOfPieces } from './shard.ts'
 import { charactersIn } from './vocabulary.ts'
 
@@ -18,13 +18,13 @@ export interface ClientShards {
   labels: Uint8Array
   /** all images; absent if they stay in their file */
   images?: Uint8Array
-  imagesAt(positions: Iterable<number>): Promise<LabeledImages>
+  imagesAt(positions: number[]): Promise<LabeledImages>
 }
 
 export const clientsInMemory = (all: LabeledImages, starts: Uint32Array): ClientShards => ({
   ...all,
   starts,
-  imagesAt: async (positions) => imagesAt(all, [...positions]),
+  imagesAt: async (positions) => imagesAt(all, positions),
 })
 
 /** Where the images of all clients are in their file. */
@@ -63,10 +63,9 @@ function clientsInFile(dataset: Dataset, { places, labels, starts }: Dealt): Cli
     starts,
     labels,
     async imagesAt(positions) {
-      const wanted = Uint32Array.from(positions)
-      const inFile = wanted.map((position) => places[position])
+      const inFile = Uint32Array.from(positions, (position) => places[position])
       const images = await readScattered(dataset, inFile, { read: dataset.trainImages, gap: 0 })
-      return { images, labels: Uint8Array.from(wanted, (position) => labels[position]) }
+      return { images, labels: Uint8Array.from(positions, (position) => labels[position]) }
     },
   }
 }
@@ -162,9 +161,13 @@ export class ClientBatches implements Batches {
     for (let i = 0; i < stream.batchesPerEpoch; i++) yield stream.take()
   }
 
-  private shardOf(client: number): Promise<LabeledImages> {
-    const { starts } = this.shards
-    return this.shards.imagesAt(placesIn([{ start: starts[client], count: starts[client + 1] - starts[client] }]))
+  private async shardOf(client: number): Promise<LabeledImages> {
+    const { images, labels, starts, imagesAt } = this.shards
+    const [first, end] = [starts[client], starts[client + 1]]
+    if (!images) return imagesAt(Array.from({ length: end - first }, (_, i) => first + i))
+    // Not a copy, because one client may have most of the images.
+    const size = images.length / labels.length
+    return { images: images.subarray(first * size, end * size), labels: labels.subarray(first, end) }
   }
 
   take(): Batch {

@@ -29,11 +29,3 @@ export async function readScattered({ manifest }: Dataset, places: Uint32Array, 
   }
   return images
 }
-
-/** Returns every place in these stretches, in their order. */
-export function placesIn(stretches: readonly { start: number; count: number }[]): Uint32Array {
-  const places = new Uint32Array(stretches.reduce((sum, { count }) => sum + count, 0))
-  let filled = 0
-  for (const { start, count } of stretches) for (let i = 0; i < count; i++) places[filled++] = start + i
-  return places
-}

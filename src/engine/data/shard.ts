@@ -4,7 +4,7 @@ import { LabError } from '../errors.ts'
 import { type Dataset, imageBytes, recordsIn } from './dataset.ts'
 import { NOBODY, partitionByOwner, placesByOwner } from './owners.ts'
 import { type DrawVersion, type Partition, type PartitionName, partition } from './partition.ts'
-import { placesIn, readScattered } from './scattered.ts'
+import { readScattered } from './scattered.ts'
 import { datasetFormats, isFormatName } from './sets/index.ts'
 
 /** Images as bytes, [count, height, width, channels], with their labels. */
@@ -126,13 +126,14 @@ async function recordsBetween(dataset: Dataset, from: number, to: number): Promi
 export function placesOfPieces({ manifest }: Dataset, pieces: Partition['pieces'][number]): { places: Uint32Array; labels: Uint8Array } {
   const classStart = [0]
   for (const count of manifest.trainClassCounts) classStart.push(classStart[classStart.length - 1] + count)
-  const places = placesIn(pieces.map(({ class: label, start, count }) => ({ start: classStart[label] + start, count })))
+  const places = new Uint32Array(pieces.reduce((sum, { count }) => sum + count, 0))
   const labels = new Uint8Array(places.length)
   let filled = 0
-  for (const { class: label, count } of pieces) {
-    labels.fill(label, filled, filled + count)
-    filled += count
-  }
+  for (const { class: label, start, count } of pieces)
+    for (let i = 0; i < count; i++, filled++) {
+      places[filled] = classStart[label] + start + i
+      labels[filled] = label
+    }
   return { places, labels }
 }
 

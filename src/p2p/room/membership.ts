@@ -318,7 +318,7 @@ export class Membership {
         if (session === this.desk.asked || !isNewer(this.documentCopy, message.document)) this.follow(message.document, session.peer)
         break
       case 'changes': {
-        // A new host may have sent its document before this page had missed the old one. It sends it again when this page has joined.
+        // These come from a new host whose document arrived too early and was ignored. It sends the document again when this page joins.
         if (!follows || session.peer !== this.documentCopy.host) break
         const document = withChanges(this.documentCopy, message.changes)
         if (document) this.follow(document, session.peer)
