@@ -11,7 +11,7 @@ import { libraryFiles } from './scripts/bundle-library.mts'
 import { plainRoot } from './src/cli/paths.ts'
 import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
 
-/** `npm run dev`: signalling and data sets beside Vite's own pages and socket, on the same port. */
+/** `npm run dev`: signaling and data sets beside Vite's own pages and socket, on the same port. */
 function labServer(): Plugin {
   return {
     name: 'tabswarm-lab-server',

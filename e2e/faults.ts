@@ -80,7 +80,7 @@ export class Swarm {
 
   /** Every tab is slow, for the run to last. */
   async misbehave({ slowMs = this.fault.paceMs ?? PACE_MS, lossRate = 0 }, tabs: readonly Tab[] = this.tabs): Promise<void> {
-    for (const { page } of tabs) await page.evaluate((trouble) => window.lab.misbehave(trouble), { slowMs, lossRate })
+    for (const { page } of tabs) await page.evaluate((injected) => window.lab.misbehave(injected), { slowMs, lossRate })
   }
 
   async host(): Promise<Tab> {
@@ -193,7 +193,7 @@ export const faults: Fault[] = [
     },
   },
   {
-    name: 'signalling server restarted',
+    name: 'signaling server restarted',
     async strike(swarm) {
       await swarm.restartServer()
       await swarm.open()

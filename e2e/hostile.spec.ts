@@ -3,7 +3,7 @@ import type { Page } from '@playwright/test'
 import { WebSocket, WebSocketServer } from 'ws'
 import { expect, quickRun, Tab, test } from './lab-fixture.ts'
 
-test('a signalling server that sits between two tabs is found out', async ({ context, server }) => {
+test('a signaling server that sits between two tabs is found out', async ({ context, server }) => {
   const mallory = await context.newPage()
   const relay = new WebSocketServer({ port: 0, host: '127.0.0.1' })
   const sockets = new Map<string, WebSocket>()

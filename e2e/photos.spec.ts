@@ -1,10 +1,10 @@
 import { pathToFileURL } from 'node:url'
 import type { Page } from '@playwright/test'
 import sharp from 'sharp'
-import { ensureDataset, ensurePhotoNetwork, findFileDataset, findUsualSource } from '../src/cli/datasets/index.ts'
+import { ensureBackbone, ensureDataset, findFileDataset, findUsualSource } from '../src/cli/datasets/index.ts'
 import { datasetsFolder } from '../src/cli/paths.ts'
 import { startServer } from '../src/cli/server/index.ts'
-import { cifarFormats, messageOf, photoNetwork, sum } from '../src/engine/index.ts'
+import { backbone, cifarFormats, messageOf, sum } from '../src/engine/index.ts'
 import { test as base, expect } from './lab-fixture.ts'
 import { press } from './people.ts'
 
@@ -41,11 +41,11 @@ async function cifarPhotos(names: string[], count: number) {
 test('five tabs teach three things with ten photos each, behind the photo network', async ({ context, openTabs }, info) => {
   const cifar = (await findFileDataset(datasetsFolder, 'cifar10')) ?? (await findUsualSource(cifarFormats.cifar10))
   test.skip(!cifar, 'CIFAR-10 is neither prepared nor at hand')
-  await ensurePhotoNetwork().catch((error) => test.skip(true, messageOf(error)))
+  await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
   const photos = await cifarPhotos(THINGS, TAUGHT + TRIED)
   let downloads = 0
   context.on('request', (request) => {
-    if (request.url().endsWith(photoNetwork.packed.path)) downloads++
+    if (request.url().endsWith(backbone.packed.path)) downloads++
   })
   // The last tab only watches.
   const tabs = await openTabs(6)

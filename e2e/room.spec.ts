@@ -280,7 +280,7 @@ test('a worker without a browser trains with tabs to the last bit, and after kil
   await expectInRoom(3)
 })
 
-test('only who can read the lab’s settings finds its lobby, and a web page from elsewhere reaches neither them nor the signalling', async () => {
+test('only who can read the lab’s settings finds its lobby, and a web page from elsewhere reaches neither them nor the signaling', async () => {
   const [first] = tabs
   const context = first.page.context()
   const stranger = new Tab(await context.newPage())

@@ -7,13 +7,13 @@ import { zipSync } from 'fflate'
 import { chromiumFlags, findChromium } from '../scripts/chromium.mjs'
 import { builtLabFolder } from '../src/cli/paths.ts'
 import { startServer } from '../src/cli/server/index.ts'
-import { photoNetwork } from '../src/engine/index.ts'
+import { backbone } from '../src/engine/index.ts'
 import { fabric } from './colored-sheets.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
 
 /**
  * Serves the built lab in the same way as GitHub Pages: below a path, without the lab's own headers, and with an HTML page for missing files. Only
- * tabswarm.json is changed, to name a signalling server.
+ * tabswarm.json is changed, to name a signaling server.
  */
 async function pagesHost(peer: string): Promise<{ url: string; close(): Promise<void> }> {
   const app = express()
@@ -66,19 +66,17 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
   context,
   browser,
 }) => {
-  const signalling = await startServer({ allow: ['127.0.0.1'] })
-  const host = await pagesHost(`127.0.0.1:${signalling.port}/peer`)
+  const signaling = await startServer({ allow: ['127.0.0.1'] })
+  const host = await pagesHost(`127.0.0.1:${signaling.port}/peer`)
   const missing = new Set<string>()
   context.on('response', (response) => response.status() >= 400 && missing.add(new URL(response.url()).pathname))
   await context.addInitScript(recordIceServers)
   // A hub without the photo network, so that models learn from pixels.
-  await context.route(photoNetwork.published.url, (route) =>
-    route.fulfill({ status: 404, headers: { 'Access-Control-Allow-Origin': '*' } }),
-  )
+  await context.route(backbone.published.url, (route) => route.fulfill({ status: 404, headers: { 'Access-Control-Allow-Origin': '*' } }))
   try {
     const tab = new Tab(await context.newPage())
     const { page } = tab
-    const ice = `stun:127.0.0.1:${signalling.port}`
+    const ice = `stun:127.0.0.1:${signaling.port}`
     await page.goto(`${host.url}?lesson=what-gossip-averaging-does&ice=${ice}`)
     await expect.poll(() => tab.memberCount()).toBe(1)
     expect(await page.evaluate(() => crossOriginIsolated)).toBe(false)
@@ -130,8 +128,8 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     // A static host cannot prepare data sets, and its pages may ask the hub for the photo network. Everything else must be found.
     expect([...missing]).toEqual([
       '/tabswarm/api/datasets',
-      `/tabswarm/datasets/${photoNetwork.packed.path}`,
-      new URL(photoNetwork.published.url).pathname,
+      `/tabswarm/datasets/${backbone.packed.path}`,
+      new URL(backbone.published.url).pathname,
     ])
     for (const { problems } of [tab, second]) expect(problems.filter((text) => !text.includes('404'))).toEqual([])
     // The PeerServer may be shared with strangers. So every browser has a lobby of its own, which others only join through its link.
@@ -150,13 +148,13 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
   } finally {
     await context.close()
     await host.close()
-    await signalling.close()
+    await signaling.close()
   }
 })
 
 test('a page from the internet that may not use the local network names the permission, and finds its room once it has it', async () => {
-  const signalling = await startServer({ allow: ['127.0.0.1'] })
-  const host = await pagesHost(`127.0.0.1:${signalling.port}/peer`)
+  const signaling = await startServer({ allow: ['127.0.0.1'] })
+  const host = await pagesHost(`127.0.0.1:${signaling.port}/peer`)
   const browser = await chromium.launch({
     executablePath: findChromium() ?? undefined,
     args: [...chromiumFlags, `--ip-address-space-overrides=${new URL(host.url).host}=public`],
@@ -172,6 +170,6 @@ test('a page from the internet that may not use the local network names the perm
   } finally {
     await browser.close()
     await host.close()
-    await signalling.close()
+    await signaling.close()
   }
 })

@@ -12,7 +12,7 @@ import { CORE_TAG, suites } from './test/suites.mjs'
 const { groups } = suites.full
 const usualReports = path.join(projectFolder, '.cache/test-reports')
 const reports = canWrite(usualReports) ? usualReports : mkdtempSync(path.join(tmpdir(), 'tabswarm-reports-'))
-const MOST_PROBLEMS = 50
+const MAX_PROBLEMS = 50
 const bin = (place) => path.join(projectFolder, 'node_modules', place)
 
 const stages = [
@@ -85,7 +85,7 @@ await runScript(async () => {
     const ready = makeReady(Object.assign({}, ...together.map(({ needs }) => needs)))
     await Promise.all(together.map((stage) => tell(stage, runStage(stage, ready))))
   }
-  const problems = total.problems.slice(0, MOST_PROBLEMS).map((problem) => `FAILED  ${inOneLine(problem)}\n`)
+  const problems = total.problems.slice(0, MAX_PROBLEMS).map((problem) => `FAILED  ${inOneLine(problem)}\n`)
   process.stdout.write(`\n${lines.join('\n')}\n${problems.join('')}${shown(total)}\n`)
   process.exitCode = total.problems.length > 0 || total.passed === 0 ? 1 : 0
 })

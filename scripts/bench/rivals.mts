@@ -59,7 +59,7 @@ const tasks: Record<string, RunConfigInput> = {
   },
 }
 /** If Ray fails to start, Flower waits forever. */
-const LONGEST_RUN_MS = 600_000
+const MAX_RUN_MS = 600_000
 const engines = ['simd', 'narrow', 'fma']
 const rivals = ['pytorch', 'blazefl', 'pfl', 'flower']
 const ENVIRONMENT = { FLWR_TELEMETRY_ENABLED: '0', FLWR_DISABLE_UPDATE_CHECK: '1', RAY_USAGE_STATS_ENABLED: '0', GLOO_SOCKET_IFNAME: 'lo' }
@@ -147,7 +147,7 @@ async function run(words: string[], folder: string, cores: number, ownEnv = {}):
   const env = { ...process.env, ...ENVIRONMENT, ...ownEnv, TASK: folder, CORES: `${cores}`, PYTHONDONTWRITEBYTECODE: '1' }
   const child = spawn('taskset', ['--cpu-list', `0-${cores - 1}`, ...words], {
     env,
-    timeout: LONGEST_RUN_MS,
+    timeout: MAX_RUN_MS,
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   const streams = Promise.all([text(child.stdout), text(child.stderr)])

@@ -2,7 +2,7 @@
 //   npx tsx --expose-gc scripts/bench/room.mts [TABS ...]
 // First all tabs join at once, then a tenth of them leaves at once, and then the host vanishes without saying goodbye.
 import { Room } from '../../src/p2p/room/room.ts'
-import { FakeNetwork, type FakePage } from '../../src/p2p/room/signalling.fixture.ts'
+import { FakeNetwork, type FakePage } from '../../src/p2p/room/signaling.fixture.ts'
 import { beginTable, ownSeconds, readFlags, until } from '../harness.mts'
 
 const [, sizes] = readFlags({})
@@ -37,7 +37,7 @@ for (const size of sizes.length > 0 ? sizes.map(Number) : [4, 8, 16, 40, 200, 1_
   const joined = await measure(() => {
     for (let i = 0; i < size; i++) {
       const page = network.page()
-      const room = new Room({ room: 'bench', secret: '', signalling: page, maxTabs: size })
+      const room = new Room({ room: 'bench', secret: '', signaling: page, maxTabs: size })
       tabs.push({ room, page, tick: setInterval(() => room.tick(), 1_000) })
     }
   })

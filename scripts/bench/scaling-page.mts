@@ -49,9 +49,9 @@ export interface PageFacts {
 }
 
 const SIZES = [4, 16, 64, 256, 1_024]
-const LARGEST = SIZES[SIZES.length - 1]
+const MAX_SIZE = SIZES[SIZES.length - 1]
 /** The most workers for which the page says how fast they agree. For more, this takes minutes to compute. */
-const MOST_AGREEING = 256
+const MAX_AGREEING = 256
 const KEPT = 0.01
 
 const networks: { name: string; says: string; links: LinkModel }[] = [
@@ -114,7 +114,7 @@ export async function scalingTexts({ model, batch, times, peers, machine }: Page
     costs.push(own)
   }
   const agreeing = rows.map(({ name, roundsToAgree }, row) =>
-    SIZES.filter((workers) => workers <= MOST_AGREEING).map((workers, column) => {
+    SIZES.filter((workers) => workers <= MAX_AGREEING).map((workers, column) => {
       const rounds = roundsToAgree(workers)
       return { name, rounds, seconds: rounds === null ? Number.POSITIVE_INFINITY : rounds * costs[row][column].seconds[HOME] }
     }),
@@ -166,7 +166,7 @@ function conclusions(costs: RoundCost[][]): string {
   const last = SIZES.length - 1
   const home = (row: number, column: number) => duration(costs[row][column].seconds[HOME])
   return [
-    `**A round on a ring takes as long with ${count(LARGEST)} workers as with ${SIZES[0]}**: ${home(ring, last)} at home (${networks[HOME].says}). All-to-all takes ${home(complete, 0)} with ${SIZES[0]} and ${home(complete, last)} with ${count(LARGEST)}, because it sends ${count(Math.round(costs[complete][last].sentBytes / costs[ring][last].sentBytes))} times as much.`,
+    `**A round on a ring takes as long with ${count(MAX_SIZE)} workers as with ${SIZES[0]}**: ${home(ring, last)} at home (${networks[HOME].says}). All-to-all takes ${home(complete, 0)} with ${SIZES[0]} and ${home(complete, last)} with ${count(MAX_SIZE)}, because it sends ${count(Math.round(costs[complete][last].sentBytes / costs[ring][last].sentBytes))} times as much.`,
     '**But on a ring, more workers need many more rounds to agree**, because information moves only one worker further in each. These are the rounds, and their time at home, until the differences between models have shrunk to a tenth, without further training:',
   ].join('\n\n')
 }

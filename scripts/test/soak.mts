@@ -17,7 +17,7 @@ import {
 import { createMemoryNetwork, type PeerId } from '../../src/p2p/index.ts'
 
 const WORKERS = 8
-const FEWEST = 3
+const MIN_WORKERS = 3
 /** The least and most steps between two changes. */
 const CALM = [10, 50]
 const EVALUATE_EVERY = 10
@@ -108,7 +108,7 @@ async function create(worker: number, joins: boolean): Promise<Place> {
 /** Lets a worker leave or vanish, or lets one join and take an empty place. */
 async function change(): Promise<void> {
   const empty = workers.flatMap((worker, i) => (worker ? [] : [i]))
-  const comes = empty.length > 0 && (present().length <= FEWEST || random.integer(2) === 0)
+  const comes = empty.length > 0 && (present().length <= MIN_WORKERS || random.integer(2) === 0)
   let newcomer: Place | null = null
   if (comes) {
     const worker = empty[random.integer(empty.length)]

@@ -156,7 +156,7 @@ export class InstalledLab {
   }
 }
 
-/** Checks that a lab serves its page, a script and the signalling server. */
+/** Checks that a lab serves its page, a script and the signaling server. */
 export async function checkLab(url) {
   const fetched = async (place) => {
     const answer = await fetch(new URL(place, url))

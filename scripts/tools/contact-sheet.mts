@@ -17,7 +17,7 @@ const schemes = ['light', 'dark'] as const
 /** After a change of size, drawings need this long to follow. */
 const SETTLE_MS = 350
 /** The largest height that --whole adds, which is more than any page needs. */
-const MOST_HEIGHT = 6_000
+const MAX_HEIGHT = 6_000
 
 /** A small run that has something to show in every view: uneven shards, trackers, several evaluations. */
 const run = new URLSearchParams({
@@ -154,7 +154,7 @@ function hiddenHeight(page: Page): Promise<number> {
   return page.evaluate((most) => {
     const scrolling = [document.documentElement, ...document.querySelectorAll('main, .column')]
     return Math.min(most, Math.max(...scrolling.map((element) => element.scrollHeight - element.clientHeight)))
-  }, MOST_HEIGHT)
+  }, MAX_HEIGHT)
 }
 
 function fileOf(name: string, width: number, scheme: string): string {

@@ -6,8 +6,8 @@
 import { type Line, pictureOf } from '../../src/app/base/pen.ts'
 import { drawers } from '../../src/app/lab/own-data/drawings.ts'
 import { photoRun, teachingRun } from '../../src/app/own-data/teach/teaching-run.ts'
-import { ensureDataset, ensurePhotoNetwork } from '../../src/cli/datasets/index.ts'
-import { lookHere, type RowsOf, simulate, trainedIn, withRows } from '../../src/cluster/index.ts'
+import { ensureBackbone, ensureDataset } from '../../src/cli/datasets/index.ts'
+import { embedHere, type RowsOf, simulate, trainedIn, withRows } from '../../src/cluster/index.ts'
 import {
   atSize,
   chooseBackend,
@@ -26,7 +26,7 @@ import {
 } from '../../src/engine/index.ts'
 
 const DRAWS = 5
-const MOST_TAUGHT = 20
+const MAX_TAUGHT = 20
 /** pictures of each class that are never taught */
 const TESTED = 40
 /** how far an unsteady hand is off, as a share of the paper */
@@ -42,7 +42,7 @@ const { classNames, trainClassCounts } = dataset.manifest
 /** Pictures by class. */
 type Pictures = Uint8Array[][]
 
-await withRows({ openLooks: lookHere(ensurePhotoNetwork) }, async (rowsOf) => {
+await withRows({ openEmbedders: embedHere(ensureBackbone) }, async (rowsOf) => {
   await timeLooking(rowsOf)
   for (const things of only === 'drawings' ? [] : [['bicycle', 'orange', 'rabbit'], null])
     for (const count of [5, 10, 20])
@@ -53,7 +53,7 @@ await withRows({ openLooks: lookHere(ensurePhotoNetwork) }, async (rowsOf) => {
         // Each worker needs five pictures.
         const settings = { workers: Math.min(4, (3 * count) / 5), alpha: 0.1, seed }
         const deal = (config: RunConfig) => dealPictures(taught(config), config)
-        return { settings, deal, tested: photos.map((own) => own.slice(MOST_TAUGHT, MOST_TAUGHT + TESTED)) }
+        return { settings, deal, tested: photos.map((own) => own.slice(MAX_TAUGHT, MAX_TAUGHT + TESTED)) }
       })
   for (const others of only === 'photos' ? [] : (['people', 'friends'] as const))
     await compare(`fish, sun and house, drawn by an unsteady hand and two ${others}`, rowsOf, async (seed) => {
@@ -84,7 +84,7 @@ function shuffled<T>(all: readonly T[], seed: number): T[] {
 
 async function photosOf(name: string): Promise<Uint8Array[]> {
   const label = classNames.indexOf(name)
-  const count = Math.min(trainClassCounts[label], MOST_TAUGHT + TESTED)
+  const count = Math.min(trainClassCounts[label], MAX_TAUGHT + TESTED)
   const bytes = await dataset.trainImages(sum(trainClassCounts.slice(0, label)), count)
   return Array.from({ length: count }, (_, i) => bytes.subarray((i * bytes.length) / count, ((i + 1) * bytes.length) / count))
 }

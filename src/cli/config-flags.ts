@@ -158,7 +158,7 @@ async function withLines(flags: Draft): Promise<Draft> {
     // Whoever repeats a run has the lines themselves in the command. Each has an equals sign, which names of files rarely have.
     if (typeof value !== 'string' || /[=←＝]/.test(value)) continue
     try {
-      read[path] = await readTextFile(value, MOST_LINES_BYTES)
+      read[path] = await readTextFile(value, MAX_LINES_BYTES)
     } catch (error) {
       if (!(error instanceof TextError)) throw error
       throw new ConfigError([
@@ -174,7 +174,7 @@ async function withLines(flags: Draft): Promise<Draft> {
 }
 
 const OWN_RULE = 'algorithm.rule'
-const MOST_LINES_BYTES = 100_000
+const MAX_LINES_BYTES = 100_000
 
 /** Refuses what is no number, before it makes other flags look idle: with `--clients 10k`, there seem to be no clients. */
 function refuseUnreadable(flags: Draft): void {
@@ -219,7 +219,7 @@ function inFlags({ field: path, message }: ConfigIssue): ConfigIssue {
 }
 
 /** Far more than any configuration needs: the longest part is 20 class names of 100 characters. */
-const MOST_BYTES = 1_000_000
+const MAX_BYTES = 1_000_000
 
 /**
  * Reads a configuration, such as the `config.json` of an earlier run, as a draft that flags can change.
@@ -227,7 +227,7 @@ const MOST_BYTES = 1_000_000
  */
 async function readConfigFile(file: string): Promise<Draft> {
   try {
-    const settings = upToDate(parseJsonText(await readTextFile(file, MOST_BYTES)))
+    const settings = upToDate(parseJsonText(await readTextFile(file, MAX_BYTES)))
     const config = parseRunConfig(withNumbers(settings))
     for (const [path, typed] of Object.entries(draftOf(settings as object))) {
       const note = numberNote(path, typed)
@@ -246,9 +246,9 @@ async function readConfigFile(file: string): Promise<Draft> {
 
 const defaults = parseRunConfig({})
 /** The smallest value of `trainImages`. */
-const LEAST = 10
+const MIN_EPOCH_EXAMPLES = 10
 /** The longest epoch unless the user asks for more. */
-const LONGEST = 60_000
+const MAX_EPOCH_EXAMPLES = 60_000
 /** Share of the pictures or passages to learn from. The others are for evaluation. */
 const LEARNED = 0.8
 
@@ -268,4 +268,4 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
 
 /** An epoch is one pass over what there is to learn from, and at least one batch for each worker. */
 export const epochOf = (count: number, workers: number, batchSize: number): number =>
-  Math.min(Math.max(Math.round(LEARNED * count), workers * batchSize, LEAST), LONGEST)
+  Math.min(Math.max(Math.round(LEARNED * count), workers * batchSize, MIN_EPOCH_EXAMPLES), MAX_EPOCH_EXAMPLES)

@@ -2,7 +2,7 @@ import { describeRange, settings } from '../engine/index.ts'
 import { algorithmFields, type FieldSpec, isHyperparameter, runFields, scriptDefault, usageOf } from '../form/index.ts'
 
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
-const MOST_NAMED = 8
+const MAX_NAMED = 8
 
 /** The heading under which the help lists a field's flag. */
 export function groupOf(field: FieldSpec): string {
@@ -14,7 +14,7 @@ export function groupOf(field: FieldSpec): string {
 export function helpOf(field: FieldSpec): string {
   const users = usersOf(field).map(([id, own]) => (isOff(own, field) ? `${id} (0 unless given)` : id))
   const whose =
-    users.length > MOST_NAMED ? 'in most algorithms (lab algorithms ID says which)' : users.length > 0 ? `in ${users.join(', ')}` : ''
+    users.length > MAX_NAMED ? 'in most algorithms (lab algorithms ID says which)' : users.length > 0 ? `in ${users.join(', ')}` : ''
   return [field.help, rangeOf(field), whose, ...ownDefaults(field)].filter(Boolean).join('; ')
 }
 

@@ -1,12 +1,12 @@
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { type OpenedRun, openSavedRun, type RunSummary, SavedRunError } from '../cluster/index.ts'
+import { CheckpointError, type OpenedRun, openCheckpoint, type RunSummary } from '../cluster/index.ts'
 import { isOwnData, type RunConfig } from '../engine/index.ts'
 import { datasetFlagOf, numberIn } from '../form/index.ts'
 import { shellWord, shownCommand } from './paths.ts'
 import { openPieces } from './read-files.ts'
-import { MODEL_FILE, ResultsError, SAVE_MS, SAVED_RUN, summaryIn } from './results.ts'
+import { CHECKPOINT_FILE, MODEL_FILE, ResultsError, SAVE_MS, summaryIn } from './results.ts'
 
 export interface InterruptedRun {
   /** null for a file saved by the dashboard, which contains the metrics too */
@@ -19,7 +19,7 @@ type Beside = Record<string, unknown>
 
 /**
  * Reads what --resume names: the folder of a run, or a file saved by the dashboard.
- * @throws ResultsError or SavedRunError if the run cannot continue; the message says what to do instead
+ * @throws ResultsError or CheckpointError if the run cannot continue; the message says what to do instead
  */
 export async function readInterrupted(place: string, beside: Beside = {}): Promise<InterruptedRun> {
   const entry = await stat(place).catch(() => null)
@@ -73,9 +73,9 @@ export function flagsOfOwnData({ dataset }: RunConfig, beside: Beside): string[]
 const commandAnew = (folder: string, { config }: RunSummary, beside: Beside): string =>
   [`${shownCommand} simulate --config ${shellWord(path.join(folder, 'config.json'))}`, ...flagsOfOwnData(config, beside)].join(' ')
 
-/** Reads the saved run in a folder; null if there is none. No process may be writing there. @throws ResultsError or SavedRunError if it is damaged */
+/** Reads the saved run in a folder; null if there is none. No process may be writing there. @throws ResultsError or CheckpointError if it is damaged */
 export async function savedIn(folder: string): Promise<OpenedRun | null> {
-  const file = path.join(folder, SAVED_RUN)
+  const file = path.join(folder, CHECKPOINT_FILE)
   if (!(await stat(file).catch(() => null))) return null
   const saved = await readSaved(file)
   const { size } = await stat(path.join(folder, 'metrics.jsonl'))
@@ -87,10 +87,10 @@ export async function savedIn(folder: string): Promise<OpenedRun | null> {
 /** Reads every worker once, so that a damaged file is found before the run continues. One at a time, because all of them may not fit into memory. */
 async function readSaved(file: string): Promise<OpenedRun> {
   try {
-    const saved = await openSavedRun(await openPieces(file))
+    const saved = await openCheckpoint(await openPieces(file))
     for (let rank = 0; rank < saved.config.workers; rank++) await saved.worker(rank)
     return saved
   } catch (error) {
-    throw error instanceof SavedRunError ? new SavedRunError(`${file} ${error.message}`) : error
+    throw error instanceof CheckpointError ? new CheckpointError(`${file} ${error.message}`) : error
   }
 }

@@ -2,7 +2,7 @@
 
 import { availableParallelism } from 'node:os'
 import { libraryIn } from '../library/index.ts'
-import { ensurePhotoNetwork } from './datasets/photo-network.ts'
+import { ensureBackbone } from './datasets/backbone.ts'
 import { startTrainingThread } from './worker/start-training-thread.ts'
 
 /** Rooms that need the globals of a page. */
@@ -12,7 +12,7 @@ let takeGlobalsBack = () => {}
 export const { simulate, join, loadModel } = libraryIn({
   cores: availableParallelism(),
   lab: null,
-  loadPhotoNetwork: () => ensurePhotoNetwork(),
+  loadBackbone: () => ensureBackbone(),
 
   startWorker(onEvent, onBroken, datasetsUrl) {
     const { port1, port2 } = new MessageChannel()

@@ -21,7 +21,7 @@ export async function readTextFile(file: string, most = Number.POSITIVE_INFINITY
 }
 
 /** Node cannot read 2 GiB or more at once. */
-const MOST_AT_ONCE = 2 ** 30
+const MAX_AT_ONCE = 2 ** 30
 
 /**
  * Opens a file of any length to read pieces of it. Node's own `openAsBlob` reads the wrong ones beyond 2 GiB (nodejs/node#52585). The file is opened anew
@@ -36,7 +36,7 @@ export async function openPieces(name: string): Promise<PieceReader> {
       for (let done = 0; done < buffer.byteLength; ) {
         const { bytesRead } = await file.read(new Uint8Array(buffer, done), {
           position: start + done,
-          length: Math.min(buffer.byteLength - done, MOST_AT_ONCE),
+          length: Math.min(buffer.byteLength - done, MAX_AT_ONCE),
         })
         if (bytesRead === 0) throw new Error(`${name} was cut off while it was read`)
         done += bytesRead

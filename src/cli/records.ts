@@ -10,12 +10,12 @@ import { ResultsError } from './results.ts'
 import { markdownTable } from './sweep/table.ts'
 
 /** A record has two kilobytes, and a few more with a typed rule. */
-const MOST_BYTES = 1_000_000
+const MAX_BYTES = 1_000_000
 
 /** @throws ResultsError that names the file, and what is wrong with it */
 export async function readRecordFile(file: string): Promise<RunRecord> {
   try {
-    return readRecord(parseJsonText(await readTextFile(file, MOST_BYTES)))
+    return readRecord(parseJsonText(await readTextFile(file, MAX_BYTES)))
   } catch (error) {
     if (error instanceof TextError) throw new ResultsError(`${file} ${error.message}; expected a record, or the folder of a run`)
     throw error instanceof ConfigError ? refusal(file, error.message.split('\n')) : error

@@ -15,13 +15,13 @@ import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
 import {
+  type Checkpoint,
+  checkpointPieces,
   type MetricHeader,
   metricHeader,
   type OnSave,
   type RunningSummary,
   type RunSummary,
-  type SavedRun,
-  savedRunPieces,
   type WorkerEvaluation,
   withLast,
 } from '../cluster/index.ts'
@@ -30,13 +30,13 @@ import {
   countedIn,
   DELTA,
   type EvaluationEvent,
-  hiddenByNoise,
   imagesOf,
   isText,
   type MetricEvent,
   messageOf,
   modelOf,
   payloadKinds,
+  privacyUnitOf,
   type RunConfig,
   storedConfig,
 } from '../engine/index.ts'
@@ -69,7 +69,7 @@ export async function makeResultsFolder(root: string): Promise<void> {
 /** How often the summary is written and the metrics are flushed to disk: a power failure loses no more than this. */
 export const SAVE_MS = 5_000
 /** The file from which an interrupted run continues. */
-export const SAVED_RUN = 'saved-run.npz'
+export const CHECKPOINT_FILE = 'saved-run.npz'
 /** The averaged model of the last evaluation. */
 export const MODEL_FILE = 'model.safetensors'
 const METRICS = 'metrics.jsonl'
@@ -124,7 +124,7 @@ class ResultsFolder {
   }
 
   /** Saves the run, so that it can continue from here. Workers are written one at a time, because all of them may not fit into memory. */
-  async keep(workers: Parameters<OnSave>[0], links: SavedRun['links']): Promise<void> {
+  async keep(workers: Parameters<OnSave>[0], links: Checkpoint['links']): Promise<void> {
     if (this.broken) return
     const { run, config, simulated } = this.summary.facts
     const saved = { workers, links, run, simulated, config, events: [] as MetricEvent[], metrics: 0 }
@@ -145,11 +145,11 @@ class ResultsFolder {
     }
     saved.workers = withLast(read(), config.workers, onLast)
     try {
-      await writeWhole(path.join(this.path, SAVED_RUN), savedRunPieces(saved))
+      await writeWhole(path.join(this.path, CHECKPOINT_FILE), checkpointPieces(saved))
       this.canGoOn = true
     } catch (error) {
       if (error !== unread) return this.break(error)
-      await rm(path.join(this.path, `${SAVED_RUN}.new`), { force: true })
+      await rm(path.join(this.path, `${CHECKPOINT_FILE}.new`), { force: true })
     }
   }
 
@@ -162,7 +162,7 @@ class ResultsFolder {
       await this.write(summary)
       // A sweep has tables of its own.
       if ('root' in this.place) await this.writeWorkers()
-      if (summary.status === 'finished') await rm(path.join(this.path, SAVED_RUN), { force: true })
+      if (summary.status === 'finished') await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
     } catch (error) {
       throw this.errorOf(error)
     }
@@ -287,7 +287,7 @@ export async function recordRun<Ended extends RecordedRun>(
   }: ResultsPlace & {
     from?: InterruptedRun | null
     dataFlags?: readonly string[]
-    links?: SavedRun['links']
+    links?: Checkpoint['links']
     progress: Pick<RunProgress, 'event' | 'done'>
     signal: AbortSignal
   },
@@ -364,7 +364,7 @@ export function resultTable(summary: RunSummary): string {
     ...(summary.relativeCommunicationCost === null ? [] : [`relative communication cost ${percent(summary.relativeCommunicationCost)}`]),
     ...(summary.epsilon === null
       ? []
-      : [`of one ${hiddenByNoise(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA} (docs/guides/privacy.md)`]),
+      : [`of one ${privacyUnitOf(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA} (docs/guides/privacy.md)`]),
     `${summary.status} after ${summary.steps} ${counted}${summary.steps === 1 ? '' : 's'} in ${summary.wallSeconds.toFixed(1)} s`,
     ...(summary.parametersSha256 ? [`sha256 of the averaged parameters: ${summary.parametersSha256}`] : []),
   ].join('\n')

@@ -1,7 +1,7 @@
 import type { BackendChoice, LearningClients, MetricEvent, RunConfigInput } from '../engine/index.ts'
 import type { ByteCount, LinkCounts, Measurement, PayloadByKind } from '../p2p/index.ts'
+import type { Faults } from './fault-injection.ts'
 import type { RunSummary } from './summary.ts'
-import type { Trouble } from './trouble.ts'
 
 /** What the page knows, as plain JSON. */
 export interface AutomationState {
@@ -67,7 +67,7 @@ export interface LabAutomation {
   stepRound(): void
   stop(): void
   /** Slows this tab's worker down, or loses its messages. */
-  misbehave(trouble: Trouble): void
+  misbehave(faults: Faults): void
   /** Metric events of all workers in the order in which they arrived, without the first `from`. In a long run, old steps are thinned out. */
   metrics(from?: number): MetricEvent[]
   /** Summary so far of the run on screen; null if there is none. */

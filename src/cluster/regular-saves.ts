@@ -24,7 +24,7 @@ export async function* withLast(
  * limits. Workers train while the file is written, and only wait until they are copied.
  */
 const SAVE_EVERY_MS = 5_000
-const SAVE_EVERY_MS_AT_MOST = 60_000
+const MAX_SAVE_INTERVAL_MS = 60_000
 const PAUSE_FOR_COST = 20
 
 /** Saves a run at intervals while it trains. */
@@ -71,7 +71,7 @@ export class RegularSaves {
       const workers = await this.pause(goOn)
       const startMs = performance.now()
       await this.onSave(workers)
-      this.plan(Math.min(SAVE_EVERY_MS_AT_MOST, Math.max(SAVE_EVERY_MS, PAUSE_FOR_COST * (performance.now() - startMs))))
+      this.plan(Math.min(MAX_SAVE_INTERVAL_MS, Math.max(SAVE_EVERY_MS, PAUSE_FOR_COST * (performance.now() - startMs))))
     } finally {
       goOn()
     }

@@ -70,7 +70,7 @@ export const evaluationSchema = z.object({
 export type Evaluation = z.output<typeof evaluationSchema>
 
 /** More points than any figure can show. */
-export const MOST_POINTS = 1_000
+export const MAX_POINTS = 1_000
 
 /** What a worker reports at an evaluation, without the results of single classes. */
 export type WorkerEvaluation = Omit<EvaluationEvent, 'classAccuracy' | 'averagedClassAccuracy'>
@@ -94,7 +94,7 @@ export function evaluationsByStep(reports: Iterable<WorkerEvaluation>): WorkerEv
 export function averagedCurve(
   reports: Iterable<WorkerEvaluation>,
   secondsOf: (seconds: number[]) => number,
-  most = MOST_POINTS,
+  most = MAX_POINTS,
 ): Evaluation[] {
   // What a lost worker had sent still counts.
   const sent = new Map<number, number>()

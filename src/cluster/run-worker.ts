@@ -13,8 +13,8 @@ import {
   expectedFalse,
   extrasOf,
   findAlgorithm,
-  hasMasks,
   hasRows,
+  hasSecureAggregation,
   hasUnevenShards,
   type Insight,
   imagesAt,
@@ -41,14 +41,14 @@ import {
   taughtImages,
   uniformChoice,
   type WorkerState,
-  weakenedDefence,
+  weakenedAggregation,
   whitenTogether,
-  withSecret,
+  withCanary,
 } from '../engine/index.ts'
 import { crc32, Exchange, type ExchangeOptions, type PeerId, type Roster, type Stall, type Transport } from '../p2p/index.ts'
+import type { RowsOf } from './backbone/embeddings.ts'
 import { cifar10Model } from './model-files/cifar10-model.ts'
 import { mixingOf, refuseMissingTopology, topologyFor } from './partners.ts'
-import type { RowsOf } from './photos/photo-rows.ts'
 import { loadWorkerData } from './worker-data.ts'
 import { WorkerDevice, withModel } from './worker-device.ts'
 
@@ -160,7 +160,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const { config, worker, from, onProgress } = options
   onProgress?.('data', 0)
   const data = await loadWorkerData(options)
-  const shard = withSecret(config, worker, taughtImages(config, worker, data.shard, data.classes))
+  const shard = withCanary(config, worker, taughtImages(config, worker, data.shard, data.classes))
   const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
   const model = buildModel(config.model, data, extrasOf(config))
   const context = isTextModel(config.model) ? model.positions : undefined
@@ -196,7 +196,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     denseDown: definition.denseDown ?? false,
     weight: weighsWorkers(config) && !data.clients ? shard.labels.length / data.shardSize : undefined,
     device,
-    afresh: hasMasks(config) ? async (last) => (await place.open(withModel(last ?? start))).device : null,
+    restartFrom: hasSecureAggregation(config) ? async (last) => (await place.open(withModel(last ?? start))).device : null,
     randomness: (step) => (options.repeatable ? randomStream(config.seed, 'noise', worker, step) : secretStream()),
     recovery: place.canBeReplaced ? { start, replace } : null,
     batches,
@@ -261,7 +261,7 @@ function runWorkerOf(
       exchange.changeRoster(next)
       trainer.onRoster()
       const workers = next.members.length
-      const weakened = weakenedDefence({ ...config, workers, topology: topologyFor(config, workers) })
+      const weakened = weakenedAggregation({ ...config, workers, topology: topologyFor(config, workers) })
       const told = weakened ? `${message} ${weakened}` : message
       onEvent({ type: 'view', rank: worker, step: trainer.steps, view: next.number, members: workers, message: told })
       // The others may still be in their last evaluation, which needs every worker.
@@ -305,7 +305,7 @@ export class WorkerExchange extends Exchange {
       aggregation: config.aggregation,
       float16: config.float16,
       maxStaleRounds: config.maxStaleRounds,
-      masked: hasMasks(config),
+      masked: hasSecureAggregation(config),
       defence:
         config.defence === 'none' ? undefined : { rule: config.defence, expectedFalse: (combined) => expectedFalse(config, combined) },
       sendingFactor: sendingFactor(config, worker),

@@ -10,7 +10,7 @@ import {
   type RunConfigInput,
   type WorkerState,
 } from '../engine/index.ts'
-import { readSavedRun, writeSavedRun } from './saved-run/index.ts'
+import { readCheckpoint, writeCheckpoint } from './checkpoint/index.ts'
 import { allSaved, createSimulation } from './simulation.ts'
 
 let backend: Backend
@@ -49,8 +49,8 @@ async function train(
 /** Writes the workers to a file and reads them again. */
 async function filed(workers: WorkerState[], input: RunConfigInput): Promise<WorkerState[]> {
   const config = parseRunConfig({ ...small, ...input })
-  const file = await writeSavedRun({ run: 'saving', simulated: true, config, workers, events: [], metrics: 0 })
-  return (await readSavedRun(new Blob(file))).workers
+  const file = await writeCheckpoint({ run: 'saving', simulated: true, config, workers, events: [], metrics: 0 })
+  return (await readCheckpoint(new Blob(file))).workers
 }
 
 const withDefaults = ({ id, hyperparameters }: (typeof algorithms)[number]): RunConfigInput => ({

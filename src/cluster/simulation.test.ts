@@ -37,7 +37,7 @@ const run = (change: RunConfigInput = {}, onEvent?: (event: MetricEvent) => void
 
 describe('simulate', () => {
   it.each(algorithms.map(({ id }) => id))('runs %s to its end and says what happened', async (id) => {
-    const workers = findAlgorithm(id)?.mostWorkers ?? 3
+    const workers = findAlgorithm(id)?.maxWorkers ?? 3
     const { summary, events } = await run({ algorithm: { id }, workers, steps: 4, evaluateEvery: 2 })
     expect(summary).toMatchObject({ schema: 'tabswarm/summary/1', status: 'finished', steps: 4 })
     const ranks = Array.from({ length: workers }, (_, rank) => rank)

@@ -18,13 +18,13 @@ import {
   yieldToMessages,
 } from '../engine/index.ts'
 import { type ClockState, createMemoryNetwork, type LinkModel, type MemoryNetwork, type Roster, type SimulatedClock } from '../p2p/index.ts'
-import { type OpenLooks, picturesToLookAt, type RowsOf, withProgress, withRows } from './photos/photo-rows.ts'
+import { imagesToEmbed, type OpenEmbedders, type RowsOf, withProgress, withRows } from './backbone/embeddings.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training, type TrainingFacts } from './run-worker.ts'
 import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
 import { mergedCounts, refuseMissingClass } from './worker-data.ts'
 
 /** If the workers' models of text have more parameters together, only the first worker shows its own. */
-const MOST_SHOWN = 4_000_000
+const MAX_SHOWN = 4_000_000
 
 type ShownModels = Extract<Insight, { type: 'models' }>
 
@@ -42,7 +42,7 @@ export interface SimulationOptions {
   config: RunConfig
   openDataset: OpenDataset
   /** For runs that start from the photo network. */
-  openLooks?: OpenLooks
+  openEmbedders?: OpenEmbedders
   /** Pictures of each worker, by rank, as in RunWorkerOptions. Null for workers in other threads. */
   ownPictures?: readonly (LabeledImages | null)[]
   backend: Backend
@@ -131,7 +131,7 @@ class WorkersHere implements LocalSimulation {
   async prepare(rowsOf: RowsOf): Promise<void> {
     const { config, ownPictures, onProgress, signal } = this.options
     const openDataset = once(this.options.openDataset)
-    const total = ownPictures ? sum(ownPictures.map((own) => own?.labels.length ?? 0)) : picturesToLookAt(config)
+    const total = ownPictures ? sum(ownPictures.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
     const counting = withProgress(rowsOf, total, (fraction) => onProgress?.('photos', fraction))
     for (const [index, rank] of this.ranks.entries()) {
       await yieldToMessages()
@@ -164,7 +164,7 @@ class WorkersHere implements LocalSimulation {
       // The models of many workers are large. Only with own pictures and with text does each of them show something of its own.
       onInsight: (insight) => {
         const isOfUse = ({ own }: ShownModels) =>
-          isOwnData(config.dataset) || (isText(config.dataset) && own.length * config.workers <= MOST_SHOWN)
+          isOwnData(config.dataset) || (isText(config.dataset) && own.length * config.workers <= MAX_SHOWN)
         if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
       },
       renewRoster: (message) => {

@@ -69,7 +69,7 @@ export interface RunSummary {
    */
   relativeCommunicationCost: number | null
   /**
-   * Differential privacy: the most that the run can have revealed about one image (engine/trainer/noise.ts). Null without noise. With too little
+   * Differential privacy: the most that the run can have revealed about one image (engine/trainer/dp-sgd.ts). Null without noise. With too little
    * noise it is Infinity, which JSON writes as null too.
    */
   epsilon: number | null

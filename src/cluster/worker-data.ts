@@ -28,7 +28,7 @@ import {
   uniformChoice,
 } from '../engine/index.ts'
 import { crc32 } from '../p2p/index.ts'
-import type { RowsOf } from './photos/photo-rows.ts'
+import type { RowsOf } from './backbone/embeddings.ts'
 
 /** What a worker learns from and is evaluated on. */
 export interface WorkerData extends DataShape {

@@ -2,14 +2,14 @@ import {
   type AlgorithmDefinition,
   type Backend,
   createCompressor,
+  differentialPrivacyOf,
+  dpSgdOf,
   Evaluator,
-  gradientNoiseOf,
   hasClients,
   innerMatrices,
   isChanging,
   Memory,
   type Model,
-  noiseOf,
   type OnDevice,
   type RunConfig,
   resetCompressorOf,
@@ -61,7 +61,7 @@ export class WorkerDevice {
   async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: OnDevice; selfTest: SelfTest | null }> {
     const { config, definition, model, worker, data, strip, start } = this.options
     const runner = this.backend.runner(model)
-    const selfTest = await runner.prepare(gradientNoiseOf(config) ? 1 : config.batchSize, onProgress)
+    const selfTest = await runner.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress)
     const memory = new Memory(runner.space, from.algorithm)
     if (from.modelState) runner.state?.write(from.modelState)
     const place = { size: model.size, tensors: model.parameters.map(({ size }) => size), seed: config.seed, worker }
@@ -87,7 +87,7 @@ export class WorkerDevice {
       isCommon: hasClients(config),
       mostAlone: config.ownModelTests || undefined,
       // How well a model knows the images from which it has learned would reveal what noise hides.
-      clients: data.clients && !noiseOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
+      clients: data.clients && !differentialPrivacyOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
       start,
       evaluated: from.evaluated,
     })

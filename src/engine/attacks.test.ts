@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { expectedFalse, taughtImages, weakenedDefence, whyDiverged } from './attacks.ts'
+import { expectedFalse, taughtImages, weakenedAggregation, whyDiverged } from './attacks.ts'
 import { parseRunConfig, type RunConfigInput } from './settings/index.ts'
 import { upToDate } from './settings/versions.ts'
 
@@ -86,8 +86,8 @@ describe('a defence', () => {
 
   it('says when too few workers are left to withstand the attackers', () => {
     const config = parseRunConfig({ ...average, workers: 5, defence: 'krum' })
-    expect(weakenedDefence(config)).toBeNull()
-    expect(weakenedDefence({ ...config, workers: 4 })).toBe('With 4 workers, the defence krum cannot withstand 1 attacker.')
+    expect(weakenedAggregation(config)).toBeNull()
+    expect(weakenedAggregation({ ...config, workers: 4 })).toBe('With 4 workers, the defence krum cannot withstand 1 attacker.')
   })
 
   it('of earlier settings still begins where it does little', () => {

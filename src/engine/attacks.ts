@@ -1,6 +1,6 @@
 /*
  * Workers that misbehave on purpose, and defenses against them: which settings go together, who attacks, and what attackers send or learn. How a
- * defense combines vectors is in p2p/exchange/defence.ts.
+ * defense combines vectors is in p2p/exchange/robust-aggregation.ts.
  */
 
 import { findAlgorithm } from './algorithms/index.ts'
@@ -10,14 +10,14 @@ import type { Issue } from './settings/setting.ts'
 import { graphOf, type TopologyName } from './topology/index.ts'
 
 export const attackNames = ['none', 'sign-flip', 'times-1000', 'nan', 'zeros', 'wrong-labels'] as const
-export const defenceNames = ['none', 'clipping', 'trimmed-mean', 'median', 'krum', 'multi-krum', 'geometric-median'] as const
-export const defendedChoices = ['attackers', 'fixed-share'] as const
+export const robustAggregationNames = ['none', 'clipping', 'trimmed-mean', 'median', 'krum', 'multi-krum', 'geometric-median'] as const
+export const byzantineBoundNames = ['attackers', 'fixed-share'] as const
 
 /**
  * Topologies on which a defense works. In the others, some workers receive from a single neighbor in some rounds, and have nobody to compare it
  * with.
  */
-const defendedTopologies: readonly TopologyName[] = ['ring', 'complete', 'torus', 'exponential']
+const robustTopologies: readonly TopologyName[] = ['ring', 'complete', 'torus', 'exponential']
 
 interface Attacked {
   attack: (typeof attackNames)[number]
@@ -26,20 +26,20 @@ interface Attacked {
 }
 
 /** What decides whether a defense withstands the attackers. */
-export interface Defended extends Attacked, Sampled {
-  defence: (typeof defenceNames)[number]
-  defendAgainst: (typeof defendedChoices)[number]
+export interface RobustRun extends Attacked, Sampled {
+  defence: (typeof robustAggregationNames)[number]
+  defendAgainst: (typeof byzantineBoundNames)[number]
   aggregation: string
   topology: TopologyName
   dropRate: number
 }
 
 /** Finds attacks and defenses that make no sense with the rest of a configuration. */
-export function attackIssues(config: Defended): Issue[] {
+export function attackIssues(config: RobustRun): Issue[] {
   const { attack, attackers, defence, aggregation, topology, workers } = config
   const issues: Issue[] = []
   if (attack === 'none' && defence === 'none') return issues
-  const { title, partners, whyUndefended } = findAlgorithm(config.algorithm) ?? {}
+  const { title, partners, whyNoRobustAggregation } = findAlgorithm(config.algorithm) ?? {}
   const most = Math.ceil(workers / 2) - 1
   if (attack !== 'none' && attackers > most)
     issues.push({
@@ -54,17 +54,18 @@ export function attackIssues(config: Defended): Issue[] {
       message:
         'allowed with an attack or a defence: all-gather, server. Round a ring go sums, in which nobody sees what a single worker sent',
     })
-  if (defence !== 'none' && whyUndefended) issues.push({ field: 'defence', message: `allowed with ${title}: none. ${whyUndefended}` })
-  else if (defence !== 'none' && partners === 'neighbors' && !defendedTopologies.includes(topology))
+  if (defence !== 'none' && whyNoRobustAggregation)
+    issues.push({ field: 'defence', message: `allowed with ${title}: none. ${whyNoRobustAggregation}` })
+  else if (defence !== 'none' && partners === 'neighbors' && !robustTopologies.includes(topology))
     issues.push({
       field: 'topology',
-      message: `allowed with a defence: ${defendedTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
+      message: `allowed with a defence: ${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
     })
   return issues.length > 0 || defence === 'none' || config.defendAgainst === 'fixed-share' ? issues : weaknesses(config)
 }
 
 /** Finds out why a defense cannot withstand as many attackers as it should. */
-function weaknesses(config: Defended): Issue[] {
+function weaknesses(config: RobustRun): Issue[] {
   const { attackers, defence, topology, participation, dropRate } = config
   const isGossip = findAlgorithm(config.algorithm)?.partners === 'neighbors'
   if (isGossip && topology !== 'complete' && (participation < 1 || dropRate > 0)) {
@@ -75,8 +76,8 @@ function weaknesses(config: Defended): Issue[] {
   const overrun = overrunOf(config)
   if (!overrun) return []
   const { combined, wrong } = overrun
-  const others = defenceNames.filter((name) => name !== 'none' && !overrunOf({ ...config, defence: name }))
-  const graphs = isGossip ? defendedTopologies.filter((name) => !overrunOf({ ...config, topology: name })) : []
+  const others = robustAggregationNames.filter((name) => name !== 'none' && !overrunOf({ ...config, defence: name }))
+  const graphs = isGossip ? robustTopologies.filter((name) => !overrunOf({ ...config, topology: name })) : []
   const fewer = Array.from({ length: attackers - 1 }, (_, i) => attackers - 1 - i).find(
     (count) => !overrunOf({ ...config, attackers: count }),
   )
@@ -97,26 +98,26 @@ function weaknesses(config: Defended): Issue[] {
   ]
 }
 
-const isKrum = (defence: Defended['defence']) => defence === 'krum' || defence === 'multi-krum'
+const isKrum = (defence: RobustRun['defence']) => defence === 'krum' || defence === 'multi-krum'
 
 /** How many false vectors among this many a defense withstands: 2 f + 2 < n for Krum (Blanchard et al. 2017), a minority for the others. */
-const withstood = (defence: Defended['defence'], combined: number) => Math.max(0, (combined - (isKrum(defence) ? 3 : 1)) >> 1)
+const withstood = (defence: RobustRun['defence'], combined: number) => Math.max(0, (combined - (isKrum(defence) ? 3 : 1)) >> 1)
 
 /** The vectors that a worker combines, if more of them can be false than the defense withstands. Null if that happens to no honest worker. */
-function overrunOf(config: Defended): { combined: number; wrong: number } | null {
+function overrunOf(config: RobustRun): { combined: number; wrong: number } | null {
   const overrun = combinedVectors(config).filter(({ combined, wrong }) => wrong > withstood(config.defence, combined))
   return overrun.sort((a, b) => b.wrong - a.wrong)[0] ?? null
 }
 
 /** For a run that some have left: says that its defense is too weak for the workers that remain. Null if it is not, or if nothing is checked. */
-export function weakenedDefence(config: Defended): string | null {
+export function weakenedAggregation(config: RobustRun): string | null {
   const { attackers, defence, defendAgainst, workers } = config
   if (defence === 'none' || defendAgainst === 'fixed-share' || !overrunOf(config)) return null
   return `With ${workers} workers, the defence ${defence} cannot withstand ${attackers} ${attackers === 1 ? 'attacker' : 'attackers'}.`
 }
 
 /** How many vectors honest workers combine, their own included, and how many of these can be false. The attackers are the last workers. */
-function combinedVectors(config: Defended): { combined: number; wrong: number }[] {
+function combinedVectors(config: RobustRun): { combined: number; wrong: number }[] {
   const { algorithm, attackers, topology, workers } = config
   const present = participantsOf(config, workers, 0).length
   if (findAlgorithm(algorithm)?.partners !== 'neighbors')
@@ -142,7 +143,7 @@ function heardBy(topology: TopologyName, workers: number): number[][] {
 
 /** How many of the vectors that a worker combines a defense takes for false: as many as there are attackers, as far as it can withstand them. */
 export function expectedFalse(
-  { attackers, defence, defendAgainst }: Pick<Defended, 'attackers' | 'defence' | 'defendAgainst'>,
+  { attackers, defence, defendAgainst }: Pick<RobustRun, 'attackers' | 'defence' | 'defendAgainst'>,
   combined: number,
 ): number {
   if (defendAgainst === 'fixed-share') return isKrum(defence) ? withstood(defence, combined) : combined < 3 ? 0 : Math.max(1, combined >> 2)
@@ -196,7 +197,7 @@ export function whyDiverged({
   clipNorm,
   clients,
   clipClients,
-}: Pick<Defended, 'attack' | 'attackers' | 'defence'> & Record<'learningRate' | 'clipNorm' | 'clients' | 'clipClients', number>): string {
+}: Pick<RobustRun, 'attack' | 'attackers' | 'defence'> & Record<'learningRate' | 'clipNorm' | 'clients' | 'clipClients', number>): string {
   if (attack === 'none') {
     const unclipped = [...(clipNorm === 0 ? ['gradients'] : []), ...(clients > 0 && clipClients === 0 ? ['clients'] : [])]
     return `${DIVERGED}; take a smaller learning rate than ${learningRate}${unclipped.length > 0 ? `, or clip ${unclipped.join(' or ')}` : ''}`

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { byName, joinNames, MOST_CLASSES, splitNames } from './class-names.ts'
+import { byName, joinNames, MAX_CLASSES, splitNames } from './class-names.ts'
 import { parseRunConfig } from './settings/index.ts'
 
 describe('the names of classes as one text', () => {
@@ -33,8 +33,8 @@ it('a run says how many classes it may have, and how long their names may be', (
   const own = (classNames: string[]) => () => parseRunConfig({ dataset: 'own', classNames })
   expect(own(['cat, tabby', 'x'.repeat(100)])).not.toThrow()
   expect(own(['cat', 'x'.repeat(101)])).toThrow(/^classNames: got "x+…"; allowed: 100 characters; this name has 101$/)
-  expect(own(Array.from({ length: MOST_CLASSES + 1 }, (_, i) => `c${i}`))).toThrow(
-    `allowed: ${MOST_CLASSES} names; these are ${MOST_CLASSES + 1}`,
+  expect(own(Array.from({ length: MAX_CLASSES + 1 }, (_, i) => `c${i}`))).toThrow(
+    `allowed: ${MAX_CLASSES} names; these are ${MAX_CLASSES + 1}`,
   )
 })
 

@@ -1,9 +1,9 @@
 /** The largest number of classes for models of own images, because a label is one byte. */
-export const MOST_CLASSES = 256
+export const MAX_CLASSES = 256
 /** The largest number of classes that a room can be taught, each with a card on the screen. */
-export const MOST_TAUGHT = 20
+export const MAX_TAUGHT = 20
 /** The largest number of characters in the name of a class. All other places take it from here. */
-export const LONGEST_CLASS_NAME = 100
+export const MAX_CLASS_NAME_LENGTH = 100
 
 /** Matches one name of a list: in quotes, with inner quotes doubled, or up to the next comma. */
 const ITEM = /\s*(?:"((?:[^"]|"")*)"|([^\s",][^,]*|))\s*(?:,|$)/y

@@ -12,18 +12,19 @@ export class LabError extends Error {
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 /** Messages quote at most this many characters of a wrong value, which is about a line. */
-const MOST = 80
+const MAX_QUOTED_LENGTH = 80
 
 /** Returns the beginning of a text that may be very long, as one line. */
 export function shortened(text: string): string {
-  const begin = text.length > MOST ? `${text.slice(0, MOST - 1)}…` : text
+  const begin = text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH - 1)}…` : text
   return begin.replace(/[\s\p{Cc}]+/gu, ' ')
 }
 
 /** Quotes a wrong value in a message, as the beginning of its JSON. */
 export function shown(value: unknown): string {
   if (value === undefined) return 'nothing'
-  if (typeof value === 'string') return JSON.stringify(value.length > MOST ? `${value.slice(0, MOST - 1)}…` : value)
+  if (typeof value === 'string')
+    return JSON.stringify(value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH - 1)}…` : value)
   try {
     return shortened(JSON.stringify(value))
   } catch {

@@ -8,9 +8,20 @@ export {
   type OptimizerConfig,
   optimizerSchema,
 } from './algorithms/local-step.ts'
-export { attackNames, DIVERGED, defenceNames, expectedFalse, isAttacker, sendingFactor, taughtImages, weakenedDefence } from './attacks.ts'
+export {
+  attackNames,
+  DIVERGED,
+  expectedFalse,
+  isAttacker,
+  robustAggregationNames,
+  sendingFactor,
+  taughtImages,
+  weakenedAggregation,
+} from './attacks.ts'
+export * from './backbone/index.ts'
 export * from './backends/index.ts'
-export { byName, foldedName, joinNames, LONGEST_CLASS_NAME, MOST_CLASSES, MOST_TAUGHT, splitNames } from './class-names.ts'
+export { type Canary, canaryOf, withCanary } from './canary.ts'
+export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_TAUGHT, splitNames } from './class-names.ts'
 export * from './compressors/index.ts'
 export * from './data/index.ts'
 export { adviceIn, asSentence, LabError, messageOf, shortened, shown, WRONG_VALUE } from './errors.ts'
@@ -39,8 +50,7 @@ export * from './models/index.ts'
 export { whitenTogether } from './models/whitening.ts'
 export { allowedNames, didYouMean } from './near-names.ts'
 export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './participation.ts'
-export * from './photos/index.ts'
-export { gradientNoiseOf, hasMasks, hiddenByNoise, noiseOf } from './privacy.ts'
+export { differentialPrivacyOf, dpSgdOf, hasSecureAggregation, privacyUnitOf } from './privacy.ts'
 export { randomStream, secretStream, shuffle } from './random.ts'
 export { evaluationCount, exchangeGraph, nextEvaluation, roundUp } from './rounds.ts'
 export {
@@ -56,7 +66,6 @@ export {
   withName as withRuleName,
   withNumber,
 } from './rules/index.ts'
-export { type Secret, secretOf, withSecret } from './secret.ts'
 export * from './settings/index.ts'
 export {
   CONFIG_VERSION,
@@ -87,6 +96,7 @@ export {
   type WholeArray,
   withNumbers,
 } from './trainer/communicator.ts'
+export { DELTA, epsilonAfter, noisyGradient } from './trainer/dp-sgd.ts'
 export { Evaluator } from './trainer/evaluation.ts'
 export {
   balancedChoice,
@@ -99,7 +109,6 @@ export {
   STRIP_IMAGES,
   uniformChoice,
 } from './trainer/insight.ts'
-export { DELTA, epsilonAfter, noisyGradient } from './trainer/noise.ts'
 export type { Standing } from './trainer/trainer.ts'
 export { Trainer, type TrainerParts } from './trainer/trainer.ts'
 export type { OnDevice, Snapshot, WorkerState } from './trainer/worker-state.ts'

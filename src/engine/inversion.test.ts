@@ -6,7 +6,7 @@ import { byteTable, normalize } from './data/stored-images.ts'
 import { invertGradient } from './inversion.ts'
 import { buildModel, initialParameters } from './models/index.ts'
 import { randomStream } from './random.ts'
-import { noisyGradient } from './trainer/noise.ts'
+import { noisyGradient } from './trainer/dp-sgd.ts'
 
 test('an image comes back from its gradient, and does not from a noisy one', async () => {
   const backend = await openBackend(await chooseBackend('simd'))

@@ -1,8 +1,8 @@
-const MOST_SUGGESTIONS = 3
+const MAX_SUGGESTIONS = 3
 /** Longer words are not compared, because nobody means a name by them. */
-const MOST_LETTERS = 40
+const MAX_LETTERS = 40
 /** A part of a name must have at least this many letters to count as a match. */
-const LEAST_PART = 3
+const MIN_PART = 3
 /** allowed typing errors for each letter of the longer word */
 const NEAR = 0.4
 
@@ -23,12 +23,12 @@ export function didYouMean(given: unknown, names: readonly string[]): string {
  */
 function nearNames(given: unknown, names: readonly string[]): string[] {
   const word = typeof given === 'string' ? plain(given) : ''
-  if (word === '' || word.length > MOST_LETTERS) return []
-  if (word.length >= LEAST_PART) {
+  if (word === '' || word.length > MAX_LETTERS) return []
+  if (word.length >= MIN_PART) {
     const whole = names.filter((name) => hasPart(name, word))
     const [same, begun] = [whole.filter((name) => plain(name) === word), whole.filter((name) => plain(name).startsWith(word))]
     const best = [same, begun, whole].find(({ length }) => length > 0)
-    if (best) return best.slice(0, MOST_SUGGESTIONS)
+    if (best) return best.slice(0, MAX_SUGGESTIONS)
   }
   const edits = names.map((name) => {
     const most = Math.max(word.length, plain(name).length)
@@ -36,7 +36,7 @@ function nearNames(given: unknown, names: readonly string[]): string[] {
     return count <= NEAR * most ? count : Number.POSITIVE_INFINITY
   })
   const fewest = Math.min(...edits)
-  return names.filter((_, i) => Number.isFinite(fewest) && edits[i] === fewest).slice(0, MOST_SUGGESTIONS)
+  return names.filter((_, i) => Number.isFinite(fewest) && edits[i] === fewest).slice(0, MAX_SUGGESTIONS)
 }
 
 /** For example, `gpu` is a part of webgpu, but `chin` is not a part of random-matching. */

@@ -6,7 +6,7 @@
 /** How much surer the first guess must be than the second. */
 const MARGIN = 1.15
 /** Most characters beyond ASCII that may be in unlikely places. */
-const MOST_UNLIKELY = 0.05
+const MAX_UNLIKELY = 0.05
 /** A capital inside a word, a symbol between two letters, or a control character. Of Chinese, where symbols follow letters, nothing is unlikely. */
 const UNLIKELY =
   /(?<=\p{Ll})\p{Lu}(?=\p{Ll})|(?<=[\p{Lu}\p{Ll}])[^\p{L}\p{M}\p{N}\p{Z}\p{ASCII}’‘´…–—·\xad](?=[\p{Lu}\p{Ll}])|[\x80-\x9f]|[ªº](?=\p{L})/gu
@@ -42,5 +42,5 @@ function likelyText(encoding: string, decode: (encoding: string) => string): str
     return null
   }
   const beyondAscii = text.match(/\P{ASCII}/gu)?.length ?? 0
-  return (text.match(UNLIKELY)?.length ?? 0) <= MOST_UNLIKELY * beyondAscii ? text : null
+  return (text.match(UNLIKELY)?.length ?? 0) <= MAX_UNLIKELY * beyondAscii ? text : null
 }

@@ -48,11 +48,11 @@ export function participationProblem({
   maxStaleRounds,
 }: Sampled & { topology: TopologyName; maxStaleRounds: number }): string | null {
   if (participation === 1) return null
-  const { title, partners, onChangingGraphs, samplesWorkers } = findAlgorithm(algorithm) ?? {}
+  const { title, partners, onTimeVaryingTopologies, samplesWorkers } = findAlgorithm(algorithm) ?? {}
   if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
   if (partners === 'everybody')
     return samplesWorkers ? null : `allowed: 1 with ${title}, which needs something from every worker in each round`
-  if (!onChangingGraphs) return `allowed: 1 with ${title}, which needs the same neighbors in every round`
+  if (!onTimeVaryingTopologies) return `allowed: 1 with ${title}, which needs the same neighbors in every round`
   if (maxStaleRounds > 0) return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
   // If a worker skips a round, its neighbors keep the weight that they would have given each other.
   return twoWayTopologies.includes(topology)

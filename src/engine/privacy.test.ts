@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigError, parseRunConfig } from './settings/index.ts'
-import { deltaOf, epsilonAfter, epsilonOf } from './trainer/noise.ts'
+import { deltaOf, epsilonAfter, epsilonOf } from './trainer/dp-sgd.ts'
 
 describe('the accountant', () => {
   // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon and, for three rounds with noise sqrt(3),

@@ -39,16 +39,16 @@ interface Private {
 }
 
 /** Whether averages hide what each worker sends. */
-export const hasMasks = ({ privacy }: Private): boolean => privacy.id === 'masks' || privacy.id === 'masks-and-noise'
+export const hasSecureAggregation = ({ privacy }: Private): boolean => privacy.id === 'masks' || privacy.id === 'masks-and-noise'
 
 /** Returns how gradients are clipped and noised, or what clients send if there are any; null if nothing is. */
-export const noiseOf = ({ privacy }: Private) => ('noise' in privacy ? privacy : null)
+export const differentialPrivacyOf = ({ privacy }: Private) => ('noise' in privacy ? privacy : null)
 
 /** The same for gradients alone. */
-export const gradientNoiseOf = (config: Private & { clients: number }) => (config.clients > 0 ? null : noiseOf(config))
+export const dpSgdOf = (config: Private & { clients: number }) => (config.clients > 0 ? null : differentialPrivacyOf(config))
 
 /** What the noise hides, one at a time. */
-export const hiddenByNoise = ({ clients, dataset }: { clients: number; dataset: string }): 'client' | 'passage' | 'picture' =>
+export const privacyUnitOf = ({ clients, dataset }: { clients: number; dataset: string }): 'client' | 'passage' | 'picture' =>
   clients > 0 ? 'client' : isText(dataset) ? 'passage' : 'picture'
 
 /**
@@ -56,7 +56,7 @@ export const hiddenByNoise = ({ clients, dataset }: { clients: number; dataset: 
  * full noise, because each worker knows its own part.
  */
 export function shareOfNoise(config: Private & { algorithm: AlgorithmConfig }, workers: number): number {
-  return hasMasks(config) && findAlgorithm(config.algorithm)?.sendsOnlySums ? 1 / Math.sqrt(Math.max(1, workers - 1)) : 1
+  return hasSecureAggregation(config) && findAlgorithm(config.algorithm)?.sendsOnlySums ? 1 / Math.sqrt(Math.max(1, workers - 1)) : 1
 }
 
 /** The settings that must go together with the privacy. */
@@ -77,32 +77,34 @@ export function privacyIssues(config: Checked): Issue[] {
   const { algorithm, aggregation, compressor, defence, float16, model, whitening, workers } = config
   const issues: Issue[] = []
   const refuse = (field: string, message: string) => issues.push({ field, message })
-  if (noiseOf(config) && model.endsWith('-bn'))
+  if (differentialPrivacyOf(config) && model.endsWith('-bn'))
     refuse('model', 'allowed with noise: models without batch normalization, which mixes the pictures of a batch')
-  if (noiseOf(config) && whitening) refuse('whitening', 'allowed with noise: false. Its filters follow from the pictures, and get no noise')
-  if (noiseOf(config) && isOwnData(config.dataset))
+  if (differentialPrivacyOf(config) && whitening)
+    refuse('whitening', 'allowed with noise: false. Its filters follow from the pictures, and get no noise')
+  if (differentialPrivacyOf(config) && isOwnData(config.dataset))
     refuse(
       'privacy.id',
       `allowed with own ${ownThings(config.dataset)}: none, masks. They are repeated during an epoch, which epsilon does not account for yet`,
     )
-  if (gradientNoiseOf(config) && hasUnevenShards(config))
+  if (dpSgdOf(config) && hasUnevenShards(config))
     refuse(
       'privacy.id',
       'allowed if shards may differ in size: none, masks. Small shards are repeated during an epoch, which epsilon does not account for yet',
     )
   if (config.clients > 0) {
-    if (hasMasks(config)) refuse('privacy.id', 'allowed with clients: none, noise. Workers add up what clients send before they send it')
-    if (noiseOf(config) && findAlgorithm(algorithm)?.clientsSendMore)
+    if (hasSecureAggregation(config))
+      refuse('privacy.id', 'allowed with clients: none, noise. Workers add up what clients send before they send it')
+    if (differentialPrivacyOf(config) && findAlgorithm(algorithm)?.clientsSendMore)
       refuse(
         'privacy.id',
         `allowed with ${findAlgorithm(algorithm)?.title} and clients: none. Its clients send more than a model, which gets no noise`,
       )
     return issues
   }
-  if (!hasMasks(config)) return issues
+  if (!hasSecureAggregation(config)) return issues
 
-  const { title, partners, compressors = 0, whyUnmasked = whyNot[partners] } = findAlgorithm(algorithm) as AlgorithmDefinition
-  if (whyUnmasked) refuse('privacy.id', `allowed with ${title}: none, noise. ${whyUnmasked}`)
+  const { title, partners, compressors = 0, whyNoSecureAggregation = whyNot[partners] } = findAlgorithm(algorithm) as AlgorithmDefinition
+  if (whyNoSecureAggregation) refuse('privacy.id', `allowed with ${title}: none, noise. ${whyNoSecureAggregation}`)
   if (workers < 3) refuse('workers', 'allowed with masks: at least 3. Of two workers each could subtract its own part from the sum')
   if (defence !== 'none') refuse('defence', 'allowed with masks: none. A defence compares what single workers send, which masks hide')
   if (aggregation === 'ring') refuse('aggregation', 'allowed with masks: all-gather, server')

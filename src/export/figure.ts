@@ -40,7 +40,7 @@ export interface Figure {
 export const figureWidths = { column: 3.25 * 72, page: 6.75 * 72 }
 
 /** More lines would be impossible to tell apart. */
-export const MOST_LINES = 8
+export const MAX_LINES = 8
 
 const LETTERS = 8
 const SMALL_LETTERS = 7

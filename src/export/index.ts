@@ -10,7 +10,7 @@ export {
   workerTable,
 } from './csv.ts'
 export { boxOf, type Drawing, escapeText, lineOf, type Shape, svgOf, textAt } from './drawing.ts'
-export { drawFigure, type Figure, figureWidths, lookOf, MOST_LINES } from './figure.ts'
+export { drawFigure, type Figure, figureWidths, lookOf, MAX_LINES } from './figure.ts'
 export { loadFont, printable } from './font.ts'
 export {
   axisLabelOf,

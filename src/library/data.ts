@@ -12,10 +12,10 @@ import {
   imageBytes,
   keyOfName,
   type LabeledImages,
-  LONGEST_CLASS_NAME,
-  MOST_CELLS,
-  MOST_COLUMNS,
-  MOST_ROWS,
+  MAX_CELLS,
+  MAX_CLASS_NAME_LENGTH,
+  MAX_COLUMNS,
+  MAX_ROWS,
   meanOf,
   ownFormatOf,
   type RunConfig,
@@ -54,8 +54,8 @@ export function ownData(data: Data, field: string): OwnData {
   const all = Array.from(labels)
   if (isPicture(inputs[0])) {
     const names = all.map((label) => String(label ?? '').trim())
-    const bad = names.findIndex(({ length }) => length === 0 || length > LONGEST_CLASS_NAME)
-    if (bad >= 0) throw wrong(`${field}.labels[${bad}]`, all[bad], `the name of a class, of up to ${LONGEST_CLASS_NAME} characters`)
+    const bad = names.findIndex(({ length }) => length === 0 || length > MAX_CLASS_NAME_LENGTH)
+    if (bad >= 0) throw wrong(`${field}.labels[${bad}]`, all[bad], `the name of a class, of up to ${MAX_CLASS_NAME_LENGTH} characters`)
     return { pictures: inputs.map((input, i) => checkedPicture(input, `${field}.inputs[${i}]`)), labels: names }
   }
   const table = tableOfRows(inputs, (row) => `${field}.inputs[${row}]`)
@@ -124,14 +124,14 @@ export function imagesFor(data: OwnData, config: RunConfig): LabeledImages | und
 
 /** Columns of arrays are called 0, 1, 2. @param fieldOf names a row in errors */
 export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => string): Table {
-  if (rows.length > MOST_ROWS) throw wrong(fieldOf(MOST_ROWS), 'one row more', `${MOST_ROWS} rows`)
+  if (rows.length > MAX_ROWS) throw wrong(fieldOf(MAX_ROWS), 'one row more', `${MAX_ROWS} rows`)
   const names = new Set<string>()
   for (const [row, cells] of rows.entries()) {
     if (typeof cells !== 'object' || cells === null || isPicture(cells))
       throw wrong(fieldOf(row), cells, 'a row: an array of numbers, or an object of cells')
     for (const name of Object.keys(cells)) names.add(name)
-    if (names.size >= MOST_COLUMNS || names.size * rows.length > MOST_CELLS)
-      throw wrong(fieldOf(row), `${names.size} columns`, `${MOST_COLUMNS} columns with the label, and ${MOST_CELLS} cells in all`)
+    if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_CELLS)
+      throw wrong(fieldOf(row), `${names.size} columns`, `${MAX_COLUMNS} columns with the label, and ${MAX_CELLS} cells in all`)
   }
   const cellsOf = (name: string) =>
     rows.map((cells) => (Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null))

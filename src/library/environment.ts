@@ -13,7 +13,7 @@ export interface Environment {
   cores: number
   /** the lab that has the data sets, and in which codes of rooms are looked up; null in Node */
   lab: URL | null
-  loadPhotoNetwork(): Promise<Uint8Array>
+  loadBackbone(): Promise<Uint8Array>
   /** Makes WebRTC usable, and returns those of the servers that it can use, and a function for when it is no longer needed. */
   openWebRtc?(iceServers: RTCIceServer[]): Promise<{ iceServers: RTCIceServer[]; close(): void }>
 }

@@ -1,6 +1,6 @@
 import { Tab, type TrainingPort, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
 import type { LearningClients } from '../engine/index.ts'
-import { ANNOUNCE_EVERY_MS, announce, peerjsSignalling, type TabStorage } from '../p2p/index.ts'
+import { ANNOUNCE_EVERY_MS, announce, peerjsSignaling, type TabStorage } from '../p2p/index.ts'
 import type { JoinedRoom } from './room-link.ts'
 
 /** How long this worker stays host before it hands the role to a page. The previous host may only be reloading its page. */
@@ -32,10 +32,10 @@ export class HeadlessWorker {
   constructor({ invitation, name, storage, maxDialing, ...port }: HeadlessWorkerOptions) {
     this.invitation = invitation
     const { room, secret, server, iceServers, datasetsUrl } = invitation
-    // Only browsers limit how many connections a page can open in its life, so elsewhere signalling never wears out.
-    const peerjs = peerjsSignalling(server, iceServers)
-    const signalling = typeof document === 'undefined' ? { ...peerjs, isWorn: false } : peerjs
-    this.tab = new Tab({ room, secret, name, signalling, storage, maxDialing }, { ...port, datasetsUrl })
+    // Only browsers limit how many connections a page can open in its life, so elsewhere signaling never wears out.
+    const peerjs = peerjsSignaling(server, iceServers)
+    const signaling = typeof document === 'undefined' ? { ...peerjs, isWorn: false } : peerjs
+    this.tab = new Tab({ room, secret, name, signaling, storage, maxDialing }, { ...port, datasetsUrl })
     this.tab.coordinator.say({ headless: true })
   }
 

@@ -3,9 +3,9 @@
 import { isActive, keyFor, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
 import {
   columnChoiceSchema,
-  FEWEST_PICTURES,
   foldedName,
   isOwnData,
+  MIN_PICTURES,
   parseRunConfig,
   type RunConfig,
   type RunConfigInput,
@@ -142,7 +142,7 @@ class ProgramInRoom implements tabswarm.Room {
     const all = [...this.tab.coordinator.getState().tabs.values()]
     if (!data) return all.map(() => 0)
     if ('table' in data) return all.flatMap(({ table }) => table?.outline.rows ?? [])
-    return all.map(({ pictures }) => sum(pictures.map(({ count }) => count))).filter((count) => count >= FEWEST_PICTURES)
+    return all.map(({ pictures }) => sum(pictures.map(({ count }) => count))).filter((count) => count >= MIN_PICTURES)
   }
 
   train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {

@@ -4,10 +4,10 @@ import {
   byNameIn,
   ConfigError,
   classify,
+  type Embed,
   isTableModel,
   LabError,
-  type Look,
-  openPhotoNetwork,
+  openBackbone,
   pictureShapeOf,
   shortened,
   type TableModel,
@@ -22,18 +22,18 @@ export const modelFrom = (trained: TrainedModel, environment: Environment): Mode
     if (isTableModel(trained)) return predictRow(trained, input)
     const shape = pictureShapeOf(trained)
     const picture = scaledPicture(checkedPicture(input, 'input'), shape)
-    return classOf(trained, await classify(trained, trained.rowsFrom ? await (await photoNetworkIn(environment))(picture, shape) : picture))
+    return classOf(trained, await classify(trained, trained.rowsFrom ? await (await backboneIn(environment))(picture, shape) : picture))
   },
   toFile: () => writeSafetensors(trained),
 })
 
 /** Stays open, because opening it takes longer than looking at a picture. */
-let photoNetwork: Promise<Look> | null = null
+let backbone: Promise<Embed> | null = null
 
-function photoNetworkIn({ loadPhotoNetwork }: Environment): Promise<Look> {
-  photoNetwork ??= loadPhotoNetwork().then(openPhotoNetwork)
-  photoNetwork.catch(() => (photoNetwork = null))
-  return photoNetwork
+function backboneIn({ loadBackbone }: Environment): Promise<Embed> {
+  backbone ??= loadBackbone().then(openBackbone)
+  backbone.catch(() => (backbone = null))
+  return backbone
 }
 
 async function predictRow(trained: TableModel, input: unknown): ReturnType<Model['predict']> {

@@ -1,11 +1,11 @@
 import { ConfigError, type ConfigIssue } from '../engine/index.ts'
-import { connectionOf, DEFAULT_ROOM, type LabSettings, readRoomPlace, type SignallingServer } from '../p2p/index.ts'
+import { connectionOf, DEFAULT_ROOM, type LabSettings, readRoomPlace, type SignalingServer } from '../p2p/index.ts'
 
 /** The room that a link leads to, and how to reach it. */
 export interface JoinedRoom {
   room: string
   secret: string
-  server: SignallingServer
+  server: SignalingServer
   iceServers: RTCIceServer[]
   datasetsUrl: string
   /** The pages whose server tells newcomers of this room; absent if it does not. */
@@ -28,9 +28,9 @@ export function roomAt(page: URL, settings: LabSettings, field: string): JoinedR
     throw new ConfigError(
       problems.map((problem) => (problem.field === field ? problem : { ...problem, field: `${field}: ${problem.field}` })),
     )
-  // On a public signalling server, each browser has its own lobby, whose name is only in the link.
+  // On a public signaling server, each browser has its own lobby, whose name is only in the link.
   if (!own && room === DEFAULT_ROOM && secret === '')
-    throw new ConfigError([{ field, message: `got a link without a room, and strangers use the same signalling server; ${LINK_EXPECTED}` }])
+    throw new ConfigError([{ field, message: `got a link without a room, and strangers use the same signaling server; ${LINK_EXPECTED}` }])
   return {
     room,
     secret: secret || (own && settings.secret) || '',

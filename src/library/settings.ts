@@ -18,11 +18,11 @@ export function writtenOut(settings: Settings = {}): RunConfigInput {
 }
 
 /** Each worker goes through at least this many pictures in an epoch; fewer are repeated. */
-const SHORTEST_EPOCH = 80
+const MIN_EPOCH_EXAMPLES = 80
 
 /** The settings for so many pictures of these classes. @throws ConfigError */
 export function forPictures(given: RunConfigInput, classNames: string[], pictures: number, workers: number): RunConfig {
-  const trainImages = Math.max(pictures, workers * Math.max(SHORTEST_EPOCH, given.batchSize ?? 0))
+  const trainImages = Math.max(pictures, workers * Math.max(MIN_EPOCH_EXAMPLES, given.batchSize ?? 0))
   const pictureSize = given.startFrom === 'photos' ? 64 : 32
   return parseRunConfig({ classNames, pictureSize, trainImages, ...withoutDataset(given), dataset: 'own', workers })
 }

@@ -4,10 +4,10 @@ import {
   agreeHere,
   ConfigError,
   dealPictures,
-  FEWEST_FOR_MASKS,
   fitTables,
   isOwnData,
   type LabeledImages,
+  MIN_SECURE_AGGREGATION_WORKERS,
   outlineOf,
   parseRunConfig,
   type RunConfig,
@@ -96,6 +96,6 @@ function withTables(given: RunConfigInput, all: readonly OwnRows[], workers: num
     dealt,
     agreeHere(tables, all[0].choice).layout,
     workers,
-    workers >= FEWEST_FOR_MASKS && globalThis.crypto.subtle !== undefined,
+    workers >= MIN_SECURE_AGGREGATION_WORKERS && globalThis.crypto.subtle !== undefined,
   )
 }

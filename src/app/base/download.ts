@@ -1,5 +1,5 @@
 /** Most characters of a run's name in the name of a file. File systems allow 255 bytes, and a character may need four. */
-const LONGEST_NAME = 50
+const MAX_NAME_LENGTH = 50
 
 /** Returns a name for a file about a run, without its ending, that every system allows: "tabswarm D-SUM ring 6 workers alpha 0.5 2026-12-20". */
 export function fileNameOf(run: string, atMs: number): string {
@@ -7,7 +7,7 @@ export function fileNameOf(run: string, atMs: number): string {
     .normalize('NFC')
     .replaceAll('α', 'alpha')
     .replace(/[^\p{L}\p{M}\p{N}.+-]+/gu, ' ')
-  const short = [...words].slice(0, LONGEST_NAME).join('').trim()
+  const short = [...words].slice(0, MAX_NAME_LENGTH).join('').trim()
   const date = new Date(atMs)
   const day = [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part) => String(part).padStart(2, '0')).join('-')
   return ['tabswarm', short, day].filter((part) => part !== '').join(' ')

@@ -76,5 +76,5 @@ it('blames the relay only for what it is needed for', () => {
 it('speaks to people who have never heard of any of this', () => {
   const said = Object.values(reachTexts.findings).flatMap((finding) => Object.values(finding))
   // but for the names of settings, in quotes
-  expect(said.join(' ').replace(/“.*?”/g, '')).not.toMatch(/\b(NAT|ICE|STUN|TURN|candidate|WebRTC|UDP|TCP|signalling|peer)\b/)
+  expect(said.join(' ').replace(/“.*?”/g, '')).not.toMatch(/\b(NAT|ICE|STUN|TURN|candidate|WebRTC|UDP|TCP|signaling|peer)\b/)
 })

@@ -88,7 +88,7 @@ export interface ShownRun extends Omit<RunState, 'phase'> {
 
 /** How other tabs and devices can reach this page's room. */
 export interface Meeting {
-  /** host of the signalling server; null if the pages come from the same server */
+  /** host of the signaling server; null if the pages come from the same server */
   through: string | null
   /** the server's address for other devices, if it has named one */
   address: string | undefined

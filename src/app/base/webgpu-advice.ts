@@ -26,7 +26,7 @@ export function webGpuAdvice({ backend, secure, offered, userAgent, maxTouchPoin
   if (!secure)
     return {
       offers: 'This page came by plain http, and browsers give WebGPU only to https pages and localhost.',
-      // iPhones and iPads reject the certificate of `--lan` for signalling, so by https they would not find the other tabs.
+      // iPhones and iPads reject the certificate of `--lan` for signaling, so by https they would not find the other tabs.
       steps: isAppleMobile({ userAgent, maxTouchPoints })
         ? [
             'An iPhone or iPad needs an https address with a certificate that it trusts; it does not trust the one that the lab makes itself.',

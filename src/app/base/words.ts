@@ -1,8 +1,8 @@
 /** Most characters that a model writes at once. */
-export const MOST_CHARACTERS = 2_000
+export const MAX_CHARACTERS = 2_000
 
 /** Longer words come in pieces. Models that have learned little write them. */
-const LONGEST_WORD = 20
+const MAX_WORD_LENGTH = 20
 
 /** Collects what a model writes into words to show. Ends after `most` characters, or when the signal stops it, in the middle of a word too. */
 export async function* inWords(characters: AsyncIterable<string>, most: number, signal?: AbortSignal): AsyncGenerator<string> {
@@ -12,7 +12,7 @@ export async function* inWords(characters: AsyncIterable<string>, most: number, 
     if (signal?.aborted) return
     word += character
     written++
-    if (/\s/.test(character) || word.length >= LONGEST_WORD || written === most) {
+    if (/\s/.test(character) || word.length >= MAX_WORD_LENGTH || written === most) {
       yield word
       word = ''
     }

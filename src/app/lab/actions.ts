@@ -1,5 +1,5 @@
 import { createContext, useContext } from 'react'
-import { type Run, RunRefused, type Tab, type Trouble, workersFrom } from '../../cluster/index.ts'
+import { type Faults, type Run, RunRefused, type Tab, workersFrom } from '../../cluster/index.ts'
 import {
   type ColumnChoice,
   imagesOf,
@@ -116,7 +116,7 @@ export class Actions {
       leaveFront()
       // The new run has cleared the charts, so the saved metrics are put back.
       useLab.setState(({ metricsVersion }) => ({ metrics, metricsVersion: metricsVersion + 1, view: 'charts' }))
-      addToLog('info', pastRunTexts.savedRun.opened(file.name, atStep(saved.config, saved.workers[0].steps)))
+      addToLog('info', pastRunTexts.checkpoint.opened(file.name, atStep(saved.config, saved.workers[0].steps)))
     })
 
   /** Continues a simulated run that ended with its page. */
@@ -141,7 +141,7 @@ export class Actions {
       const before = upTo(metrics, step)
       useLab.setState(({ metricsVersion }) => ({ metrics: before, metricsVersion: metricsVersion + 1, view: 'charts' }))
       useInsight.setState({ run: run.id, insight: insight ?? noInsight, models: new Map(), clients: new Map() })
-      addToLog('info', pastRunTexts.savedRun.opened(run.name, atStep(run.config, step)))
+      addToLog('info', pastRunTexts.checkpoint.opened(run.name, atStep(run.config, step)))
     })
 
   /** Clears this tab's charts and resets the form to the defaults, or to the settings of the current lesson step. Stops no run, and can be undone. */
@@ -190,10 +190,10 @@ export class Actions {
   }
 
   /** Makes this tab's worker misbehave on purpose, such as train slowly or lose messages, until the next call. */
-  misbehave = (trouble: Trouble): void => {
+  misbehave = (faults: Faults): void => {
     // The worker hears of it first: in a locked room the store's listener takes it back at once, and must have the last word.
-    this.worker.post({ type: 'trouble', trouble })
-    useLab.setState({ trouble })
+    this.worker.post({ type: 'faults', faults })
+    useLab.setState({ faults })
   }
 
   /** Adds a class to those that the room's model learns, or renames the one with this key. */

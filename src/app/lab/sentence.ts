@@ -24,7 +24,7 @@ export function sentence({ room, run, replay, metrics, draft, simulated, lesson 
   if (needsRoom && room.phase === 'removed')
     return 'The host has removed this tab from the room. Reload to come back as a new visitor, or train simulated workers here.'
   if (needsRoom && room.phase === 'failed')
-    return `This tab cannot connect to its room: ${room.message || 'the signalling server does not answer'}. It keeps trying.`
+    return `This tab cannot connect to its room: ${room.message || 'the signaling server does not answer'}. It keeps trying.`
   if (needsRoom && room.phase === 'connecting')
     return room.message
       ? 'This tab has not found its room yet and keeps trying. Meanwhile, you can train simulated workers: choose “Simulate here”.'

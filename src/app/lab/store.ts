@@ -1,5 +1,5 @@
 import { create, type StateCreator } from 'zustand'
-import { noTrouble, type Trouble } from '../../cluster/index.ts'
+import { type Faults, noFaults } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
 import type { DatasetStatuses, Draft } from '../../form/index.ts'
 import type { Company } from '../../p2p/index.ts'
@@ -54,7 +54,7 @@ export interface LabState {
   /** other people on this server, whose room this tab could join */
   company: Company | null
   /** how this tab's worker misbehaves on purpose */
-  trouble: Trouble
+  faults: Faults
   /** null outside of lessons */
   lesson: LessonPlace | null
   /** the form shows all settings, not only the first few or those of the lesson */
@@ -144,7 +144,7 @@ const initialState = (): LabState => ({
   coresInUse: null,
   meeting: { through: null, address: undefined },
   company: null,
-  trouble: noTrouble,
+  faults: noFaults,
   lesson: null,
   allControls: false,
   composing: false,

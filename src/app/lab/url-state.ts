@@ -3,8 +3,8 @@ import {
   ConfigError,
   type ConfigIssue,
   didYouMean,
-  LONGEST_CLASS_NAME,
-  MOST_CLASSES,
+  MAX_CLASS_NAME_LENGTH,
+  MAX_CLASSES,
   RECIPES_VERSION,
   versionOfNew,
 } from '../../engine/index.ts'
@@ -27,9 +27,9 @@ export interface UrlState {
 }
 
 /** After this many mistakes, the rest of an address is ignored: explaining each one takes time, and there may be very many. */
-const MOST_PROBLEMS = 20
+const MAX_PROBLEMS = 20
 /** Most characters for the names of all classes, with quotes around them. */
-const MOST_NAMES_LENGTH = 2 * MOST_CLASSES * LONGEST_CLASS_NAME
+const MAX_NAMES_LENGTH = 2 * MAX_CLASSES * MAX_CLASS_NAME_LENGTH
 /** Parameter with the version of a link's settings. Links of the first release (2026-12-20) lack it and have version 1. */
 const VERSION = 'v'
 /** Parameters that are not fields of a run. */
@@ -59,16 +59,16 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
   const names = [...kinds.keys(), ...OTHER_PARAMETERS]
   const draft: Record<string, string | boolean> = {}
   for (const [path, text] of query) {
-    if (problems.length >= MOST_PROBLEMS) break
+    if (problems.length >= MAX_PROBLEMS) break
     if (OTHER_PARAMETERS.has(path)) continue
     const kind = kinds.get(path)
     if (!kind) problems.push({ field: path.slice(0, 60), message: `not a field of a run; left out${didYouMean(path, names)}` })
     else if (ONLY_SIMULATED.has(path) && !simulated)
       problems.push({ field: path, message: 'the tabs of the room are the workers; allowed only with simulated=true' })
-    else if (kind === 'names' && text.length > MOST_NAMES_LENGTH)
+    else if (kind === 'names' && text.length > MAX_NAMES_LENGTH)
       problems.push({
         field: path,
-        message: `got ${text.length} characters; allowed: ${MOST_CLASSES} names of ${LONGEST_CLASS_NAME} characters`,
+        message: `got ${text.length} characters; allowed: ${MAX_CLASSES} names of ${MAX_CLASS_NAME_LENGTH} characters`,
       })
     else if (kind === 'names') draft[path] = text
     else if (kind === 'lines' || path === 'layers') draft[path] = text

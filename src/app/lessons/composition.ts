@@ -140,12 +140,12 @@ export function lessonOf({ title, summary, audience, conclusion, simulated, cont
     simulated,
     ...(controls.length > 0 && { controls }),
     // Graphics cards round differently, so nobody could tell whether students have the right results.
-    steps: (isAssignment ? steps.map(onProcessor) : steps).map(stepOf),
+    steps: (isAssignment ? steps.map(onCpu) : steps).map(stepOf),
     ...(conclusion.trim() !== '' && { conclusion }),
   }
 }
 
-const onProcessor = (step: ComposedStep): ComposedStep => ({
+const onCpu = (step: ComposedStep): ComposedStep => ({
   ...step,
   runs: step.runs.map((run) => (run.config.backend === 'auto' ? { ...run, config: { ...run.config, backend: 'simd' } } : run)),
 })

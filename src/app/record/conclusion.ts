@@ -3,12 +3,12 @@ import {
   bitsPerCharacter,
   epsilonAfter,
   hasClients,
-  hiddenByNoise,
   isAttacker,
   isOwnData,
   isText,
   partnersOf,
   predictsNumber,
+  privacyUnitOf,
   type RunConfig,
   readLayout,
   stepsPerRound,
@@ -228,7 +228,7 @@ function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean):
 
 /** How much a run with noise can have revealed; null without noise. */
 function privacyLoss(config: RunConfig): string | null {
-  const one = hiddenByNoise(config)
+  const one = privacyUnitOf(config)
   const epsilon = epsilonAfter(config.steps, config)
   if (epsilon === Number.POSITIVE_INFINITY) return `There was too little noise to limit what the run can have revealed about a ${one}.`
   return epsilon === null ? null : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}.`

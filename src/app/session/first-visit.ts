@@ -14,7 +14,7 @@ const TRAINED_KEY = 'tabswarm-has-trained'
 /** In the storage of this tab: the run that it has shown last. */
 const SHOWN_KEY = 'tabswarm-shown-run'
 /** Steps of all workers in a recording that opens by itself. More would keep the page busy for longer than a quarter of a second. */
-const MOST_STEPS = 20_000
+const MAX_STEPS = 20_000
 let isLaterVisit = false
 
 /** What a script's run uses if it does not say so. At later visits, scripts get this tab alone, as in every release, unless somebody has chosen otherwise. */
@@ -102,7 +102,7 @@ function beginWith(last: ArchivedRun, isShown: boolean): void {
  * @param alone only while no other tab is there
  */
 function showAgain(last: ArchivedRun, alone: boolean): void {
-  if (last.figures.steps * last.config.workers > MOST_STEPS) return
+  if (last.figures.steps * last.config.workers > MAX_STEPS) return
   afterEntering(() =>
     recordingOf(last).then(
       ({ metrics, insight }) => {

@@ -36,7 +36,7 @@ function tellStandstill({ run, nowMs }: Pick<LabState, 'run' | 'nowMs'>, heard: 
 }
 
 function tellRoom(now: LabState['room'], before: LabState['room'], screen: ScreenName): void {
-  // Trouble with signalling is no concern of somebody on the first screen, who has not asked anybody to come.
+  // Trouble with signaling is no concern of somebody on the first screen, who has not asked anybody to come.
   const level = screen === 'front' && now.isHome && now.tabs.length <= 1 ? 'info' : 'warning'
   if (now.phase !== before.phase)
     addToLog(now.phase === 'offline' ? level : 'info', `Room ${now.name}: ${headerTexts.roomPhase[now.phase]}.`)

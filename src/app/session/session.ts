@@ -1,13 +1,13 @@
 import { Tab, type WorkerEvent } from '../../cluster/index.ts'
 import { isTableModel, isTextModel, type TrainedModel } from '../../engine/index.ts'
 import {
-  aloneSignalling,
+  aloneSignaling,
   connectionOf,
   DEFAULT_ROOM,
   isAnybodyIn,
   isSomebodysHome,
   mendedLink,
-  peerjsSignalling,
+  peerjsSignaling,
   type Room,
   renewIceServers,
 } from '../../p2p/index.ts'
@@ -88,7 +88,7 @@ export async function startSession(): Promise<Session> {
   keepOwnTexts(tab)
   keepTables(tab)
   followPage(room)
-  const actions = new Actions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signalling, room, secret || ofServer))
+  const actions = new Actions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signaling, room, secret || ofServer))
   keepClassLesson((lesson) => actions.decide({ lesson }))
   keepClass(actions)
   keepSharedRows(tab, actions)
@@ -108,7 +108,7 @@ export function startEmbeddedSession(): Session {
   keepTextSamples()
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
-  const alone = { room: DEFAULT_ROOM, secret: '', name: '', signalling: aloneSignalling, storage: tabStorage }
+  const alone = { room: DEFAULT_ROOM, secret: '', name: '', signaling: aloneSignaling, storage: tabStorage }
   const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null, ownPictures: ownImagesFor })
   const simulation = new SimulatedRun({ worker, datasetsUrl })
   keepRunOnScreen(tab.coordinator, simulation, () => {})
@@ -140,7 +140,7 @@ async function findRoom(address: URL) {
     room: name,
     secret: secret || ofServer,
     name: tabStorage.getItem(NAME_KEY) ?? '',
-    signalling: canReachOthers ? peerjsSignalling({ ...server, key: 'peerjs' }, iceServers) : aloneSignalling,
+    signaling: canReachOthers ? peerjsSignaling({ ...server, key: 'peerjs' }, iceServers) : aloneSignaling,
     storage: tabStorage,
   }
   const isAnnounced = canReachOthers && ofServer !== '' && secret === '' && isSomebodysHome(name)
@@ -150,8 +150,8 @@ async function findRoom(address: URL) {
 /** Starts the worker that trains for the room and for simulations in this tab. Its events about the room's runs go to the tab. */
 function startWorker(tabOf: () => Tab): PageWorker {
   const tellSettings = () => {
-    const { trouble, cores } = useLab.getState()
-    worker.post({ type: 'trouble', trouble })
+    const { faults, cores } = useLab.getState()
+    worker.post({ type: 'faults', faults })
     worker.post({ type: 'cores', most: cores })
   }
   const worker = new PageWorker({

@@ -140,13 +140,13 @@ function ExportButton() {
       </Menu.Target>
       <Menu.Dropdown mah="calc(100dvh - 60px)" style={{ overflowY: 'auto' }}>
         <ExportItems find={() => runOnScreen().run} load={async () => runOnScreen()}>
-          <Menu.Label>{pastRunTexts.savedRun.section}</Menu.Label>
+          <Menu.Label>{pastRunTexts.checkpoint.section}</Menu.Label>
           <Menu.Item
             disabled={!saveable}
-            title={saveable ? undefined : pastRunTexts.savedRun.unsaveable}
+            title={saveable ? undefined : pastRunTexts.checkpoint.unsaveable}
             onClick={() => void saveRun().catch(() => {})}
           >
-            {pastRunTexts.savedRun.save}
+            {pastRunTexts.checkpoint.save}
           </Menu.Item>
           {run && <ModelItems run={run} />}
         </ExportItems>

@@ -92,7 +92,7 @@ const views = {
   workers: { label: pageTexts.views.workers, Content: Workers },
   class: { label: pageTexts.views.class, Content: ClassView },
   runs: { label: pageTexts.views.runs, Content: PastRuns },
-  method: { label: pageTexts.views.method, Content: lazy(() => import('../dashboard/method/Method.tsx')) },
+  method: { label: pageTexts.views.method, Content: lazy(() => import('../dashboard/update-rule/UpdateRule.tsx')) },
   assignment: { label: pageTexts.views.assignment, Content: lazy(() => import('../lessons/hand-in/AssignmentView.tsx')) },
 } satisfies Record<ViewName, View>
 

@@ -2,7 +2,7 @@ import { cifarFilesAmong } from '../../engine/index.ts'
 import { takeTextFiles } from '../dashboard/shards/OwnTextsCard.tsx'
 import type { LabActions } from '../lab/actions.ts'
 import { openTables } from '../lab/own-data/own-table.ts'
-import { importRun, isMetricsFile, isSavedRun } from '../lab/past-runs/run-files.ts'
+import { importRun, isCheckpoint, isMetricsFile } from '../lab/past-runs/run-files.ts'
 import { useLab } from '../lab/store.ts'
 import { checkFiles, isHandIn, useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { isLessonFile, openLessonFile } from '../lessons/lesson-file.ts'
@@ -17,7 +17,7 @@ export function openFiles(files: File[], { openRun }: Pick<LabActions, 'openRun'
   if (!file) return
   if (useLab.getState().screen === 'table') void openTables(files)
   else if (isMetricsFile(file)) void importRun(file)
-  else if (isSavedRun(file)) openRun(file).catch(() => {})
+  else if (isCheckpoint(file)) openRun(file).catch(() => {})
   else if (useLab.getState().draft.dataset === 'own-texts') void takeTextFiles(files)
   // The folder of CIFAR-10 has a readme.html, which is not something that a student has handed in.
   else if (cifarFilesAmong(files).length > 1) otherwise(files)

@@ -42,7 +42,7 @@ const lists: [page: string, what: string, belongs: (method: AlgorithmDefinition)
   ['guides/cross-device.md', 'keep something with each client', (method) => method.keptByClients],
   ['reference/partitions.md', 'let workers rest', (method) => method.samplesWorkers],
   ['reference/partitions.md', 'weigh by images', (method) => method.weighsByImages],
-  ['guides/privacy.md', 'average, but allow no masks', (method) => method.whyUnmasked],
+  ['guides/privacy.md', 'average, but allow no masks', (method) => method.whyNoSecureAggregation],
   ['guides/privacy.md', 'share the noise', (method) => method.sendsOnlySums],
   ['guides/privacy.md', 'allow no noise with clients', (method) => method.clientsSendMore],
 ]

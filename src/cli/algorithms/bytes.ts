@@ -56,7 +56,7 @@ export function computedBytes(formula: string, at = setting): number {
 
 /** Payload bytes per worker and step that the real codec sends, measured over one round. */
 export async function measuredBytes(definition: AlgorithmDefinition, backend: Backend, at = setting): Promise<number> {
-  const workers = Math.min(at.workers, definition.mostWorkers ?? at.workers)
+  const workers = Math.min(at.workers, definition.maxWorkers ?? at.workers)
   const { dimension: D, localSteps: K, kept: k } = at
   const own = definition.hyperparameters.shape
   const hyperparameters = definition.hyperparameters.parse({

@@ -39,13 +39,13 @@ export function engineTable(rows: EngineRow[]): string {
   return tableOf([head, ...lines], 3)
 }
 
-const MOST_KERNELS = 5
+const MAX_KERNELS = 5
 
 /** One line for each model, batch size and card. */
 export function estimateTable(rows: EstimateRow[]): string {
   const head = ['model', 'gpu', 'workers', 'batch', 'ms/step', 'dispatches', 'spilled', 'longest (ms)']
   const lines = rows.map(({ model, gpu, workers, batch, ms, dispatches, spilledRegisters, kernels }) => {
-    const longest = kernels.slice(0, MOST_KERNELS).map(({ kernel, ms }) => `${kernel} ${ms.toFixed(2)}`)
+    const longest = kernels.slice(0, MAX_KERNELS).map(({ kernel, ms }) => `${kernel} ${ms.toFixed(2)}`)
     return [model, gpu, String(workers), String(batch), ms.toFixed(2), String(dispatches), String(spilledRegisters), longest.join(', ')]
   })
   return tableOf([head, ...lines], 2, head.length - 1)

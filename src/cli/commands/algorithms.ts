@@ -55,9 +55,9 @@ function describe({
   goodFor,
   whatIsSent,
   topologies,
-  onChangingGraphs,
+  onTimeVaryingTopologies,
   onStaleVectors,
-  mostWorkers,
+  maxWorkers,
 }: AlgorithmDefinition): string {
   const flags = hyperparameterHelp(id)
   const width = Math.max(...flags.map(([usage]) => usage.length))
@@ -67,9 +67,9 @@ function describe({
     ...(reconstructedFrom ? [`Reconstructed from ${reconstructedFrom}`] : []),
     whatIsSent,
     ...(topologies ? [`Runs on: ${topologies.names.join(', ')}. ${topologies.reason}`] : []),
-    ...(onChangingGraphs ? [`On changing graphs: ${onChangingGraphs}`] : []),
+    ...(onTimeVaryingTopologies ? [`On changing graphs: ${onTimeVaryingTopologies}`] : []),
     ...(onStaleVectors ? [`With late vectors: ${onStaleVectors}`] : []),
-    ...(mostWorkers ? [`Takes at most ${mostWorkers} ${mostWorkers === 1 ? 'worker' : 'workers'}`] : []),
+    ...(maxWorkers ? [`Takes at most ${maxWorkers} ${maxWorkers === 1 ? 'worker' : 'workers'}`] : []),
     '',
     `lab simulate --algorithm ${id}${flags.length > 0 ? ', and' : ''}`,
     ...flags.map(([usage, help]) => `  ${usage.padEnd(width)}  ${help}`),

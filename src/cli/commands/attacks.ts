@@ -2,20 +2,20 @@ import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command, Option } from 'commander'
-import { picturesToLookAt, simulate } from '../../cluster/index.ts'
+import { imagesToEmbed, simulate } from '../../cluster/index.ts'
 import {
   algorithms,
   attackNames,
   type Backend,
   CONFIG_VERSION,
   chooseBackend,
-  defenceNames,
   findAlgorithm,
   LabError,
   openBackend,
   parseRunConfig,
   type RunConfig,
   readPastConfig,
+  robustAggregationNames,
   type StoredConfig,
   storedConfig,
   topologyNames,
@@ -72,7 +72,7 @@ const common = {
 const realAttacks = attackNames.filter((name) => name !== 'none')
 
 /** Compared unless `--defences` names others. */
-const usualDefences = ['none', 'clipping', 'trimmed-mean', 'median']
+const defaultAggregators = ['none', 'clipping', 'trimmed-mean', 'median']
 
 /** `lab attacks`: measures how much accuracy attackers cost, how much of it each defence saves, and what the defences cost without an attack. */
 export function attacksCommand(): Command {
@@ -86,7 +86,10 @@ export function attacksCommand(): Command {
     )
     .addOption(listOf(new Option('--attacks <list>', 'which, with commas'), realAttacks).default(realAttacks, realAttacks.join()))
     .addOption(
-      listOf(new Option('--defences <list>', 'which, with commas'), defenceNames).default([...usualDefences], usualDefences.join()),
+      listOf(new Option('--defences <list>', 'which, with commas'), robustAggregationNames).default(
+        [...defaultAggregators],
+        defaultAggregators.join(),
+      ),
     )
     .addOption(
       new Option('--topology <name>', 'who gossips with whom; Krum needs at least four neighbors').choices(topologyNames).default('ring'),
@@ -171,7 +174,7 @@ async function accuracyOf(config: RunConfig, backend: Backend, signal: AbortSign
       config,
       backend,
       openDataset: ensureDataset,
-      openLooks: looksFor(picturesToLookAt(config), { signal }),
+      openEmbedders: looksFor(imagesToEmbed(config), { signal }),
       signal,
     })
     return summary.accuracy && { mean: summary.accuracy.mean, worst: summary.accuracy.worst }

@@ -1,15 +1,15 @@
 import path from 'node:path'
 import { Argument, Command } from 'commander'
-import { datasetFormats, type FormatName, fileFormatOf, formatNames, LabError, photoNetwork, speeches } from '../../engine/index.ts'
+import { backbone, datasetFormats, type FormatName, fileFormatOf, formatNames, LabError, speeches } from '../../engine/index.ts'
 import {
-  ensurePhotoNetwork,
+  BACKBONE,
+  ensureBackbone,
   findFileDataset,
   findLocalSource,
   findUsualSource,
   openFileDataset,
-  PHOTO_NETWORK,
+  prepareBackbone,
   prepareDataset,
-  preparePhotoNetwork,
 } from '../datasets/index.ts'
 import type { DatasetProgress } from '../datasets/prepare-dataset.ts'
 import { parseOneOf } from '../flag-values.ts'
@@ -24,7 +24,7 @@ interface DatasetsOptions {
   force?: boolean
 }
 
-const names = [...formatNames, speeches.name, PHOTO_NETWORK]
+const names = [...formatNames, speeches.name, BACKBONE]
 
 /** `lab datasets NAME`: prepares public/datasets/NAME. */
 export function datasetsCommand(): Command {
@@ -38,8 +38,8 @@ export function datasetsCommand(): Command {
     .option('--part', 'accept files with any number of images, and other data sets in the same format')
     .option('--skip-checksum', 'accept an archive that was packed again')
     .option('--force', 'prepare again, even if already done')
-    .action((name: FormatName | typeof speeches.name | typeof PHOTO_NETWORK, options: DatasetsOptions, command: Command) =>
-      name === speeches.name ? showSpeeches(command) : name === PHOTO_NETWORK ? preparePhotos(options) : prepare(name, options),
+    .action((name: FormatName | typeof speeches.name | typeof BACKBONE, options: DatasetsOptions, command: Command) =>
+      name === speeches.name ? showSpeeches(command) : name === BACKBONE ? preparePhotos(options) : prepare(name, options),
     )
 }
 
@@ -56,16 +56,13 @@ async function showSpeeches(command: Command): Promise<void> {
 
 async function preparePhotos({ from, force, part, skipChecksum }: DatasetsOptions): Promise<void> {
   if (part || skipChecksum)
-    throw new LabError(
-      'model',
-      `${part ? '--part' : '--skip-checksum'}: does not go with ${PHOTO_NETWORK}, which must be the same everywhere`,
-    )
-  const line = progressLine(photoNetwork.title)
+    throw new LabError('model', `${part ? '--part' : '--skip-checksum'}: does not go with ${BACKBONE}, which must be the same everywhere`)
+  const line = progressLine(backbone.title)
   const signal = interruptSignal()
   const onProgress = ({ stage, fraction, detail }: DatasetProgress) => line.update(stage, fraction, detail)
-  const preparing = from || force ? preparePhotoNetwork({ from, signal, onProgress }) : ensurePhotoNetwork({ signal, onProgress })
+  const preparing = from || force ? prepareBackbone({ from, signal, onProgress }) : ensureBackbone({ signal, onProgress })
   await preparing.catch((error) => Promise.reject(signal.aborted ? new Interrupted() : error))
-  line.done(`ready (${photoNetwork.credit})`)
+  line.done(`ready (${backbone.credit})`)
 }
 
 async function prepare(name: FormatName, options: DatasetsOptions): Promise<void> {

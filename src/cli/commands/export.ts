@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import { writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
 import { ConfigError } from '../../engine/index.ts'
 import { builtLabFolder } from '../paths.ts'
-import { loadPhotoNetwork } from '../pictures/index.ts'
+import { loadBackbone } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
 import { ResultsError, writeWhole } from '../results.ts'
 import { makeReady } from '../set-up.ts'
@@ -33,7 +33,7 @@ export function exportCommand(): Command {
       if (onnx) await write('--onnx', onnx, writeOnnx(trained))
       if (html) {
         await makeReady({ build: true })
-        const network = trained.rowsFrom && (await loadPhotoNetwork())
+        const network = trained.rowsFrom && (await loadBackbone())
         await write('--html', html, writePage(await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'), trained, network))
       }
       if (half) await write('--half', half, writeSafetensors(trained, true))

@@ -5,7 +5,7 @@ import { checkDisplay, SOFTWARE_GPU_HELP } from '../chromium.ts'
 import { addConfigFlags, configOfFlags } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { interruptSignal } from '../interrupt.ts'
-import { loadPhotoNetwork } from '../pictures/index.ts'
+import { loadBackbone } from '../pictures/index.ts'
 import { makeResultsFolder, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
 import { makeReady } from '../set-up.ts'
@@ -48,7 +48,7 @@ export function runCommand(): Command {
         signal,
         onProgress: ({ stage, fraction, detail }) => progress.prepare(stage, fraction, detail),
       })
-    if (config.startFrom === 'photos') await loadPhotoNetwork(signal)
+    if (config.startFrom === 'photos') await loadBackbone(signal)
     // Playwright and WebRTC are slow to load, and other commands do not need them.
     const train = flags.headlessWorkers
       ? (await import('../worker/run-headless.ts')).runHeadless

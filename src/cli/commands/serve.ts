@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
-import { cifarFormats, photoNetwork } from '../../engine/index.ts'
+import { backbone, cifarFormats } from '../../engine/index.ts'
 import { ICE_EXPECTED, parseIceServer } from '../../p2p/index.ts'
-import { PHOTO_NETWORK } from '../datasets/index.ts'
+import { BACKBONE } from '../datasets/index.ts'
 import { parseNumber } from '../flag-values.ts'
 import { openBrowser } from '../open-browser.ts'
 import { progressLine } from '../progress.ts'
@@ -26,7 +26,7 @@ interface ServeOptions {
 /** `lab serve`: serves the lab. `npm start` runs it too. */
 export function serveCommand(): Command {
   return new Command('serve')
-    .description('Serve the lab, with signalling and data sets, on one port')
+    .description('Serve the lab, with signaling and data sets, on one port')
     .option('--lan', 'let other devices on the local network in, over https with a certificate made for this computer')
     .option('--port <number>', `port to listen on (default: ${DEFAULT_PORT}, or the next free one)`, parsePort('--port'))
     .option('--host <address>', 'address to listen on (default: 127.0.0.1; with --lan all addresses of this computer)')
@@ -40,7 +40,7 @@ export function serveCommand(): Command {
     .option('--ice <server>', `STUN or TURN server for tabs in other networks: ${ICE_EXPECTED}; may be repeated`, collectIce)
     .option(
       '--allow <name>',
-      'host name of a reverse proxy in front of the lab, or of pages elsewhere that use its signalling; may be repeated',
+      'host name of a reverse proxy in front of the lab, or of pages elsewhere that use its signaling; may be repeated',
       collectName,
     )
     .option('--no-photo-network', 'do not download the pretrained backbone DINOv2 (88 MB, once), nor offer it to pages')
@@ -106,7 +106,7 @@ async function prepareInBackground({ board }: LabServer, photos: boolean): Promi
     line.done(state === 'ready' ? `ready. ${message}` : message.replace(/^(?:CIFAR-10|The photo network) /, ''))
   }
   // Both at once, because neither should wait for a slow download of the other.
-  await Promise.all([prepare('cifar10', cifarFormats.cifar10.title), photos && prepare(PHOTO_NETWORK, photoNetwork.title)])
+  await Promise.all([prepare('cifar10', cifarFormats.cifar10.title), photos && prepare(BACKBONE, backbone.title)])
 }
 
 const isOpen = (host: string | undefined) => host === '0.0.0.0' || host === '::'

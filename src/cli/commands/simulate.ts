@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto'
 import { availableParallelism, freemem, totalmem } from 'node:os'
 import { Command } from 'commander'
 import {
+  imagesToEmbed,
   type MachineMemory,
+  maxThreads,
   memoryLine,
-  mostThreads,
-  picturesToLookAt,
   type SimulationResult,
   simulate,
   simulateInThreads,
@@ -17,6 +17,7 @@ import {
 import {
   type BackendChoice,
   ConfigError,
+  canaryOf,
   chooseBackend,
   exposedBits,
   exposureOf,
@@ -25,10 +26,9 @@ import {
   isOnGpu,
   isOwnData,
   isText,
-  mostPlayers,
+  maxPlayers,
   openBackend,
   type RunConfig,
-  secretOf,
   type TrainedModel,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
@@ -143,7 +143,7 @@ async function newSettings(flags: Flags, own: RunOfFolder | null): Promise<RunCo
   const config = await configOfFlags(flags, own?.beneath)
   const isChosen = flags.workers !== undefined || flags.config !== undefined
   return hasClients(config) && !isChosen
-    ? { ...config, workers: Math.min(mostPlayers(config), flags.threads ?? availableParallelism()) }
+    ? { ...config, workers: Math.min(maxPlayers(config), flags.threads ?? availableParallelism()) }
     : config
 }
 
@@ -178,7 +178,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
       onProgress: ({ stage, fraction, detail }) => progress.prepare(`${stage} of ${name}`, fraction, detail),
     })
   const looking = { threads: flags.threads, signal, tell: (line: string) => progress.tell(line) }
-  const openLooks = looksFor(picturesToLookAt(config), looking)
+  const openEmbedders = looksFor(imagesToEmbed(config), looking)
   const ownPictures = await pictures?.read(config, {
     ...looking,
     onProgress: (fraction, detail) => progress.prepare(isText(config.dataset) ? 'texts' : 'pictures', fraction, detail),
@@ -205,7 +205,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
       const { summary } = await (threads > 1
         ? simulateInThreads({ ...options, ...recorder, choice, threads, startThread })
         : simulateHere(
-            { ...options, ...recorder, backend: await openBackend(choice), openDataset, openLooks },
+            { ...options, ...recorder, backend: await openBackend(choice), openDataset, openEmbedders },
             flags.threads ?? availableParallelism(),
           ))
       if (averaged) await tellSecret(config, averaged, (line) => progress.tell(line))
@@ -228,7 +228,7 @@ async function simulateHere(options: Parameters<typeof simulate>[0], threads: nu
 
 /** Says how much the model gives away of the run's secret, if it has one. */
 async function tellSecret(config: RunConfig, averaged: Float32Array, tell: (line: string) => void): Promise<void> {
-  const secret = secretOf(config.secret)
+  const secret = canaryOf(config.secret)
   if (!secret) return
   const exposure = exposureOf(trainedIn(config, averaged), secret)
   const { rank, codes } = exposure
@@ -241,7 +241,7 @@ async function tellSecret(config: RunConfig, averaged: Float32Array, tell: (line
 function threadsFor(choice: BackendChoice, config: RunConfig, asked?: number): number {
   if (isOnGpu(choice.name) && asked !== undefined && asked > 1)
     process.stderr.write(`--threads: got ${asked}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`)
-  return Math.min(asked ?? availableParallelism(), mostThreads(choice, config))
+  return Math.min(asked ?? availableParallelism(), maxThreads(choice, config))
 }
 
 /** The network to simulate; undefined when no flag asks for one. */

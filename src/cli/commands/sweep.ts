@@ -10,7 +10,7 @@ import {
   figureOf,
   figureWidths,
   loadFont,
-  MOST_LINES,
+  MAX_LINES,
   pdfOf,
   svgOf,
 } from '../../export/index.ts'
@@ -23,9 +23,9 @@ import { methodsIn } from '../report/page.ts'
 import { makeResultsFolder, ResultsError, writeWhole } from '../results.ts'
 import { makeReady } from '../set-up.ts'
 import {
+  ArtifactTransfer,
   addMachineFlags,
   dryRunText,
-  Freight,
   type Job,
   type MachineFlags,
   openServer,
@@ -126,11 +126,11 @@ function figureCommand(): Command {
       if (second) throw new ResultsError(`got ${shown(folder)}, which contains several sweeps; expected the folder of one`)
       const methods = methodsIn(sweep)
       if (methods.length === 0) throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
-      const { figure, caption, note } = figureOf(methods.slice(0, MOST_LINES), x)
+      const { figure, caption, note } = figureOf(methods.slice(0, MAX_LINES), x)
       const drawing = drawFigure(figure, figureWidths[width])
       await writeWhole(out, isPdf ? pdfOf(drawing, await loadFont()) : svgOf(drawing))
-      if (methods.length > MOST_LINES)
-        process.stderr.write(`drawn are the first ${MOST_LINES} of ${methods.length} rows; more lines could not be told apart\n`)
+      if (methods.length > MAX_LINES)
+        process.stderr.write(`drawn are the first ${MAX_LINES} of ${methods.length} rows; more lines could not be told apart\n`)
       if (note) process.stderr.write(`${note}\n`)
       process.stderr.write(`${out} has the figure. Its caption:\n`)
       process.stdout.write(`${caption}\n`)
@@ -165,9 +165,9 @@ function workCommand(): Command {
       const onTake = ({ key, config: { algorithm, model, workers, seed } }: Job) =>
         process.stderr.write(`run ${key}: ${algorithm.id}, ${model}, ${workers} workers, seed ${seed}\n`)
       const onRestart = (message: string) => process.stderr.write(`${message}\n`)
-      const freight = new Freight(database, queue.me)
+      const artifacts = new ArtifactTransfer(database, queue.me)
       try {
-        await work({ threads, parallel, queue, freight, folder: scratch, signal, isOver, onBusy, onTake, onRestart })
+        await work({ threads, parallel, queue, artifacts, folder: scratch, signal, isOver, onBusy, onTake, onRestart })
       } finally {
         await queue.close()
       }

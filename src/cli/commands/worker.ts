@@ -65,9 +65,9 @@ async function work({ join, count, name, cores, backend, state }: WorkerFlags): 
   let hasEntered = invitation.lostRelays.length === 0
   for (const startedAtMs = performance.now(); !over.aborted && !isOut(); ) {
     log.update()
-    const { phase, signalling } = workers[0].tab.room.getState()
+    const { phase, signaling } = workers[0].tab.room.getState()
     hasEntered ||= phase === 'joined'
-    if (!hasEntered && signalling === 'connected' && performance.now() - startedAtMs > ENTER_LIMIT_MS)
+    if (!hasEntered && signaling === 'connected' && performance.now() - startedAtMs > ENTER_LIMIT_MS)
       broken.abort(
         new UnreachableError(
           `no tab of this room can be reached from here, and its only relay, ${invitation.lostRelays[0]}, works in browsers only. Add one over UDP to the lab (--ice turn:user:password@host:port), or join with a browser.`,

@@ -1,5 +1,5 @@
 import { Command } from 'commander'
-import { continueText, USUAL_TEMPERATURE } from '../../engine/index.ts'
+import { continueText, DEFAULT_TEMPERATURE } from '../../engine/index.ts'
 import { parseNumber } from '../flag-values.ts'
 import { readModel } from '../read-files.ts'
 
@@ -20,7 +20,7 @@ export function writeCommand(): Command {
       '--temperature <number>',
       'at 0 the likeliest character follows, above 1 it gets wild',
       parseNumber('--temperature', { min: 0, max: 10 }),
-      USUAL_TEMPERATURE,
+      DEFAULT_TEMPERATURE,
     )
     .option('--seed <number>', 'another seed gives another text', parseNumber('--seed', { integer: true, min: 0 }), 0)
     .action(async (file: string, beginning = '', { length, ...options }: WriteOptions) => {

@@ -1,6 +1,6 @@
 """Rows of two pictures by PyTorch, with the matrices rounded to 8 bits: python photo-rows.fixture.py > photo-rows.fixture.json
 
-Needs torch and transformers. photo-network.test.ts makes the same pictures.
+Needs torch and transformers. backbone.test.ts makes the same pictures.
 """
 import json
 

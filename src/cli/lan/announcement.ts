@@ -32,7 +32,7 @@ The lab made its certificate itself, so browsers warn. ${asks}:
   Chrome, Edge   Advanced, then Continue (or Proceed) to ${hostname}
   Firefox        Advanced, then Accept the Risk and Continue
   Safari (Mac)   Show Details, then visit this website
-  iPhone, iPad   open http://${host}/ instead: iOS refuses such certificates for signalling; it trains without WebGPU there
+  iPhone, iPad   open http://${host}/ instead: iOS refuses such certificates for signaling; it trains without WebGPU there
 The certificate is valid until ${validUntil.toISOString().slice(0, 10)}; its SHA-256 fingerprint is
   ${fingerprint}
 ${relay}`

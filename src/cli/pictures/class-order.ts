@@ -19,7 +19,7 @@ import type { InterruptedRun } from '../interrupted-run.ts'
 /** The file in a run's folder that says which folder of pictures is which class. */
 export const CLASSES_FILE = 'classes.csv'
 /** Lines name at most this many classes. */
-const MOST_NAMED = 12
+const MAX_NAMED = 12
 
 /** What a run continues. */
 export interface Earlier {
@@ -64,7 +64,7 @@ export function inOrder(place: string, classes: readonly PictureClass[], { folde
 export function classLine({ classes, hasFolders }: Pick<FolderOfClasses, 'classes' | 'hasFolders'>, names: readonly string[]): string {
   const isNamed = classes.some(({ folder }, i) => folder !== names[i])
   const shown = classes
-    .slice(0, MOST_NAMED)
+    .slice(0, MAX_NAMED)
     .map(({ folder }, i) => `${joinNames([names[i]])}${isNamed ? ` (${hasFolders ? 'folder ' : ''}${folder})` : ''}`)
   const more = classes.length - shown.length
   const rest = more > 0 ? ` and ${more} more; ${CLASSES_FILE} in the folder of the results has all` : ''

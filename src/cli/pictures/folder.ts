@@ -8,9 +8,9 @@ import {
   findClasses,
   LabError,
   type LeftOut,
-  LONGEST_CLASS_NAME,
-  MOST_CLASSES,
-  MOST_WORKERS,
+  MAX_CLASS_NAME_LENGTH,
+  MAX_CLASSES,
+  MAX_WORKERS,
   mayNameClasses,
   type PictureClass,
   type SideFile,
@@ -48,7 +48,7 @@ const OWNERS = 'owners.csv'
 const SAY_CLASSES = 'put each into a folder of its own, or add a table labels.csv with the columns file and label'
 const EXPECTED = 'expected a folder or ZIP file with one subfolder of images for each class'
 /** The words of ImageNet have 3 MB. */
-const MOST_TABLE_BYTES = 100_000_000
+const MAX_TABLE_BYTES = 100_000_000
 /** Files with these names count as images until they are read. */
 const IMAGE_NAME = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
 
@@ -82,7 +82,7 @@ export async function listFolder(folder: string, { table: given, areDealt }: Own
   const within = (file: string) => (base === '' ? file : file.slice(base.length + 1))
   const files = classes.flatMap(({ pictures }) => pictures.map((position) => within(images[position])))
   const table = given ?? [base, ''].map((part) => path.posix.join(part, OWNERS)).find((file) => others.includes(file))
-  const most = areDealt ? files.length : MOST_WORKERS
+  const most = areDealt ? files.length : MAX_WORKERS
   const listedOwners = haveFolders ? ownersOfFolders(files) : table ? await readOwners(given ?? path.join(place, table), files, most) : null
   const alike = alikeNames(classNames)
   // A run from before owners were joined must go on with the workers that it has.
@@ -116,7 +116,7 @@ export async function listFolder(folder: string, { table: given, areDealt }: Own
 async function sideFiles(folder: string, place: string, others: readonly string[]): Promise<SideFile[]> {
   const around = path.dirname(path.resolve(folder))
   const beside = (await readdir(around).catch(() => [])).sort()
-  const sideFile = (file: string, source: string) => ({ file, text: () => readTextFile(source, MOST_TABLE_BYTES) })
+  const sideFile = (file: string, source: string) => ({ file, text: () => readTextFile(source, MAX_TABLE_BYTES) })
   return [
     ...others.map((file) => sideFile(file, path.join(place, file))),
     ...beside.map((file) => sideFile(`../${file}`, path.join(around, file))),
@@ -177,9 +177,11 @@ function refuseClasses(folder: string, names: readonly string[], images: readonl
     )
   if (names.length === 1)
     throw complain(`has images of one class only, ${names[0]}; a model needs two to tell apart. If there are several, ${SAY_CLASSES}`)
-  if (names.length > MOST_CLASSES)
-    throw complain(`has ${names.length} subfolders with images; a model can learn ${MOST_CLASSES} classes at most`)
-  const long = names.find(({ length }) => length > LONGEST_CLASS_NAME)
+  if (names.length > MAX_CLASSES)
+    throw complain(`has ${names.length} subfolders with images; a model can learn ${MAX_CLASSES} classes at most`)
+  const long = names.find(({ length }) => length > MAX_CLASS_NAME_LENGTH)
   if (long)
-    throw complain(`has the subfolder "${long}", whose name has ${long.length} characters; ${LONGEST_CLASS_NAME} are the most for a class`)
+    throw complain(
+      `has the subfolder "${long}", whose name has ${long.length} characters; ${MAX_CLASS_NAME_LENGTH} are the most for a class`,
+    )
 }

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { isOfSystem, LabError, type LeftOut } from '../../engine/index.ts'
 
 /** More than anybody needs. Their pixels take 3 GB of memory, or 12 GB at 64 x 64. */
-const MOST_FILES = 1_000_000
+const MAX_FILES = 1_000_000
 
 interface ListedFiles {
   /** relative to the folder, with / between names */
@@ -38,10 +38,10 @@ export async function listFiles(root: string): Promise<ListedFiles> {
       else if (entry.isSymbolicLink()) links.push(name)
       else if (entry.isFile()) files.push(name)
     }
-    if (files.length > MOST_FILES)
+    if (files.length > MAX_FILES)
       throw new LabError(
         'dataset',
-        `${root} has more than ${MOST_FILES.toLocaleString('en-US')} files, which is the most that the lab reads`,
+        `${root} has more than ${MAX_FILES.toLocaleString('en-US')} files, which is the most that the lab reads`,
       )
   }
   const follow = async (link: string) => {

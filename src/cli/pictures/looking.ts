@@ -1,22 +1,22 @@
 /* The photo network for commands: gets it with its progress on the terminal, and uses all cores. */
 
 import { availableParallelism } from 'node:os'
-import { lookInThreads, lookingLine, MOST_LOOKING, type OpenLooks, withRows } from '../../cluster/index.ts'
-import { photoNetwork } from '../../engine/index.ts'
-import { ensurePhotoNetwork, hasPhotoNetwork } from '../datasets/index.ts'
+import { embeddingLine, embedInThreads, MAX_EMBEDDING_THREADS, type OpenEmbedders, withRows } from '../../cluster/index.ts'
+import { backbone } from '../../engine/index.ts'
+import { ensureBackbone, hasBackbone } from '../datasets/index.ts'
 import { progressLine } from '../progress.ts'
 import { startThread } from '../threads/index.ts'
 import { readPictures } from './read-pictures.ts'
 
 /** Starting a thread takes as long as looking at about this many pictures. */
-const FEWEST_FOR_THREAD = 10
+const MIN_FOR_THREAD = 10
 
 /** Resolves with the packed photo network, which is downloaded if it is missing. @throws LabError `model` */
-export async function loadPhotoNetwork(signal?: AbortSignal): Promise<Uint8Array> {
-  if (await hasPhotoNetwork()) return ensurePhotoNetwork({ signal })
-  const line = progressLine(photoNetwork.title)
-  const packed = await ensurePhotoNetwork({ signal, onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail) })
-  line.done(`ready (${photoNetwork.credit})`)
+export async function loadBackbone(signal?: AbortSignal): Promise<Uint8Array> {
+  if (await hasBackbone()) return ensureBackbone({ signal })
+  const line = progressLine(backbone.title)
+  const packed = await ensureBackbone({ signal, onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail) })
+  line.done(`ready (${backbone.credit})`)
   return packed
 }
 
@@ -29,14 +29,14 @@ export interface Looking {
 }
 
 /** Opens the photo network for so many pictures, and says how long they will take. */
-export function looksFor(pictures: number, { threads = availableParallelism(), signal, tell }: Looking): OpenLooks {
-  const count = Math.min(threads, MOST_LOOKING, Math.ceil(pictures / FEWEST_FOR_THREAD))
+export function looksFor(pictures: number, { threads = availableParallelism(), signal, tell }: Looking): OpenEmbedders {
+  const count = Math.min(threads, MAX_EMBEDDING_THREADS, Math.ceil(pictures / MIN_FOR_THREAD))
   const load = async () => {
-    const packed = await loadPhotoNetwork(signal)
-    tell?.(lookingLine(pictures, count))
+    const packed = await loadBackbone(signal)
+    tell?.(embeddingLine(pictures, count))
     return packed
   }
-  return lookInThreads(load, count, startThread)
+  return embedInThreads(load, count, startThread)
 }
 
 /** Pictures that are in memory at once, with 29 KB each. */
@@ -44,8 +44,8 @@ const AT_ONCE = 500
 
 /** Reads pictures at the size that the network takes, and resolves with their rows. Those of unreadable files mean nothing. */
 export function rowsOfFiles(files: readonly string[], looking: Looking = {}, onProgress?: (done: number) => void): Promise<Uint8Array> {
-  const { input, width } = photoNetwork
-  return withRows({ ...looking, openLooks: looksFor(files.length, looking) }, async (rowsOf) => {
+  const { input, width } = backbone
+  return withRows({ ...looking, openEmbedders: looksFor(files.length, looking) }, async (rowsOf) => {
     const rows = new Uint8Array(files.length * width)
     for (let first = 0; first < files.length; first += AT_ONCE) {
       const some = files.slice(first, first + AT_ONCE)

@@ -4,14 +4,14 @@ import {
   cutOffLine,
   dealPictures,
   didYouMean,
-  FEWEST_PICTURES,
   imagesAt,
   joinNames,
   LabError,
   type LabeledImages,
   type LeftOut,
   leftOutLines,
-  MOST_WORKERS,
+  MAX_WORKERS,
+  MIN_PICTURES,
   ownFormatOf,
   type RunConfig,
   shortened,
@@ -95,7 +95,7 @@ export function refuseOwners({ owners }: Record<string, unknown>): void {
 
 /** With owners, there are as many workers as these unless the user wants fewer. */
 const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
-  (wanted === undefined ? null : numberIn('workers', String(wanted))) ?? (owners && Math.min(owners.length, MOST_WORKERS))
+  (wanted === undefined ? null : numberIn('workers', String(wanted))) ?? (owners && Math.min(owners.length, MAX_WORKERS))
 
 async function readFolder(pictures: PictureFolder, config: RunConfig, reader: Reader): Promise<LabeledImages[]> {
   const { onProgress, tell } = reader
@@ -141,12 +141,12 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, reader: Re
 
 /** @throws LabError `dataset` naming an owner with too few pictures to learn from */
 function refuseFew(owners: readonly Owner[]): void {
-  const few = owners.find(({ pictures }) => pictures.length < FEWEST_PICTURES)
+  const few = owners.find(({ pictures }) => pictures.length < MIN_PICTURES)
   if (!few) return
   const count = few.pictures.length === 1 ? '1 image' : `${few.pictures.length || 'no'} images`
   const others = owners.flatMap(({ name }) => (name === few.name ? [] : [name]))
   throw new LabError(
     'dataset',
-    `${shortened(few.name)} has ${count} that the lab can read; each owner needs at least ${FEWEST_PICTURES}${didYouMean(few.name, others)}`,
+    `${shortened(few.name)} has ${count} that the lab can read; each owner needs at least ${MIN_PICTURES}${didYouMean(few.name, others)}`,
   )
 }

@@ -1,6 +1,6 @@
 import type { SweepSummary } from '../../cluster/index.ts'
 import { type RunConfig, stepsPerRound } from '../../engine/index.ts'
-import { drawFigure, figureOf, figureWidths, type Method, type MethodFigure, MOST_LINES, methodsOf, svgOf } from '../../export/index.ts'
+import { drawFigure, figureOf, figureWidths, MAX_LINES, type Method, type MethodFigure, methodsOf, svgOf } from '../../export/index.ts'
 import { activeFields, draftOf, fieldValue, scriptDefault } from '../../form/index.ts'
 import {
   besideCells,
@@ -85,7 +85,7 @@ function sectionOf(sweep: ReportedSweep): Section {
   const scale = scales.find((scale) => name.endsWith(`-${scale}`))
   const claim = claims.find((claim) => name === `${claim.name}-${scale}`) ?? null
   if (!claim || !scale) {
-    const methods = methodsIn(sweep).slice(0, MOST_LINES)
+    const methods = methodsIn(sweep).slice(0, MAX_LINES)
     return { title: name, claim: null, maps: [], compared: [], curves: methods.length > 0 ? figureOf(methods, 'steps') : null, sweep }
   }
   const configs = sweep.configs.size > 0 ? sweep.configs : configsOf(planOfClaim(claim, scale, usualSeeds[scale].most), sweep.summary)

@@ -1,14 +1,14 @@
-import { datasetFormats, type FormatName, formatNames, messageOf, photoNetwork, speeches } from '../../engine/index.ts'
+import { backbone, datasetFormats, type FormatName, formatNames, messageOf, speeches } from '../../engine/index.ts'
 import type { DatasetStatus, DatasetStatuses } from '../../form/index.ts'
 import {
+  BACKBONE,
   type DatasetProgress,
   DownloadError,
   findFileDataset,
   findUsualSource,
-  hasPhotoNetwork,
-  PHOTO_NETWORK,
+  hasBackbone,
+  prepareBackbone,
   prepareDataset,
-  preparePhotoNetwork,
 } from '../datasets/index.ts'
 import { shownCommand } from '../paths.ts'
 
@@ -21,7 +21,7 @@ const stageTexts: Record<DatasetProgress['stage'], string> = {
 }
 
 /** What a server can prepare. The photo network lies among the data sets, and pages follow it like one. */
-type Preparable = FormatName | typeof PHOTO_NETWORK
+type Preparable = FormatName | typeof BACKBONE
 
 const shapes10: DatasetStatus = { title: 'Shapes-10', state: 'ready', fraction: 1, message: 'Built in; nothing to download.' }
 
@@ -40,9 +40,7 @@ export class DatasetBoard {
 
   /** Checks the folder each time, because `lab datasets` may have prepared a data set in the meantime. */
   async statuses(): Promise<DatasetStatuses> {
-    const entries = await Promise.all(
-      ([...formatNames, PHOTO_NETWORK] as const).map(async (name) => [name, await this.statusOf(name)] as const),
-    )
+    const entries = await Promise.all(([...formatNames, BACKBONE] as const).map(async (name) => [name, await this.statusOf(name)] as const))
     return { shapes10, speeches: await this.statusOfSpeeches(), ...Object.fromEntries(entries) }
   }
 
@@ -60,15 +58,12 @@ export class DatasetBoard {
   }
 
   async statusOf(name: Preparable): Promise<DatasetStatus> {
-    const { title } = name === PHOTO_NETWORK ? photoNetwork : datasetFormats[name]
-    if (name === PHOTO_NETWORK && !this.photos)
-      return { title, state: 'unavailable', fraction: 0, message: 'The lab was started without it.' }
+    const { title } = name === BACKBONE ? backbone : datasetFormats[name]
+    if (name === BACKBONE && !this.photos) return { title, state: 'unavailable', fraction: 0, message: 'The lab was started without it.' }
     const note = this.notes.get(name)
     if (note?.state === 'preparing') return note
     const source =
-      name === PHOTO_NETWORK
-        ? (await hasPhotoNetwork(this.root)) && photoNetwork.page
-        : (await findFileDataset(this.root, name))?.manifest.source
+      name === BACKBONE ? (await hasBackbone(this.root)) && backbone.page : (await findFileDataset(this.root, name))?.manifest.source
     if (source) return { title, state: 'ready', fraction: 1, message: `From ${source}.` }
     return note ?? { title, state: 'unavailable', fraction: 0, message: `Not prepared; run: ${shownCommand} datasets ${name}` }
   }
@@ -80,7 +75,7 @@ export class DatasetBoard {
   async prepare(name: Preparable, onProgress?: (progress: DatasetProgress) => void): Promise<DatasetStatus> {
     const present = await this.statusOf(name)
     if (present.state !== 'unavailable') return present
-    const work = name === PHOTO_NETWORK ? this.preparePhotos(onProgress) : this.prepareMissing(name, onProgress)
+    const work = name === BACKBONE ? this.preparePhotos(onProgress) : this.prepareMissing(name, onProgress)
     this.running.add(work)
     await work
     this.running.delete(work)
@@ -88,15 +83,15 @@ export class DatasetBoard {
   }
 
   private async preparePhotos(tell?: (progress: DatasetProgress) => void): Promise<void> {
-    const { title } = photoNetwork
-    const note = (status: Omit<DatasetStatus, 'title'>) => this.notes.set(PHOTO_NETWORK, { title, ...status })
+    const { title } = backbone
+    const note = (status: Omit<DatasetStatus, 'title'>) => this.notes.set(BACKBONE, { title, ...status })
     const onProgress = (progress: DatasetProgress) => {
       tell?.(progress)
       note(underWay(title, progress, true))
     }
     note({ state: 'preparing', fraction: 0, message: `${title}: ${stageTexts.download}.` })
-    await preparePhotoNetwork({ root: this.root, signal: this.aborting.signal, onProgress }).then(
-      () => this.notes.delete(PHOTO_NETWORK),
+    await prepareBackbone({ root: this.root, signal: this.aborting.signal, onProgress }).then(
+      () => this.notes.delete(BACKBONE),
       (error) => note({ state: 'unavailable', fraction: 0, message: messageOf(error) }),
     )
   }

@@ -4,9 +4,9 @@ import path from 'node:path'
 import express, { type ErrorRequestHandler, type Express, Router } from 'express'
 import compressedStatic from 'express-static-gzip'
 import { FOLLOWED_SWEEP, NOT_YET } from '../../cluster/index.ts'
-import { photoNetwork, speeches } from '../../engine/index.ts'
+import { backbone, speeches } from '../../engine/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
-import { PHOTO_NETWORK } from '../datasets/index.ts'
+import { BACKBONE } from '../datasets/index.ts'
 import { ownDatasetsFolder } from '../paths.ts'
 import { DatasetBoard } from './dataset-board.ts'
 import { framedBy } from './headers.ts'
@@ -26,7 +26,7 @@ export interface LabAppOptions {
   built: string | null
   /** Settings for the page that sends this request. */
   settings?: (request: IncomingMessage) => LabSettings
-  /** host names besides localhost: of this lab, and of pages elsewhere that use its signalling */
+  /** host names besides localhost: of this lab, and of pages elsewhere that use its signaling */
   allow?: readonly string[]
   /** folder of a sweep whose results `sweep.html` shows */
   sweep?: string
@@ -34,7 +34,7 @@ export interface LabAppOptions {
   photos?: boolean
 }
 
-/** Everything that the lab serves on one HTTP server: signalling, data sets and their status, and the built pages. */
+/** Everything that the lab serves on one HTTP server: signaling, data sets and their status, and the built pages. */
 export function createLabApp(server: Server, { datasets, built, settings = () => ({}), allow = [], sweep, photos }: LabAppOptions): LabApp {
   const app = express()
   app.disable('x-powered-by')
@@ -116,7 +116,7 @@ const answerError: ErrorRequestHandler = (
  * - The page's own host name can be changed to mean 127.0.0.1 (DNS rebinding). So `Host` must be a name of this lab. IP addresses are always
  *   allowed, because they cannot be rebound.
  * - Browsers let any page open a WebSocket to any host. So `Origin` must be the lab itself. Programs other than browsers send no `Origin`.
- * @param allow host names besides localhost: of this lab, and of pages elsewhere that use its signalling
+ * @param allow host names besides localhost: of this lab, and of pages elsewhere that use its signaling
  */
 function refusalOf({ headers }: Pick<IncomingMessage, 'headers'>, allow: readonly string[]): string | null {
   const host = urlOf(`http://${headers.host}`)
@@ -141,8 +141,8 @@ function datasetRoutes(root: string, board: DatasetBoard): Router {
   router.get('/api/datasets', async (_request, response) => {
     response.set('Cache-Control', 'no-store').json(await board.statuses())
   })
-  router.get(`/datasets/${photoNetwork.packed.path}`, async (_request, response, next) => {
-    const { state, message } = await board.statusOf(PHOTO_NETWORK)
+  router.get(`/datasets/${backbone.packed.path}`, async (_request, response, next) => {
+    const { state, message } = await board.statusOf(BACKBONE)
     if (state === 'ready') next()
     else response.status(NOT_YET).set('Cache-Control', 'no-store').type('text').send(message)
   })

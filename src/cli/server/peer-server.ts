@@ -5,7 +5,7 @@ import { ExpressPeerServer } from 'peer'
 import { WebSocket, WebSocketServer } from 'ws'
 import { z } from 'zod'
 
-/** Where tabs find the signalling server: `new Peer(id, { host, port, path: PEER_PATH })`. */
+/** Where tabs find the signaling server: `new Peer(id, { host, port, path: PEER_PATH })`. */
 export const PEER_PATH = '/peer'
 
 /**
@@ -25,10 +25,10 @@ const WAITING_BYTES_PER_SECOND = 4_000_000
  * Adds a PeerServer to an app. It only takes WebSocket upgrades under PEER_PATH, so that Vite's WebSocket server can share the HTTP server.
  * PeerServer starts as soon as it is mounted, so the app must be the root app, or already be mounted at `/`.
  * @param refusalOf says why a request is refused; null if it is allowed
- * @returns a function that ends all signalling connections
+ * @returns a function that ends all signaling connections
  */
 export function mountPeerServer(app: Express, server: Server, refusalOf: (request: IncomingMessage) => string | null): () => void {
-  const webSockets = new WebSocketServer({ noServer: true, maxPayload: MAX_SIGNAL_BYTES, WebSocket: SignallingSocket })
+  const webSockets = new WebSocketServer({ noServer: true, maxPayload: MAX_SIGNAL_BYTES, WebSocket: SignalingSocket })
   const ids = new Set<string>()
   const waiting = new Allowance(WAITING_BYTES, WAITING_BYTES_PER_SECOND)
   const canDeliver = (to: string, bytes: number) => ids.has(to) || waiting.take(bytes) === 0
@@ -45,7 +45,7 @@ export function mountPeerServer(app: Express, server: Server, refusalOf: (reques
         if (asked !== PEER_PATH && !asked.startsWith(`${PEER_PATH}/`)) return
         const refusal = refusalOf(request)
         if (refusal !== null) return refuse(socket, '403 Forbidden', refusal)
-        if (asked !== path) return refuse(socket, '404 Not Found', `Signalling is at ${path}\n`)
+        if (asked !== path) return refuse(socket, '404 Not Found', `Signaling is at ${path}\n`)
         webSockets.handleUpgrade(request, socket, head, (webSocket) => {
           Object.assign(webSocket, { canDeliver, address: request.socket.remoteAddress })
           makeRoomFor(webSocket, webSockets.clients)
@@ -102,7 +102,7 @@ function refuse(socket: Duplex, status: string, text: string): void {
  * silent longest, from the address with the most connections. A tab that loses its connection this way reconnects by itself, and keeps its
  * channels to other tabs.
  */
-function makeRoomFor(newcomer: SignallingSocket, clients: Set<SignallingSocket>): void {
+function makeRoomFor(newcomer: SignalingSocket, clients: Set<SignalingSocket>): void {
   if (clients.size <= MAX_CLIENTS) return
   const open = [...clients].filter((client) => client !== newcomer && client.readyState === client.OPEN)
   if (open.length < MAX_CLIENTS) return
@@ -117,7 +117,7 @@ function makeRoomFor(newcomer: SignallingSocket, clients: Set<SignallingSocket>)
 
 const unanswered = new WeakSet<WebSocket>()
 
-function pingClients(clients: Set<SignallingSocket>): void {
+function pingClients(clients: Set<SignalingSocket>): void {
   for (const client of clients) {
     if (unanswered.has(client)) {
       client.terminate()
@@ -152,8 +152,8 @@ const signal = z.union([
   }),
 ])
 
-/** A connection to the signalling server. Anybody can open one, so messages that would crash PeerServer are dropped here. */
-class SignallingSocket extends WebSocket {
+/** A connection to the signaling server. Anybody can open one, so messages that would crash PeerServer are dropped here. */
+class SignalingSocket extends WebSocket {
   /** the network address it came from */
   address = ''
   /** Time of the last valid message; 0 before the first. */

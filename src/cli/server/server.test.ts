@@ -119,7 +119,7 @@ describe('data sets', () => {
   })
 })
 
-describe('signalling', () => {
+describe('signaling', () => {
   const socketFor = (id: string) => new WebSocket(`${lab.url.replace('http', 'ws')}peer/peerjs?key=peerjs&id=${id}&token=t${id}&version=1`)
   const message = (socket: WebSocket) =>
     new Promise<{ type: string; src?: string }>((resolve) => socket.once('message', (data) => resolve(JSON.parse(String(data)))))
@@ -180,7 +180,7 @@ describe('https beside http', () => {
       httpsGet({ host: '127.0.0.1', port, path: place, ca }, async (response) => resolve(await text(response))).on('error', reject)
     })
 
-  it('serves pages and signalling through both on one port, and tells pages its public address and ICE servers', async () => {
+  it('serves pages and signaling through both on one port, and tells pages its public address and ICE servers', async () => {
     const certificate = await lanCertificate(path.join(folder, 'lan.pem'), ['127.0.0.1'])
     const ice = ['stun:a.example:3478']
     const both = await startServer({ built: path.join(folder, 'dist'), certificate, publicHost: '192.0.2.7', ice, roomSecret: 's' })

@@ -1,4 +1,4 @@
-/* Starts the server of the lab: its pages, the signalling for its rooms, and their secret. */
+/* Starts the server of the lab: its pages, the signaling for its rooms, and their secret. */
 
 import { randomBytes } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -31,7 +31,7 @@ export interface ServerOptions {
   publicHost?: string
   /** The relay for tabs that cannot reach each other directly. It needs `certificate`. */
   relay?: Pick<Relay, 'port' | 'serversFor'>
-  /** host names besides localhost: of this lab, and of pages elsewhere that use its signalling */
+  /** host names besides localhost: of this lab, and of pages elsewhere that use its signaling */
   allow?: readonly string[]
   /** folder of a sweep whose results `sweep.html` shows */
   sweep?: string
@@ -53,7 +53,7 @@ export interface LabServer {
 }
 
 /** Windows reserves ports in ranges of a hundred, sometimes many of them in a row. */
-const MOST_RESERVED = 5_000
+const MAX_RESERVED = 5_000
 /** Below this port, Linux and macOS only let the administrator listen. */
 const FIRST_FREE_FOR_ALL = 1_024
 
@@ -114,7 +114,7 @@ async function listen(server: Server, host: string, port: number, extraPorts: nu
       return
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException
-      if (extraPorts > 0 && code === 'EACCES' && reserved < MOST_RESERVED) {
+      if (extraPorts > 0 && code === 'EACCES' && reserved < MAX_RESERVED) {
         reserved++
         continue
       }

@@ -22,11 +22,11 @@ async function answerTo(headers: Record<string, string>, path = '/tabswarm.json'
   return { status: response.statusCode, body: await text(response) }
 }
 
-const signalling = (id: string, token = 'token') => `/peer/peerjs?key=peerjs&id=${id}&token=${token}`
+const signaling = (id: string, token = 'token') => `/peer/peerjs?key=peerjs&id=${id}&token=${token}`
 
-/** Connects to the signalling server. `answer` is the type of the first message, or the HTTP status if the connection is refused. */
+/** Connects to the signaling server. `answer` is the type of the first message, or the HTTP status if the connection is refused. */
 async function join(id: string, { headers = {}, token }: { headers?: Record<string, string>; token?: string } = {}) {
-  const socket = new WebSocket(`ws://127.0.0.1:${lab.port}${signalling(id, token)}`, { headers })
+  const socket = new WebSocket(`ws://127.0.0.1:${lab.port}${signaling(id, token)}`, { headers })
   socket.on('error', () => {})
   const answer = await Promise.race([
     once(socket, 'message').then(([data]) => JSON.parse(String(data)).type as string),
@@ -36,7 +36,7 @@ async function join(id: string, { headers = {}, token }: { headers?: Record<stri
 }
 
 describe('a web page that a visitor has open elsewhere', () => {
-  it('cannot use the signalling server', async () => {
+  it('cannot use the signaling server', async () => {
     for (const origin of ['https://elsewhere.example', 'http://127.0.0.1:1', 'null'])
       expect((await join('a', { headers: { origin } })).answer, origin).toBe(403)
     for (const origin of [`http://127.0.0.1:${lab.port}`, `https://127.0.0.1:${lab.port}`, 'https://lab.example'])
@@ -77,7 +77,7 @@ it.each(['localhost', '127.0.0.1', '[::1]', '192.0.2.7', 'lab.example'])('answer
   expect((await answerTo({ host: `${name}:5173`, origin: `http://${name}:5173` })).status).toBe(200)
 })
 
-describe('the signalling server', () => {
+describe('the signaling server', () => {
   async function resetAfter(message: string): Promise<void> {
     const socket: Socket = connect(lab.port, '127.0.0.1')
     await once(socket, 'connect')
@@ -86,7 +86,7 @@ describe('the signalling server', () => {
   }
 
   it('survives visitors that break off while they upgrade, wherever they ask', async () => {
-    for (const path of ['/peer', '/peer/', signalling('a'), '/elsewhere'])
+    for (const path of ['/peer', '/peer/', signaling('a'), '/elsewhere'])
       for (const key of ['', 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n'])
         await resetAfter(`GET ${path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n${key}\r\n`)
     expect((await join('b')).answer).toBe('OPEN')

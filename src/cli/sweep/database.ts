@@ -87,7 +87,7 @@ function isAlive(pid: number): boolean {
 }
 
 /** The longest pause between two attempts to reach a server again. */
-const LONGEST_PAUSE_MS = 30_000
+const MAX_PAUSE_MS = 30_000
 const TRIES = 120
 
 /** Connects to a server. If the connection breaks, it tries for an hour to reconnect, so that a run of days is not lost. @throws QueueError */
@@ -138,7 +138,7 @@ async function persistently<Result>(action: () => Promise<Result>): Promise<Resu
     } catch (error) {
       if (!isConnectionLost(error)) throw error
       if (tries === TRIES) throw new QueueError(`the database of the queue has been away for an hour (${reasonOf(error)})`)
-      await setTimeout(Math.min(LONGEST_PAUSE_MS, 500 * 2 ** tries))
+      await setTimeout(Math.min(MAX_PAUSE_MS, 500 * 2 ** tries))
     }
 }
 

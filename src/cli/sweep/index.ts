@@ -1,7 +1,7 @@
+export { ArtifactTransfer } from './artifact-transfer.ts'
 export { openServer } from './database.ts'
 export { planIn } from './defaults.ts'
 export { dryRunText, durationText, estimateSeconds } from './estimate.ts'
-export { Freight } from './freight.ts'
 export { withTables } from './of-tables.ts'
 export { countRuns, keysIn, planOfSweep, type Settings, type SweepPlan } from './plan.ts'
 export { type Job, SweepQueue } from './queue.ts'

@@ -3,12 +3,12 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
+  DEFAULT_LAYERS,
   hasClients,
   hasUnevenShards,
   isDrawnAnew,
   parseRunConfig,
   type RunConfig,
-  USUAL_LAYERS,
 } from '../../engine/index.ts'
 import {
   activeFields,
@@ -56,8 +56,8 @@ export interface SweepPlan {
   corrected: CorrectedDefault[]
 }
 
-const MOST_RUNS = 20_000
-const MOST_ISSUES = 10
+const MAX_RUNS = 20_000
+const MAX_ISSUES = 10
 /** Share of the training images that is held out for tuning, unless the file gives a number. */
 const HELD_OUT_SHARE = 0.1
 
@@ -71,7 +71,7 @@ export function planOfSweep({ name, base, axes, tune, tables, ...file }: SweepFi
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
   const others = axes.filter((axis) => !isSeed(axis))
   const count = [...others, ...tune].reduce((product, { options }) => product * options.length, Math.max(1, seeds.length))
-  if (count > MOST_RUNS) throw new ConfigError([{ field: name, message: `these are ${count} runs; at most ${MOST_RUNS} are allowed` }])
+  if (count > MAX_RUNS) throw new ConfigError([{ field: name, message: `these are ${count} runs; at most ${MAX_RUNS} are allowed` }])
 
   const complaints = new Complaints(name, defaults)
   const corrected = new Map<string, CorrectedDefault>()
@@ -147,7 +147,7 @@ const usual: Readonly<Record<string, unknown>> = {
   clientsPerRound: 10,
   localEpochs: 1,
   table: '',
-  layers: USUAL_LAYERS,
+  layers: DEFAULT_LAYERS,
 }
 
 /**
@@ -235,7 +235,7 @@ class Complaints {
   }
 
   end(): void {
-    if (this.issues.size > 0) throw new ConfigError([...this.issues.values()].slice(0, MOST_ISSUES))
+    if (this.issues.size > 0) throw new ConfigError([...this.issues.values()].slice(0, MAX_ISSUES))
   }
 }
 
@@ -248,5 +248,5 @@ function refuseIdle(axes: Axis[], base: SweepEntry[], used: ReadonlySet<string>)
       .filter((path) => !used.has(path))
       .map((path) => ({ field: place, message: `got ${draft[path]}, but no algorithm of the sweep has a use for ${path}` })),
   )
-  if (issues.length > 0) throw new ConfigError(issues.slice(0, MOST_ISSUES))
+  if (issues.length > 0) throw new ConfigError(issues.slice(0, MAX_ISSUES))
 }

@@ -54,9 +54,9 @@ export interface Machine {
 }
 
 const QUEUE = 'runs'
-const LONGEST_GOODBYE_MS = 5_000
+const MAX_GOODBYE_MS = 5_000
 /** A run whose machine was lost this often fails, because it is probably what crashes the machines. */
-const MOST_LOSSES = 20
+const MAX_LOSSES = 20
 
 /*
  * pg-boss manages the queue. These tables hold the rest: machines, each with a lease that it renews while it works; the progress of runs; and
@@ -178,7 +178,7 @@ export class SweepQueue {
     )
     await query(`delete from tabswarm.machine where lease < now() - interval '1 hour'`)
     for (const { id, losses } of lost)
-      if (losses <= MOST_LOSSES) await this.free(id, query)
+      if (losses <= MAX_LOSSES) await this.free(id, query)
       else {
         const outcome: RunOutcome = { status: 'failed', message: `the process that computed it was lost ${losses} times` }
         await query('update tabswarm.run set outcome = $2 where id = $1', [id, JSON.stringify(outcome)])
@@ -243,7 +243,7 @@ export class SweepQueue {
   async close(): Promise<void> {
     const leaving = this.database.query('delete from tabswarm.machine where id = $1', [this.me])
     // The process must not wait long for a server that cannot be reached.
-    await Promise.race([leaving, setTimeout(LONGEST_GOODBYE_MS, null, { ref: false })])
+    await Promise.race([leaving, setTimeout(MAX_GOODBYE_MS, null, { ref: false })])
     await this.boss.stop({ graceful: false })
     await this.database.close()
   }

@@ -8,9 +8,9 @@ import { parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { shellWord, shownCommand } from '../paths.ts'
 import { progressLine } from '../progress.ts'
 import { makeResultsFolder } from '../results.ts'
+import { ArtifactTransfer } from './artifact-transfer.ts'
 import { openEmbedded, openServer } from './database.ts'
 import { begunIn, defaultsNote } from './defaults.ts'
-import { Freight } from './freight.ts'
 import type { SweepPlan } from './plan.ts'
 import { SweepQueue } from './queue.ts'
 import { collectSweep, runsFolder } from './sweep.ts'
@@ -68,7 +68,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
   progress.prepare()
   const database = await (url ? openServer(url) : openEmbedded(path.join(folder, 'queue')))
   const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: !url })
-  const freight = url ? new Freight(database, queue.me) : null
+  const artifacts = url ? new ArtifactTransfer(database, queue.me) : null
   let isOver = false
   /** Stops both working and collecting if one of them fails. */
   const together = <Result>(one: Promise<Result>) =>
@@ -84,12 +84,12 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
       together(
         work({
           queue,
-          freight,
+          artifacts,
           signal,
           threads,
           parallel,
           tables: sweep?.tables,
-          folder: freight ? path.join(folder, 'under-way') : runsFolder(folder),
+          folder: artifacts ? path.join(folder, 'under-way') : runsFolder(folder),
           isOver: () => isOver,
           onRestart: (message) => progress.say(message),
         }),
@@ -99,7 +99,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           plan,
           folder,
           queue,
-          freight,
+          artifacts,
           known,
           signal,
           onRun: (record, summary) => progress.run(record, summary),

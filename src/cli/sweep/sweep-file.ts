@@ -49,7 +49,7 @@ export interface SweepFile {
 }
 
 /** Reading stops after this many errors, because nobody reads more at once. */
-const MOST_ISSUES = 10
+const MAX_ISSUES = 10
 
 const PARTS = ['name', 'defaults', 'base', 'axes', 'tune']
 const paths = new Set(allFields(runFields).map((field) => field.path))
@@ -66,7 +66,7 @@ const unknownField = (name: string) =>
 
 /** Reads a sweep from a file. @throws ConfigError naming the places in the file, their values and what is allowed */
 export async function readSweepFile(file: string): Promise<SweepFile> {
-  const text = await readTextFile(file, MOST_BYTES).catch((error: unknown) => {
+  const text = await readTextFile(file, MAX_BYTES).catch((error: unknown) => {
     throw noSweep(file, error)
   })
   return readSweep(file, text)
@@ -292,7 +292,7 @@ class SweepReader {
 
   private complain(field: string, message: string): void {
     this.issues.push({ field, message })
-    if (this.issues.length === MOST_ISSUES) throw new ConfigError(this.issues)
+    if (this.issues.length === MAX_ISSUES) throw new ConfigError(this.issues)
   }
 }
 
@@ -305,11 +305,11 @@ const DECIMALS = /^\d+(e[-+]?\d+)?%?$/i
 /** A name, and what separates it from its value if that is not a colon and a space. */
 const NEARLY_YAML = /^\s*(?:- *)?["'“”]?([\w.]+)["'“”]?(\s*=\s*|:(?=[^\s:]))(.+)$/
 /** Longer lines are no setting with its value. */
-const LONGEST_LINE = 500
+const MAX_LINE_LENGTH = 500
 
 /** Says how to write something like `steps = 3` or `steps:3`; null if it is something else. */
 function adviceOn(text: string, isKnown: (name: string) => boolean): string | null {
-  const [, name = '', sign = '', value = ''] = NEARLY_YAML.exec(text.slice(0, LONGEST_LINE)) ?? []
+  const [, name = '', sign = '', value = ''] = NEARLY_YAML.exec(text.slice(0, MAX_LINE_LENGTH)) ?? []
   if (!isKnown(name)) return null
   const why = sign === ':' ? 'a space must follow the colon' : 'expected a colon instead of ='
   return `got ${shortened(text.trim())}; ${why}: ${shortened(`${name}: ${value.trim()}`)}`
@@ -326,7 +326,7 @@ function wholeNumbersIn(name: string, typed: string): number[] | null {
   const text = withoutQuotes(typed.trim())
   if (/^\d+(?:\s*,\s*\d+)+$/.test(text)) return text.split(',').map(Number)
   const [first, last] = /^(\d+)\s*(?:\p{Pd}|\.{2,3}|…|to)\s*(\d+)$/u.exec(text)?.slice(1).map(Number) ?? [0, -1]
-  return first <= last && last - first < MOST_LISTED ? Array.from({ length: last - first + 1 }, (_, i) => first + i) : null
+  return first <= last && last - first < MAX_LISTED ? Array.from({ length: last - first + 1 }, (_, i) => first + i) : null
 }
 
 const switches = new Map(Object.entries({ true: true, yes: true, on: true, false: false, no: false, off: false }))
@@ -343,13 +343,13 @@ function settingOf(name: string, value: unknown): string | boolean {
 }
 
 /** As many runs as a sweep can have. */
-const MOST_LISTED = 20_000
+const MAX_LISTED = 20_000
 /** The largest file to read. The seeds of 20,000 runs, the most that a sweep can have, take about half of it. */
-const MOST_BYTES = 250_000
+const MAX_BYTES = 250_000
 /** A sweep needs 5 levels. The parser's time grows with the square of the depth, and in the end its stack overflows. */
-const MOST_DEPTH = 50
+const MAX_DEPTH = 50
 /** The number of aliases is limited, because each can stand for much text. */
-const MOST_ALIASES = 1_000
+const MAX_ALIASES = 1_000
 
 interface YamlDocument {
   document: Document
@@ -371,7 +371,7 @@ function parseYaml(text: string, lineCounter: LineCounter): YamlDocument {
       else if (node.anchor) anchors.set(node.anchor, node)
     },
   })
-  if (meant.size > MOST_ALIASES) throw new TextError(`has ${meant.size} aliases; at most ${MOST_ALIASES} are allowed`)
+  if (meant.size > MAX_ALIASES) throw new TextError(`has ${meant.size} aliases; at most ${MAX_ALIASES} are allowed`)
   return { document, meant }
 }
 
@@ -386,6 +386,6 @@ function refuseDeep(text: string): void {
     else if (type === 'flow-seq-start' || type === 'flow-map-start') open++
     else if (type === 'flow-seq-end' || type === 'flow-map-end') open--
     else if (type === 'seq-item-ind' || type === 'explicit-key-ind') inLine++
-    if (open + inLine > MOST_DEPTH) throw tooDeep
+    if (open + inLine > MAX_DEPTH) throw tooDeep
   }
 }

@@ -5,7 +5,7 @@ import { averagedCurve, type Evaluation, type SweepSummary, sentByClients } from
 import { notebookOfSweep } from '../../export/index.ts'
 import { labStart, projectFolder } from '../paths.ts'
 import { evaluationsIn, jsonText, SAVE_MS, summaryIn, writeWhole } from '../results.ts'
-import type { Freight } from './freight.ts'
+import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { Outlook } from './outlook.ts'
 import type { PlannedRun, SweepPlan } from './plan.ts'
 import type { JobState, Machine, SweepQueue } from './queue.ts'
@@ -16,7 +16,7 @@ export interface SweepOptions {
   folder: string
   queue: SweepQueue
   /** null if the runs are computed in this folder */
-  freight: Freight | null
+  artifacts: ArtifactTransfer | null
   /** runs that are finished elsewhere */
   known: readonly RunRecord[]
   signal: AbortSignal
@@ -35,7 +35,7 @@ const LOOK_MS = 500
 /** The largest share of the time for writing results, which takes a while for thousands of runs. */
 const WRITING_SHARE = 0.05
 /** Results are written at least this often, for a page that follows the sweep. */
-const LONGEST_SAVE_MS = 60_000
+const MAX_SAVE_MS = 60_000
 /** Missing runs are added to the queue again this often, because another sweep with the same runs may have removed them. */
 const OFFER_AGAIN_MS = 60_000
 
@@ -82,7 +82,7 @@ class Collector {
       summary = this.summary(isOver ? 'finished' : signal.aborted ? 'stopped' : 'unfinished', machines, isOver ? null : end)
       onProgress(summary, fraction)
       if (isOver || signal.aborted) break
-      const pauseMs = Math.min(Math.max(SAVE_MS, this.writingMs / WRITING_SHARE), LONGEST_SAVE_MS)
+      const pauseMs = Math.min(Math.max(SAVE_MS, this.writingMs / WRITING_SHARE), MAX_SAVE_MS)
       if (performance.now() - this.writtenMs >= pauseMs) await this.write(summary)
       await setTimeout(LOOK_MS, null, { signal }).catch(() => {})
     }
@@ -134,12 +134,12 @@ class Collector {
 
   /** Records a run that is over. If its results are missing, it is put into the queue again. */
   private async settle({ key, purpose, settings }: WantedSweep, { machine, steps, seconds, outcome }: JobState): Promise<void> {
-    const { queue, freight, folder, onRun } = this.options
+    const { queue, artifacts, folder, onRun } = this.options
     const own = path.join(runsFolder(folder), key)
-    if (freight) {
+    if (artifacts) {
       await rm(own, { recursive: true, force: true })
       await mkdir(own)
-      await freight.fetch(key, own)
+      await artifacts.fetch(key, own)
     }
     const isFailed = outcome?.status === 'failed'
     const failed = { status: 'failed', message: outcome?.message ?? null, diverged: outcome?.diverged ?? false } as const
@@ -187,7 +187,7 @@ class Collector {
 }
 
 /** The most points of a run's curve. A chart does not need more, and a thousand runs may be in one file. */
-const MOST_POINTS = 100
+const MAX_POINTS = 100
 
 /** Reads the results in a run's folder; null unless the run is finished. @param curve the curve if it is known, because reading it takes a while */
 async function readFinished(
@@ -201,7 +201,7 @@ async function readFinished(
   const clientBytes = summary.clientBytes ?? null
   const { payload, framing, control } = clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
   const known =
-    curve ?? averagedCurve(await evaluationsIn(path.join(folder, 'metrics.jsonl')), (seconds) => Math.max(...seconds), MOST_POINTS)
+    curve ?? averagedCurve(await evaluationsIn(path.join(folder, 'metrics.jsonl')), (seconds) => Math.max(...seconds), MAX_POINTS)
   return {
     status: 'finished',
     message: null,

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { mostThreads, simulateInThreads, withLast } from '../../cluster/index.ts'
+import { maxThreads, simulateInThreads, withLast } from '../../cluster/index.ts'
 import {
   chooseBackend,
   countedIn,
@@ -11,16 +11,16 @@ import {
   isOnGpu,
   LabError,
   type MetricEvent,
+  maxPlayers,
   messageOf,
-  mostPlayers,
   type RunConfig,
 } from '../../engine/index.ts'
-import { ensureDataset, ensurePhotoNetwork, PHOTO_NETWORK } from '../datasets/index.ts'
+import { BACKBONE, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { savedIn } from '../interrupted-run.ts'
 import { ResultsError, recordRun, summaryIn } from '../results.ts'
 import { startThread } from '../threads/index.ts'
+import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { QueueError } from './database.ts'
-import type { Freight } from './freight.ts'
 import type { TablesOfSweep } from './of-tables.ts'
 import type { Job, Progress, RunOutcome, SweepQueue, TakenJob } from './queue.ts'
 
@@ -29,7 +29,7 @@ export interface WorkOptions {
   /** contains a folder for each run, named by its key */
   folder: string
   /** null if the results are collected from the same folder */
-  freight: Freight | null
+  artifacts: ArtifactTransfer | null
   /** those of the sweep, if it learns from people's own */
   tables?: TablesOfSweep
   /** threads for all runs together */
@@ -72,7 +72,7 @@ export async function work(options: WorkOptions): Promise<void> {
   const renewing = renewRegularly(queue, running, over.signal).catch(fail)
   const datasets = new Map<string, Promise<unknown>>()
   const prepare = (name: string) => {
-    const preparing = datasets.get(name) ?? (name === PHOTO_NETWORK ? ensurePhotoNetwork({ signal }) : ensureDataset(name, { signal }))
+    const preparing = datasets.get(name) ?? (name === BACKBONE ? ensureBackbone({ signal }) : ensureDataset(name, { signal }))
     datasets.set(name, preparing)
     // After a failure, the next run tries again.
     preparing.catch(() => datasets.delete(name))
@@ -90,7 +90,7 @@ export async function work(options: WorkOptions): Promise<void> {
         const share = Math.floor(free / Math.min(slots, 1 + (await queue.waiting())))
         const lost = new AbortController()
         const run: Running = {
-          threads: Math.min(share, mostThreadsOf(job.config)),
+          threads: Math.min(share, maxThreadsOf(job.config)),
           progress: { steps: 0, accuracy: null, seconds: 0, threads: 1 },
           ended: Promise.resolve(),
           lose: () => lost.abort(),
@@ -119,7 +119,7 @@ export async function work(options: WorkOptions): Promise<void> {
 }
 
 /** Clients give the same model whoever plays them, so there can be a worker for each thread. */
-const mostThreadsOf = (config: RunConfig) => (hasClients(config) ? mostPlayers(config) : config.workers)
+const maxThreadsOf = (config: RunConfig) => (hasClients(config) ? maxPlayers(config) : config.workers)
 
 async function renewRegularly(queue: SweepQueue, running: ReadonlyMap<string, Running>, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
@@ -132,13 +132,13 @@ async function renewRegularly(queue: SweepQueue, running: ReadonlyMap<string, Ru
 async function carryOut(
   job: TakenJob,
   { threads, progress }: Running,
-  { queue, folder: root, freight, tables, signal, prepare, onRestart }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
+  { queue, folder: root, artifacts, tables, signal, prepare, onRestart }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
 ): Promise<void> {
   const { key } = job
   const folder = path.join(root, key)
-  if (freight) await rm(folder, { recursive: true, force: true })
+  if (artifacts) await rm(folder, { recursive: true, force: true })
   await mkdir(folder, { recursive: true })
-  await freight?.fetch(key, folder)
+  await artifacts?.fetch(key, folder)
   const saved = await savedIn(folder).catch((error: Error) => {
     onRestart(`run ${key} begins anew: ${error.message}`)
     return undefined
@@ -155,13 +155,13 @@ async function carryOut(
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
   const hasTables = config.dataset === 'own-table'
   if (config.dataset !== 'shapes10' && !hasTables) await prepare(config.dataset)
-  if (config.startFrom === 'photos') await prepare(PHOTO_NETWORK)
+  if (config.startFrom === 'photos') await prepare(BACKBONE)
   const rows = () => {
     // The queue may still have runs from before a file was changed.
     if (tables?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other tables than those of the sweep')
     return tables.rowsFor(config)
   }
-  progress.threads = Math.min(threads, mostThreads(choice, config))
+  progress.threads = Math.min(threads, maxThreads(choice, config))
   const outcome = await outcomeOf(signal, () =>
     recordRun({ folder, from: saved && { folder, saved }, progress: quiet, signal }, (recorder) =>
       simulateInThreads({
@@ -183,17 +183,17 @@ async function carryOut(
             bytes = statSync(path.join(folder, 'metrics.jsonl')).size
           }
           await recorder.onSave(withLast(workers, config.workers, onLast))
-          if (!freight || !(signal.aborted || performance.now() - sentMs >= SEND_SAVED_MS)) return
-          await freight.sendSaved(key, folder, bytes)
+          if (!artifacts || !(signal.aborted || performance.now() - sentMs >= SEND_SAVED_MS)) return
+          await artifacts.sendSaved(key, folder, bytes)
           sentMs = performance.now()
         },
       }),
     ),
   )
   if (!outcome) return queue.giveBack(key)
-  await freight?.sendResults(key, folder)
+  await artifacts?.sendResults(key, folder)
   await queue.end(key, progress, outcome)
-  if (freight) await rm(folder, { recursive: true, force: true })
+  if (artifacts) await rm(folder, { recursive: true, force: true })
 }
 
 /** How a run ended; null if it was stopped. An error of the run becomes its outcome, but an error of this machine is thrown. */

@@ -9,15 +9,15 @@ import {
   codesAmong,
   dealtPositions,
   encodeTable,
-  FEWEST_OF_CATEGORY,
-  FEWEST_PICTURES,
   type Fit,
   imagesAt,
   keyOfName,
   LabError,
   type LabeledImages,
   labeledRows,
-  MOST_WORKERS,
+  MAX_WORKERS,
+  MIN_OF_CATEGORY,
+  MIN_PICTURES,
   named,
   predictsNumber,
   type RunConfig,
@@ -70,29 +70,29 @@ export async function agreeOn(place: string, typed: TableWords, { layout: fixed,
   const people = words.owners === undefined ? null : ownersIn(ownerColumn(files[0]))
   const ownerOfRows = (table: Table) => codesAmong(ownerColumn(table), people ?? [], table.rows)
   // So many owners share workers anyway, and each may have too few rows to agree on anything.
-  const areMany = people !== null && people.length > MOST_WORKERS
+  const areMany = people !== null && people.length > MAX_WORKERS
   const owned = (table: Table) =>
     rowsAt(
       table,
       [...ownerOfRows(table).entries()].flatMap(([row, owner]) => (owner < 0 ? [] : [row])),
     )
   const all = !people ? files : areMany ? files.map(owned) : tablesByOwner(files[0], ownerColumn(files[0]), people)
-  if (files.length > MOST_WORKERS)
-    throw new LabError('dataset', `these are ${files.length} tables; at most ${MOST_WORKERS} can train, each as a worker`)
+  if (files.length > MAX_WORKERS)
+    throw new LabError('dataset', `these are ${files.length} tables; at most ${MAX_WORKERS} can train, each as a worker`)
   const ownerless = people ? files[0].rows - sum(all.map(({ rows }) => rows)) : 0
   if (ownerless > 0) lines.push(`Left out ${count(ownerless, 'row')} without an owner.`)
 
   const { fit, members, layout: agreed } = agreeHere(all, choice)
   const layout = fixed ?? agreed
   const tables = members.map((table) => labeledRows(table, layout.label))
-  const few = tables.filter(({ rows }) => rows < FEWEST_PICTURES).map(({ name }) => name)
+  const few = tables.filter(({ rows }) => rows < MIN_PICTURES).map(({ name }) => name)
   if (few.length > 0)
     throw new LabError(
       'dataset',
-      `${named(few)}: fewer than ${FEWEST_PICTURES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
+      `${named(few)}: fewer than ${MIN_PICTURES} rows have something to predict in “${layout.label.name}”, and each table needs so many`,
     )
   const unlabeled = sum(members.map(({ rows }) => rows)) - sum(tables.map(({ rows }) => rows))
-  const why = predictsNumber(layout) ? 'is missing' : `is missing, or a class that no table has ${FEWEST_OF_CATEGORY} times`
+  const why = predictsNumber(layout) ? 'is missing' : `is missing, or a class that no table has ${MIN_OF_CATEGORY} times`
   lines.push(...fit.outside.map((sentence) => `${sentence} So it does not take part.`))
   if (unlabeled > 0) lines.push(`Left out ${count(unlabeled, 'row')} whose ${layout.label.name} ${why}.`)
   lines.push(...columnLines(fit, layout, words.owners), ...runLines(layout, tables))
@@ -137,10 +137,10 @@ function runLines({ label, columns }: TableLayout, tables: readonly Table[]): st
   ]
 }
 
-const MOST_LISTED = 30
+const MAX_LISTED = 30
 
 const listed = (names: readonly string[], between = ', ') =>
-  `${names.slice(0, MOST_LISTED).join(between)}${names.length > MOST_LISTED ? ` and ${names.length - MOST_LISTED} more` : ''}`
+  `${names.slice(0, MAX_LISTED).join(between)}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
 
 /** The rows of a run. */
 export interface DealtRows {

@@ -74,7 +74,7 @@ export function wordsOfLayout({ label, columns }: TableLayout, typed: TableWords
 }
 
 /** A message lists so many columns. */
-const MOST_LISTED = 40
+const MAX_LISTED = 40
 
 /**
  * Returns the columns that the words mean. The column of owners is among the ignored ones.
@@ -84,7 +84,7 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
   const all = tables.flatMap(({ columns }) => columns)
   const find = byNameIn(all)
   const names = all.filter((column) => find(column.name) === column).map(({ name }) => shortName(name))
-  const allowed = `allowed: ${names.slice(0, MOST_LISTED).join(', ')}${names.length > MOST_LISTED ? ` and ${names.length - MOST_LISTED} more` : ''}`
+  const allowed = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
   const refuse = (word: keyof TableWords, message: string) => new ConfigError([{ field: `--${word}`, message }])
   const column = (word: keyof TableWords, typed: string) => {
     const found = find(typed)

@@ -19,7 +19,7 @@ import { meantInput } from '../user-paths.ts'
 export const WHERE = `a CSV or Excel file, several with commas between them, a folder of them, or an example: ${exampleTables.map(({ name }) => name).join(', ')}`
 
 /** Node's `openAsBlob` reads the wrong bytes beyond this. */
-const MOST_BYTES = 2 ** 31 - 1
+const MAX_BYTES = 2 ** 31 - 1
 /** Other spreadsheets count too, so that the user hears what to do with them. */
 const SPREADSHEET = /\.(?:csv|tsv|xls[xmb]?|ods|numbers)$/i
 /** Hidden files, and those by which Excel marks a file as open. */
@@ -60,7 +60,7 @@ export async function readTableFile(file: string, options: ReadOptions): Promise
     throw new LabError('dataset', `${file} cannot be read (${message})`)
   })
   if (!entry.isFile()) throw new LabError('dataset', `${file} is no file; expected a CSV or Excel file`)
-  if (entry.size > MOST_BYTES)
+  if (entry.size > MAX_BYTES)
     throw new LabError('dataset', `${file} has more than 2 GB, which is the most that is allowed. Use fewer rows or columns`)
   return readTable(await openAsBlob(file), file, options)
 }

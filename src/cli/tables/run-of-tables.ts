@@ -3,11 +3,11 @@
 import {
   CONFIG_VERSION,
   ConfigError,
-  FEWEST_FOR_MASKS,
   guessingScore,
-  hasMasks,
+  hasSecureAggregation,
   importantColumns,
-  MOST_WORKERS,
+  MAX_WORKERS,
+  MIN_SECURE_AGGREGATION_WORKERS,
   parseRunConfig,
   predictsNumber,
   type RunConfig,
@@ -79,7 +79,13 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
     flags: { ...(!saved && { defaults: CONFIG_VERSION, table }), ...flags, dataset: 'own-table' },
     beneath: (draft) => recipeBeneath(agreed, draft),
     async read(config, { tell }) {
-      if (!hasMasks(config) && config.workers >= FEWEST_FOR_MASKS && flags.privacy === undefined && flags.config === undefined && !saved)
+      if (
+        !hasSecureAggregation(config) &&
+        config.workers >= MIN_SECURE_AGGREGATION_WORKERS &&
+        flags.privacy === undefined &&
+        flags.config === undefined &&
+        !saved
+      )
         tell('These settings do not go together with masks, so workers see what the others send.')
       dealt = dealRows(agreed, config)
       const rest = sum(agreed.tables.map(({ rows }) => rows)) - sum(dealt.shards.map(({ labels }) => labels.length))
@@ -94,14 +100,14 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
 export function recipeBeneath({ layout, owners, ownerCount }: AgreedTables, chosen: Draft): Draft {
   const usual = parseRunConfig({})
   const partition = chosen.partition ?? (owners ? 'owners' : usual.partition)
-  const workers = numberIn('workers', String(chosen.workers ?? '')) ?? (owners && ownerCount <= MOST_WORKERS ? ownerCount : usual.workers)
+  const workers = numberIn('workers', String(chosen.workers ?? '')) ?? (owners && ownerCount <= MAX_WORKERS ? ownerCount : usual.workers)
   const recipe = (masks?: boolean): Draft => ({ ...draftOf(tableRecipe(layout, workers, masks) as Partial<RunConfig>), partition })
   const isRefused = (draft: Draft) => checkDraft({ ...draft, ...chosen }).config === null
   return isRefused(recipe()) ? recipe(false) : recipe()
 }
 
 /** So many columns are named as the most important ones. */
-const MOST_NAMED = 8
+const MAX_NAMED = 8
 
 async function findingLines(trained: TableModel, aside: readonly Table[]): Promise<string[]> {
   const { layout } = trained
@@ -120,7 +126,7 @@ async function findingLines(trained: TableModel, aside: readonly Table[]): Promi
   for (const table of some)
     for (const { name, share } of await importantColumns(trained, table))
       shares.set(name, (shares.get(name) ?? 0) + (share * table.rows) / rows)
-  const important = [...shares].sort(([, a], [, b]) => b - a).slice(0, MOST_NAMED)
+  const important = [...shares].sort(([, a], [, b]) => b - a).slice(0, MAX_NAMED)
   return [
     predictsNumber(layout)
       ? `On ${ofRows}, ${layout.label.name} is off by ${rounded(own)} on average; always guessing the mean: by ${rounded(guessing)}. The accuracy above is R².`

@@ -3,10 +3,10 @@
 import type { Browser } from 'playwright'
 import type * as promised from '../../../scripts/playwright.d.mts'
 import { setUp } from '../../../scripts/setup.mjs'
-import { isOwnData, MOST_WORKERS, parseRunConfig, type RunConfig } from '../../engine/index.ts'
+import { isOwnData, MAX_WORKERS, parseRunConfig, type RunConfig } from '../../engine/index.ts'
 import { type RunEvent, runOf, type Settings, unlessAborted, writtenOut, wrong } from '../../library/index.ts'
 import { launchOptionsFor } from '../chromium.ts'
-import { type DatasetProgress, ensureDataset, ensurePhotoNetwork } from '../datasets/index.ts'
+import { type DatasetProgress, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { loadModel } from '../library.ts'
 import { isPackage } from '../paths.ts'
 import { TabsError } from './pages.ts'
@@ -27,7 +27,7 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
   checkBrowser(browser)
   checkOptions(options, ['tabs', 'lab', 'drawnTabs', 'signal'])
   const { tabs = DEFAULT_TABS, drawnTabs = 1, signal } = options
-  checkCount('tabs', tabs, MOST_WORKERS)
+  checkCount('tabs', tabs, MAX_WORKERS)
   checkCount('drawnTabs', drawnTabs, tabs)
   const lab = options.lab === undefined ? undefined : addressOf(options.lab)
   signal?.throwIfAborted()
@@ -86,7 +86,7 @@ function configFor(settings: Settings | undefined, tabs: number): RunConfig {
 async function prepareData({ dataset, startFrom }: RunConfig, tell: (event: RunEvent) => void, signal: AbortSignal): Promise<void> {
   const onProgress = ({ stage, fraction }: DatasetProgress) => tell({ type: 'preparing', stage, fraction })
   if (dataset !== 'shapes10') await ensureDataset(dataset, { onProgress, signal })
-  if (startFrom === 'photos') await ensurePhotoNetwork({ onProgress, signal })
+  if (startFrom === 'photos') await ensureBackbone({ onProgress, signal })
 }
 
 function checkBrowser(browser: Browser): void {

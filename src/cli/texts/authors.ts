@@ -9,7 +9,7 @@ import {
   LabError,
   type LeftOutText,
   leftOutTextLines,
-  MOST_CLASSES,
+  MAX_CLASSES,
   openText,
   passageWriter,
   shortened,
@@ -27,7 +27,7 @@ import { openPieces } from '../read-files.ts'
 /** What the user can name. */
 export const WHERE = 'a text file, or a folder or ZIP file with a .txt or .md file, or a subfolder, for each author'
 /** Most bytes of all files together. Training takes about three times as much memory. */
-const MOST_BYTES = 2_000_000_000
+const MAX_BYTES = 2_000_000_000
 /** Files that must be unpacked. For all but ZIP files, the user has to do that. */
 const ARCHIVE = /\.(?:zip|tar|t?gz|tar\.\w+|7z|rar)$/i
 /** Reading more than this takes long enough to show progress. */
@@ -63,8 +63,8 @@ export async function readAuthors(place: string): Promise<Found> {
     throw error instanceof LabError ? error : new LabError('dataset', `${place} cannot be read (${error.message}); expected ${WHERE}`)
   })
   const total = sources.reduce((sum, { path, size }) => sum + (isOneFile || isNamedAsText(path) ? size : 0), 0)
-  if (total > MOST_BYTES) {
-    const [has, most] = [total, MOST_BYTES].map((bytes) => `${Math.ceil(bytes / 1e6).toLocaleString('en-US')} MB`)
+  if (total > MAX_BYTES) {
+    const [has, most] = [total, MAX_BYTES].map((bytes) => `${Math.ceil(bytes / 1e6).toLocaleString('en-US')} MB`)
     throw new LabError('dataset', `${place} has ${has} of files; ${most} of text are the most. Name a part of it`)
   }
   const progress = total > LONG_BYTES ? progressLine('texts') : null
@@ -101,8 +101,8 @@ export async function readAuthors(place: string): Promise<Found> {
     ...(silent.length > 0 ? [`So nothing is learned from ${silent.join(', ')}`] : []),
   ]
   if (found.length === 0) throw new LabError('dataset', [`${place} has no texts; expected ${WHERE}`, ...notes].join('. '))
-  if (found.length > MOST_CLASSES)
-    throw new LabError('dataset', `${place} has texts of ${found.length} authors; ${MOST_CLASSES} are the most`)
+  if (found.length > MAX_CLASSES)
+    throw new LabError('dataset', `${place} has texts of ${found.length} authors; ${MAX_CLASSES} are the most`)
   return { authors: found, isOneFile, notes }
 }
 

@@ -2,9 +2,9 @@ import {
   byName,
   ConfigError,
   dealPictures,
-  FEWEST_PASSAGES,
   joinNames,
   type LabeledImages,
+  MIN_PASSAGES,
   named,
   PASSAGE_BYTES,
   type PictureClass,
@@ -77,13 +77,13 @@ function ordered(place: string, authors: readonly Author[], order: ClassOrder): 
 
 /** If each author has a worker of their own, leaves out those who have too little text for one. */
 function withEnough(authors: Author[], workers: number, { lists: [given] }: ClassOrder, notes: string[]): Author[] {
-  const enough = authors.filter(({ bytes }) => bytes >= FEWEST_PASSAGES * PASSAGE_BYTES)
+  const enough = authors.filter(({ bytes }) => bytes >= MIN_PASSAGES * PASSAGE_BYTES)
   // A run that is repeated has names for those who were not left out, and as many workers.
   const isRepeated = given[0] !== '' && given.length === enough.length
   if ((authors.length > workers && !isRepeated) || enough.length === 0 || enough.length === authors.length) return authors
   const names = authors.flatMap((author) => (enough.includes(author) ? [] : [author.name]))
   notes.push(
-    `Left out ${names.join(', ')}, who ${names.length === 1 ? 'has' : 'have'} less than ${FEWEST_PASSAGES} passages, about a page of text. Each worker needs so many`,
+    `Left out ${names.join(', ')}, who ${names.length === 1 ? 'has' : 'have'} less than ${MIN_PASSAGES} passages, about a page of text. Each worker needs so many`,
   )
   return enough
 }

@@ -2,14 +2,14 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { deserialize, serialize } from 'node:v8'
-import type { Shelf } from '../../cluster/index.ts'
+import type { StateStore } from '../../cluster/index.ts'
 import type { TabStorage } from '../../p2p/index.ts'
 import { jsonText, writeWhole } from '../results.ts'
 
 const STATE = '.state'
 
 /** Stores the states of a worker in its runs, with a file for each. A tab in a browser keeps them in IndexedDB. */
-export async function folderShelf(folder: string): Promise<Shelf> {
+export async function folderStateStore(folder: string): Promise<StateStore> {
   await mkdir(folder, { recursive: true })
   const fileOf = (key: string) => path.join(folder, `${key.replaceAll('/', '-')}${STATE}`)
   return {

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { WorkerEvent } from '../../cluster/index.ts'
 import { HeadlessWorker, type JoinedRoom } from '../../library/index.ts'
-import { hasGraphicsCard } from './graphics-card.ts'
+import { hasGpu } from './gpu.ts'
 import { folderStorage } from './kept.ts'
 import { providePageGlobals } from './page-globals.ts'
 import { startTrainingThread, type TrainingThreadStart } from './start-training-thread.ts'
@@ -43,7 +43,7 @@ export function startWorkers({
 }: WorkersOptions): HeadlessWorker[] {
   providePageGlobals()
   // WebGPU works only in one thread of a process, which is enough to keep the graphics card busy.
-  const onGpu = backend === 'wgsl' || (backend === 'auto' && hasGraphicsCard)
+  const onGpu = backend === 'wgsl' || (backend === 'auto' && hasGpu)
   const threads: TrainingThreadStart['workers'][] = Array.from({ length: onGpu ? 1 : Math.min(count, cores) }, () => [])
   const workers = Array.from({ length: count }, (_, i) => {
     const { port1, port2 } = new MessageChannel()

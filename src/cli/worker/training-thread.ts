@@ -1,18 +1,18 @@
 import { workerData } from 'node:worker_threads'
 import { type Platform, TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
 import { chooseBackend } from '../../engine/index.ts'
-import { ensurePhotoNetwork } from '../datasets/photo-network.ts'
+import { ensureBackbone } from '../datasets/backbone.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import { startThread } from '../threads/index.ts'
-import { hasGraphicsCard } from './graphics-card.ts'
-import { folderShelf } from './kept.ts'
+import { hasGpu } from './gpu.ts'
+import { folderStateStore } from './kept.ts'
 import type { TrainingThreadStart } from './start-training-thread.ts'
 
 const { backend, workers }: TrainingThreadStart = workerData
 
 const choose: typeof chooseBackend = async (wish) => {
   const asked = wish === 'auto' ? backend : wish
-  if (asked !== 'auto' || hasGraphicsCard) return chooseBackend(asked, true)
+  if (asked !== 'auto' || hasGpu) return chooseBackend(asked, true)
   return { ...(await chooseBackend('simd')), reason: 'the compiled engine on the CPU, because this computer has no graphics card' }
 }
 
@@ -24,11 +24,11 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
     hasThreads: true,
     memory: null,
     threadsIn: () => startThread,
-    ...(hasOwnFiles && { ownFiles: { openDataset: ensureDataset, loadPhotoNetwork: ensurePhotoNetwork } }),
+    ...(hasOwnFiles && { ownFiles: { openDataset: ensureDataset, loadBackbone: ensureBackbone } }),
     // The tab has already said how many cores this worker may use.
     takeCores: async (most) => ({ count: most, giveBack() {} }),
     fairShare: async () => Number.POSITIVE_INFINITY,
-    openShelf: folder === null ? () => Promise.reject(new Error('no folder')) : () => folderShelf(folder),
+    openStateStore: folder === null ? () => Promise.reject(new Error('no folder')) : () => folderStateStore(folder),
   }
   const worker = new TrainingWorker((event, transfer = []) => {
     // Images and predictions are not sent, because there is no screen to show them.

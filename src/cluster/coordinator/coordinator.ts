@@ -9,7 +9,8 @@ import type { PeerId, Room, RoomState, Roster, TabStorage } from '../../p2p/inde
 import { partnersOf } from '../partners.ts'
 import { type Run, RunRefused, type RunState } from '../run.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
-import { HistoryCourier } from './history-courier.ts'
+import { CheckpointRelay } from './checkpoint-relay.ts'
+import { HistoryRelay } from './history-relay.ts'
 import { MetricsRelay } from './metrics-relay.ts'
 import { OwnWorker, type WorkerNews, type WorkerOrder } from './own-worker.ts'
 import {
@@ -30,7 +31,6 @@ import {
 } from './plan.ts'
 import { RunHost } from './run-host.ts'
 import { nameProblem } from './taught-classes.ts'
-import { WorkerCourier } from './worker-courier.ts'
 import { rosterToCome, workerOf } from './workers.ts'
 
 const ANSWER_TIMEOUT_MS = 10_000
@@ -55,10 +55,10 @@ export interface CoordinatorState extends Omit<RoomPlan, 'run'> {
 export class RunCoordinator implements Run {
   private readonly worker: OwnWorker
   private readonly metrics: MetricsRelay
-  private readonly history: HistoryCourier
+  private readonly history: HistoryRelay
   private readonly historyHandlers = new Set<(events: MetricEvent[]) => void>()
   private readonly host: RunHost
-  private readonly courier: WorkerCourier
+  private readonly relay: CheckpointRelay
   private plan: RoomPlan = noPlan
   private about: About
   /** This page's worker simulates others. */
@@ -85,9 +85,9 @@ export class RunCoordinator implements Run {
     this.about = { ...nothingSaid, before: readWorkerBefore(storage?.getItem(WORKER_KEY)) }
     room.keepPlanWith(keptPlan)
     this.worker = new OwnWorker(post, room.selfId)
-    this.courier = new WorkerCourier(room, this, (worker) => post({ type: 'restore', worker }))
+    this.relay = new CheckpointRelay(room, this, (worker) => post({ type: 'restore', worker }))
     this.metrics = new MetricsRelay(room)
-    this.history = new HistoryCourier(room, (events) => this.historyHandlers.forEach((handler) => handler(events)))
+    this.history = new HistoryRelay(room, (events) => this.historyHandlers.forEach((handler) => handler(events)))
     this.metrics.onEvents((events) => this.history.add(events))
     this.host = new RunHost(room, this.metrics)
     this.state = this.snapshot(room.getState())
@@ -124,12 +124,12 @@ export class RunCoordinator implements Run {
 
   /** Starts a run. `workers` in the configuration is replaced by the number of tabs in the room. Only the host can continue from saved workers. */
   start = (config: RunConfigInput, saved?: SimulatedWorkerState[]): Promise<void> =>
-    saved ? this.courier.open(config, saved) : this.ask({ type: 'start', config })
+    saved ? this.relay.open(config, saved) : this.ask({ type: 'start', config })
   pause = (): Promise<void> => this.ask({ type: 'pause' })
   resume = (): Promise<void> => this.ask({ type: 'resume' })
   stepRound = (): Promise<void> => this.ask({ type: 'stepRound' })
   stop = (): Promise<void> => this.ask({ type: 'stop' })
-  save: Run['save'] = (write) => this.courier.save(write)
+  save: Run['save'] = (write) => this.relay.save(write)
 
   /** Adds a class to those that the room teaches, or renames the one with this key. */
   async nameClass(key: string, name: string): Promise<void> {
@@ -212,7 +212,7 @@ export class RunCoordinator implements Run {
     if (news.type === 'hello') return this.say({ backend: news.backend })
     // The host waits for the workers and reports if one does not arrive.
     if (news.type === 'saved')
-      return void (news.workers && news.run === this.state.run?.id && this.courier.takeOwn(news.workers).catch(() => {}))
+      return void (news.workers && news.run === this.state.run?.id && this.relay.takeOwn(news.workers).catch(() => {}))
     if (news.run !== this.worker.run) return
     if (news.type === 'progress') {
       this.progress = { stage: news.stage, fraction: news.fraction }

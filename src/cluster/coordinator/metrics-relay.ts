@@ -190,7 +190,7 @@ export function readEvents({ workers, config }: RunStatus, sent: readonly unknow
 
 /** An evaluation has two numbers for each class, so it is not enough to limit the number of events. */
 const messagesOf = (run: string, events: MetricEvent[]): RunMessage[] =>
-  inParts(events, { mostItems: EVENTS_PER_MESSAGE }).map((part) => ({ type: 'metrics', run, events: part }))
+  inParts(events, { maxItems: EVENTS_PER_MESSAGE }).map((part) => ({ type: 'metrics', run, events: part }))
 
 /** Returns the number of gradient steps that the worker had done at this event. */
 const stepOf = (event: MetricEvent): number => (event.type === 'finished' ? event.steps : event.step)

@@ -1,4 +1,4 @@
-import { FEWEST_PASSAGES, FEWEST_PICTURES, fitsLayout, readLayout } from '../../engine/index.ts'
+import { fitsLayout, MIN_PASSAGES, MIN_PICTURES, readLayout } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
 import { type Decision, firstStatus, type HostKnowledge, nextDecision, steer } from './decisions.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
@@ -161,17 +161,17 @@ const datasetOf = (config: unknown) => (typeof config === 'object' && config !==
 function mayTrain(about: unknown, config: unknown): boolean {
   const { pictures, passages, table } = readAbout(about)
   const dataset = datasetOf(config)
-  if (dataset === 'own') return pictures.reduce((sum, { count }) => sum + count, 0) >= FEWEST_PICTURES
+  if (dataset === 'own') return pictures.reduce((sum, { count }) => sum + count, 0) >= MIN_PICTURES
   if (dataset === 'own-table') {
     const layout = readLayout(String((config as { table?: unknown }).table))
     return table !== null && layout !== null && fitsLayout(table.outline, layout)
   }
-  return dataset !== 'own-texts' || (passages ?? 0) >= FEWEST_PASSAGES
+  return dataset !== 'own-texts' || (passages ?? 0) >= MIN_PASSAGES
 }
 
 const nobodyBrings = (config: unknown) =>
   datasetOf(config) === 'own-table'
     ? 'To train, one tab needs a table with the columns of this run. Add one under “Learn from a table”, or choose another data set.'
     : datasetOf(config) === 'own'
-      ? `To train, one tab needs at least ${FEWEST_PICTURES} pictures of its own. Add some in “Teach it together”, or choose another data set.`
-      : `To train, one tab needs at least ${FEWEST_PASSAGES} passages of text of its own. Add some under “Your own texts”, or choose another data set.`
+      ? `To train, one tab needs at least ${MIN_PICTURES} pictures of its own. Add some in “Teach it together”, or choose another data set.`
+      : `To train, one tab needs at least ${MIN_PASSAGES} passages of text of its own. Add some under “Your own texts”, or choose another data set.`

@@ -19,6 +19,6 @@ export function silentMembers({ number, members }: Roster, reportOf: (id: PeerId
   const silent = members.filter((id) => involved.has(id) && !stallOf(id) && !reportOf(id)?.finished)
   if (silent.length > 0 || ![...involved].some((id) => stallOf(id)?.overdue && stallOf(id)?.again)) return silent
   const missedBy = (id: PeerId) => members.filter((other) => stallOf(other)?.peers.includes(id)).length
-  const strangeness = (id: PeerId) => missedBy(id) && missedBy(id) + (stallOf(id)?.peers.length ?? 0)
-  return [members.reduce((strangest, id) => (strangeness(id) >= strangeness(strangest) ? id : strangest))]
+  const suspicionOf = (id: PeerId) => missedBy(id) && missedBy(id) + (stallOf(id)?.peers.length ?? 0)
+  return [members.reduce((strangest, id) => (suspicionOf(id) >= suspicionOf(strangest) ? id : strangest))]
 }

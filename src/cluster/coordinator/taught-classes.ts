@@ -1,17 +1,17 @@
 import { z } from 'zod'
-import { foldedName, LONGEST_CLASS_NAME, MOST_TAUGHT } from '../../engine/index.ts'
+import { foldedName, MAX_CLASS_NAME_LENGTH, MAX_TAUGHT } from '../../engine/index.ts'
 import { legible } from '../../p2p/index.ts'
 
 /** The first name of a class. Pictures are stored under it, so they stay with the class when it is renamed. */
-export const classKey = z.string().min(1).max(LONGEST_CLASS_NAME)
+export const classKey = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
-const taughtClass = z.object({ key: classKey, name: z.string().min(1).max(LONGEST_CLASS_NAME) })
+const taughtClass = z.object({ key: classKey, name: z.string().min(1).max(MAX_CLASS_NAME_LENGTH) })
 
 /** Classes that the room teaches a model with its tabs' own pictures. Empty if there are none. */
-export const taughtClassesSchema = z.array(taughtClass).max(MOST_TAUGHT)
+export const taughtClassesSchema = z.array(taughtClass).max(MAX_TAUGHT)
 
 /** Number of pictures that a tab has of each class. The pictures themselves never leave the tab. */
-export const pictureCountsSchema = z.array(z.object({ key: classKey, count: z.int().min(0) })).max(MOST_TAUGHT)
+export const pictureCountsSchema = z.array(z.object({ key: classKey, count: z.int().min(0) })).max(MAX_TAUGHT)
 
 export type TaughtClass = z.output<typeof taughtClass>
 export type PictureCounts = z.output<typeof pictureCountsSchema>
@@ -20,8 +20,8 @@ export type PictureCounts = z.output<typeof pictureCountsSchema>
 export function nameProblem(typed: string): string | null {
   const { length } = legible(typed)
   if (length === 0) return 'A class needs a name.'
-  return length > LONGEST_CLASS_NAME
-    ? `The name of a class has at most ${LONGEST_CLASS_NAME} characters; this one has ${length}. Choose a shorter one.`
+  return length > MAX_CLASS_NAME_LENGTH
+    ? `The name of a class has at most ${MAX_CLASS_NAME_LENGTH} characters; this one has ${length}. Choose a shorter one.`
     : null
 }
 
@@ -33,15 +33,15 @@ export function withClass(classes: readonly TaughtClass[], key: string, typed: s
   const alike = classes.find((other) => other.key !== key && foldedName(other.name) === foldedName(name))
   if (alike) return `There already is a class “${alike.name}”.`
   if (classes.some((other) => other.key === key)) return classes.map((other) => (other.key === key ? { key, name } : other))
-  if (classes.length === MOST_TAUGHT) return `A model can be taught ${MOST_TAUGHT} classes at most.`
+  if (classes.length === MAX_TAUGHT) return `A model can be taught ${MAX_TAUGHT} classes at most.`
   return [...classes, { key, name }]
 }
 
 /** Returns a key for a new class: its name, unless a renamed class still has that key. */
 export function keyFor(classes: readonly TaughtClass[], name: string): string {
-  const wanted = name.trim().slice(0, LONGEST_CLASS_NAME)
+  const wanted = name.trim().slice(0, MAX_CLASS_NAME_LENGTH)
   const isTaken = (key: string) => classes.some((other) => other.key === key)
   let key = wanted
-  for (let n = 2; isTaken(key); n++) key = `${wanted.slice(0, LONGEST_CLASS_NAME - 3)} ${n}`
+  for (let n = 2; isTaken(key); n++) key = `${wanted.slice(0, MAX_CLASS_NAME_LENGTH - 3)} ${n}`
   return key
 }

@@ -73,10 +73,10 @@ const WORTHWHILE = 0.2
  */
 const CLEARLY = 0.9
 /** With more workers, it would take seconds to try other settings. */
-const MOST_WORKERS = 40
+const MAX_WORKERS = 40
 /** Relative error allowed when the speed of the links is estimated. */
 const CLOSE = 0.03
-const MOST_TRIES = 8
+const MAX_TRIES = 8
 /** One way, between homes. A browser's own delays on one machine are about as long (docs/benchmarks.md, Links). */
 const LATENCY_MS = 10
 /** How much faster messages between workers within one browser are (docs/benchmarks.md, Links). */
@@ -100,7 +100,7 @@ export async function findLimit(run: RunPace): Promise<Limit | null> {
   ] as const
   const { by, ms, rank } = times.reduce((a, b) => (b.ms > a.ms ? b : a))
   const limit = { by, share: Math.min(1, ms / stepMs), rank, stepSeconds: stepMs / 1000 }
-  const canGain = workers.length > 1 && workers.length <= MOST_WORKERS && second.busyMs <= (1 - WORTHWHILE) * stepMs
+  const canGain = workers.length > 1 && workers.length <= MAX_WORKERS && second.busyMs <= (1 - WORTHWHILE) * stepMs
   return { ...limit, advice: canGain ? await findAdvice(run, limit) : null }
 }
 
@@ -189,7 +189,7 @@ async function rateBehind(now: Rehearsal, stepSeconds: number, slowUplink: numbe
   if (low.seconds > (1 - CLOSE) * stepSeconds) return null
   // Once messages take longer than the computing meanwhile, the time of a step grows in proportion to theirs.
   let secondsPerBit = (stepSeconds - low.seconds) / (32 * parametersOf(now.config))
-  for (let tries = 0; tries < MOST_TRIES; tries++) {
+  for (let tries = 0; tries < MAX_TRIES; tries++) {
     const tried = { secondsPerBit, seconds: await takes(secondsPerBit) }
     if (Math.abs(tried.seconds - stepSeconds) < CLOSE * stepSeconds) break
     if (tried.seconds < stepSeconds) low = tried

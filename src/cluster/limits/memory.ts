@@ -44,7 +44,7 @@ const VECTORS_PER_SUM = 5
 
 async function memoryNeeds(config: RunConfig, threads: number): Promise<MemoryNeeds> {
   const { workers, batchSize, trainImages, testImages } = config
-  const { plannedBytes, MOST_KERNEL_BYTES } = await loadNeeds()
+  const { plannedBytes, MAX_KERNEL_BYTES } = await loadNeeds()
   const images = imagesOf(config)
   const model = modelOf({ ...config, ...images })
   const vector = 4 * model.size
@@ -64,7 +64,7 @@ async function memoryNeeds(config: RunConfig, threads: number): Promise<MemoryNe
     data +
     (clients?.kept ?? 0) +
     workers * (clients?.sums ?? 0)
-  return { all, inKernels, mostInKernels: MOST_KERNEL_BYTES, underWay }
+  return { all, inKernels, mostInKernels: MAX_KERNEL_BYTES, underWay }
 }
 
 /** What clients keep until they take part again, and what a worker needs to add up what they send. */

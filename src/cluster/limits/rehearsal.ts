@@ -1,7 +1,7 @@
 import {
   createCompressor,
   findAlgorithm,
-  hasMasks,
+  hasSecureAggregation,
   type ImagesChoice,
   imagesOf,
   isChanging,
@@ -67,7 +67,7 @@ export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Reh
       compressor: createCompressor(config.compressor, place),
       resetCompressor: createCompressor(resetCompressorOf(config), place),
       matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) => matrixAt(workers, round)),
-      exchange: { aggregation: config.aggregation, float16: config.float16, masked: hasMasks(config) },
+      exchange: { aggregation: config.aggregation, float16: config.float16, masked: hasSecureAggregation(config) },
       time: {
         gradientSeconds,
         linksFrom(rank) {

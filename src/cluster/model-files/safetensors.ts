@@ -5,6 +5,7 @@
 
 import { z } from 'zod'
 import {
+  backbone,
   imagesOf,
   imagesSchema,
   isTextModel,
@@ -12,7 +13,6 @@ import {
   LabError,
   modelNames,
   modelOf,
-  photoNetwork,
   readLayout,
   splitNames,
   type TrainedModel,
@@ -23,14 +23,14 @@ import { fromFloat16, toFloat16 } from '../../p2p/index.ts'
 const LENGTH_BYTES = 8
 const SPACE = 0x20
 /** Same limit as in the reference implementation. */
-const LARGEST_HEADER = 100_000_000
+const MAX_HEADER_BYTES = 100_000_000
 
 /** Version of files in which some names are in quotes. Files without a version have none, so quotes in them are part of the names. */
 const QUOTED_VERSION = '2'
 
 const numbers = z.string().transform((text) => text.split(',').map(Number))
 const namesSchema = z.array(z.string().min(1)).min(1).max(256)
-const rowsFromSchema = z.literal(photoNetwork.name).optional()
+const rowsFromSchema = z.literal(backbone.name).optional()
 const metadataSchema = z
   .object({
     version: z.literal(QUOTED_VERSION).optional(),
@@ -67,7 +67,7 @@ const metadataSchema = z
   .transform(({ table, ...others }) =>
     table ? { ...others, ...imagesOf({ dataset: 'own-table', classNames: [], pictureSize: 32, table }) } : others,
   )
-  .refine(({ rowsFrom, kind, imageShape }) => !rowsFrom || (kind === 'rows' && String(imageShape) === `1,${photoNetwork.width},1`))
+  .refine(({ rowsFrom, kind, imageShape }) => !rowsFrom || (kind === 'rows' && String(imageShape) === `1,${backbone.width},1`))
   // A model of pictures has to choose, but one of text may have learned from a single author.
   .refine(({ model, classNames }) => classNames.length > 1 || isTextModel(model))
 
@@ -126,7 +126,7 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const headerBytes = file.length < LENGTH_BYTES ? 0 : Number(view.getBigUint64(0, true))
   const start = LENGTH_BYTES + headerBytes
-  if (headerBytes < 2 || headerBytes > LARGEST_HEADER || start > file.length) throw new LabError('model', 'is no safetensors file')
+  if (headerBytes < 2 || headerBytes > MAX_HEADER_BYTES || start > file.length) throw new LabError('model', 'is no safetensors file')
   const { __metadata__, ...tensors } = parsed(file.subarray(LENGTH_BYTES, start))
   const metadata = metadataSchema.safeParse(__metadata__)
   const header = headerSchema.safeParse(tensors)

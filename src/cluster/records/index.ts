@@ -9,5 +9,5 @@ export {
   verdictOfSettings,
   whyUnrepeatable,
 } from './outcome.ts'
-export { dataSha256Of, LONGEST_NAME, type RunRecord, readRecord, recordOf, recordText } from './record.ts'
+export { dataSha256Of, MAX_NAME_LENGTH, type RunRecord, readRecord, recordOf, recordText } from './record.ts'
 export { GOAL, TASK, tables, whyNoEntry } from './tables.ts'

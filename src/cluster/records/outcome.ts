@@ -3,10 +3,10 @@
 import { z } from 'zod'
 import {
   type ConfigIssue,
+  differentialPrivacyOf,
   hasClients,
   isOwnData,
   learningAtOnce,
-  noiseOf,
   type RunConfig,
   readPastConfig,
   shown,
@@ -45,7 +45,7 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
     ...unless(isOwnData(config.dataset), 'dataset', config.dataset, 'a data set that everybody has'),
     ...unless(config.backend !== 'simd', 'backend', config.backend, 'simd, which gives the same bits on every machine'),
     ...unless(config.maxStaleRounds > 0, 'maxStaleRounds', config.maxStaleRounds, '0, because what comes late depends on timing'),
-    ...unless(Boolean(noiseOf(config)), 'privacy.id', config.privacy.id, 'none or masks, because noise is drawn in secret'),
+    ...unless(Boolean(differentialPrivacyOf(config)), 'privacy.id', config.privacy.id, 'none or masks, because noise is drawn in secret'),
     ...unless(hasClients(config), 'clients', config.clients, '0, because what clients would send is not really sent'),
   ]
 }

@@ -17,15 +17,15 @@ import {
 import { type Finished, outcomeOf, outcomeSchema, settingsOf, sha256Schema, unrepeatableIn, whyUnrepeatable } from './outcome.ts'
 
 const SCHEMA = 'tabswarm/record/1'
-export const LONGEST_NAME = 60
+export const MAX_NAME_LENGTH = 60
 
-const NAMES = `allowed: a name of 1 to ${LONGEST_NAME} characters, in one line`
+const NAMES = `allowed: a name of 1 to ${MAX_NAME_LENGTH} characters, in one line`
 const fileSchema = z.object({
   /** who made it */
   by: z
     .string(NAMES)
     .trim()
-    .regex(new RegExp(`^\\P{Cc}{1,${LONGEST_NAME}}$`, 'u'), NAMES),
+    .regex(new RegExp(`^\\P{Cc}{1,${MAX_NAME_LENGTH}}$`, 'u'), NAMES),
   result: outcomeSchema,
   /** of the images and labels; null for data sets that are part of the lab */
   dataSha256: sha256Schema.nullable(),

@@ -73,9 +73,9 @@ async function caseOf({ id, hyperparameters: schema, compressors }: AlgorithmDef
 }
 
 /** The graphs on which a method is tried. */
-function graphsFor({ id, partners, onChangingGraphs }: AlgorithmDefinition): Graph[] {
+function graphsFor({ id, partners, onTimeVaryingTopologies }: AlgorithmDefinition): Graph[] {
   if (partners !== 'neighbors') return ['complete']
-  return onChangingGraphs && !keepsCopies.includes(id) ? [...graphs] : ['ring']
+  return onTimeVaryingTopologies && !keepsCopies.includes(id) ? [...graphs] : ['ring']
 }
 
 const cases = boxed.flatMap((definition) =>

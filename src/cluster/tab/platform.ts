@@ -1,8 +1,8 @@
 import type { chooseBackend, OpenDataset } from '../../engine/index.ts'
 import type { MachineMemory } from '../limits/index.ts'
 import type { StartThread } from '../threads/index.ts'
-import type { RunShelf } from './stored-simulation.ts'
-import type { Shelf } from './worker-states.ts'
+import type { CheckpointStore } from './stored-simulation.ts'
+import type { StateStore } from './worker-states.ts'
 
 /** Processor cores that a worker computes on. */
 export interface Cores {
@@ -20,13 +20,13 @@ export interface Platform {
   memory: MachineMemory | null
   threadsIn(datasetsUrl: string): StartThread
   /** Where data sets and the photo network come from, if not from the address that a command names. */
-  ownFiles?: { openDataset: OpenDataset; loadPhotoNetwork(): Promise<Uint8Array> }
+  ownFiles?: { openDataset: OpenDataset; loadBackbone(): Promise<Uint8Array> }
   /** Takes up to `most` cores that no other worker uses, perhaps none. */
   takeCores(most: number): Promise<Cores>
   /** Resolves with the number of cores that each worker training now may have, which is the same for all. */
   fairShare(): Promise<number>
   /** Opens a place where the states of workers survive a crash. Rejects if there is none. */
-  openShelf(): Promise<Shelf>
+  openStateStore(): Promise<StateStore>
   /** Opens the place where simulated runs survive the page; absent where none are simulated. Rejects if nothing can be stored. */
-  openRunShelf?(): Promise<RunShelf>
+  openCheckpointStore?(): Promise<CheckpointStore>
 }

@@ -1,8 +1,8 @@
 import type { BackendChoice, Insight, LabeledImages, MetricEvent, RunConfig, WorkerState } from '../../engine/index.ts'
 import type { DirectLink, PeerId, Roster, Stall } from '../../p2p/index.ts'
+import type { Faults } from '../fault-injection.ts'
 import type { TrainingFacts } from '../run-worker.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
-import type { Trouble } from '../trouble.ts'
 
 /** Commands from the page to its training worker. Buffers are transferred. */
 export type WorkerCommand =
@@ -51,7 +51,7 @@ export type WorkerCommand =
   | { type: 'save' }
   | { type: 'stop' }
   /** Slow this worker down or lose its messages, from now on and in every run of the room. */
-  | { type: 'trouble'; trouble: Trouble }
+  | { type: 'faults'; faults: Faults }
   /** Use at most this many processor cores, from the next run on. */
   | { type: 'cores'; most: number }
 

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, parseRunConfig } from '../../engine/index.ts'
 import { createSimulation, type Simulation, type SimulationOptions } from '../simulation.ts'
-import { type RunShelf, StoredSimulation, storedWorkers } from './stored-simulation.ts'
+import { type CheckpointStore, StoredSimulation, storedWorkers } from './stored-simulation.ts'
 
 const config = parseRunConfig({
   algorithm: { id: 'd-sum', localSteps: 2 },
@@ -15,9 +15,9 @@ const config = parseRunConfig({
 })
 
 /** Keeps files in memory, and all that has ever been written. */
-function memoryShelf() {
+function memoryStore() {
   const [files, written] = [new Map<number, Blob>(), new Map<number, Blob>()]
-  const shelf: RunShelf = {
+  const store: CheckpointStore = {
     async write({ step }, pieces) {
       const file: Uint8Array<ArrayBuffer>[] = []
       for await (const piece of pieces) file.push(piece)
@@ -27,7 +27,7 @@ function memoryShelf() {
     read: async (_, step) => written.get(step) ?? null,
     forget: async () => files.clear(),
   }
-  return { shelf, files, written }
+  return { store, files, written }
 }
 
 async function simulation(options: Partial<SimulationOptions> = {}) {
@@ -45,10 +45,10 @@ async function simulation(options: Partial<SimulationOptions> = {}) {
 }
 
 it('a run is stored when it pauses, continues from there elsewhere with the same bits, and is forgotten at its end', async () => {
-  const { shelf, files, written } = memoryShelf()
+  const { store, files, written } = memoryStore()
   const steps: number[] = []
   const { workers, results } = await simulation()
-  const stored = new StoredSimulation(workers, { run: 'stored', config }, shelf, {
+  const stored = new StoredSimulation(workers, { run: 'stored', config }, store, {
     onRefused: expect.unreachable,
     onStored(step) {
       steps.push(step)
@@ -64,11 +64,11 @@ it('a run is stored when it pauses, continues from there elsewhere with the same
   expect(files.size).toBe(0)
 
   for (const step of written.keys()) {
-    const again = await simulation({ saved: await storedWorkers(shelf, 'stored', step) })
+    const again = await simulation({ saved: await storedWorkers(store, 'stored', step) })
     await again.workers.run()
     expect(again.results()).toEqual(results())
   }
-  await expect(storedWorkers(shelf, 'stored', 100)).rejects.toThrow('What was stored of this run is gone')
+  await expect(storedWorkers(store, 'stored', 100)).rejects.toThrow('What was stored of this run is gone')
 })
 
 /** A simulation that trains until `end` is called. */
@@ -103,8 +103,8 @@ it.each([
     },
     () => pauses++,
   )
-  const { shelf } = memoryShelf()
-  const full = { ...shelf, write: () => Promise.reject(new Error('the disk is full')) }
+  const { store } = memoryStore()
+  const full = { ...store, write: () => Promise.reject(new Error('the disk is full')) }
   const listener = { onStored: () => expect.unreachable(), onRefused: (why: string) => refusals.push(why) }
   const stored = new StoredSimulation(simulation, { run: 'stored', config }, full, listener)
   const running = stored.run()
@@ -120,12 +120,12 @@ it('a run that ends while it is being stored is not taken for one that the brows
     yield { steps: 1, vector: new Float32Array(1) } as never
     throw new Error('the run was over before all workers waited')
   })
-  const { shelf, files } = memoryShelf()
+  const { store, files } = memoryStore()
   let written: Promise<unknown> | null = null
-  const watched: RunShelf = {
-    ...shelf,
+  const watched: CheckpointStore = {
+    ...store,
     write(...file) {
-      const writing = shelf.write(...file)
+      const writing = store.write(...file)
       written = writing.catch(() => {})
       return writing
     },

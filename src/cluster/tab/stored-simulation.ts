@@ -4,15 +4,15 @@
  */
 
 import type { PieceReader, RunConfig } from '../../engine/index.ts'
+import { checkpointPieces, openCheckpoint } from '../checkpoint/index.ts'
 import { RegularSaves } from '../regular-saves.ts'
-import { openSavedRun, savedRunPieces } from '../saved-run/index.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation.ts'
 
 /** Most bytes that are stored of one run. While it is written, the save before is there as well. */
-const MOST_BYTES = 600_000_000
+const MAX_BYTES = 600_000_000
 
 /** Stores saved runs of simulated workers, by run and step. */
-export interface RunShelf {
+export interface CheckpointStore {
   /**
    * Stores a file, unless it is there already. The newest of the earlier files of this run stays, and older ones are deleted. Rejects with a clause
    * that says why it cannot be stored.
@@ -31,11 +31,11 @@ interface Listener {
   onRefused(message: string): void
 }
 
-/** Returns the workers of a stored run, which are read one by one. @throws SavedRunError */
-export async function storedWorkers(shelf: RunShelf | null, run: string, step: number): Promise<SavedWorkers> {
-  const file = await shelf?.read(run, step)
+/** Returns the workers of a stored run, which are read one by one. @throws CheckpointError */
+export async function storedWorkers(store: CheckpointStore | null, run: string, step: number): Promise<SavedWorkers> {
+  const file = await store?.read(run, step)
   if (!file) throw new Error('What was stored of this run is gone, so it cannot continue.')
-  return (await openSavedRun(file)).worker
+  return (await openCheckpoint(file)).worker
 }
 
 /** Passes on orders to a simulation, and stores it at intervals and at each pause. */
@@ -56,7 +56,7 @@ export class StoredSimulation implements Pick<Simulation, 'run' | 'runUntil' | '
   constructor(
     private readonly simulation: Simulation,
     private readonly about: { run: string; config: RunConfig },
-    private readonly shelf: RunShelf,
+    private readonly checkpoints: CheckpointStore,
     private readonly listener: Listener,
   ) {}
 
@@ -74,7 +74,7 @@ export class StoredSimulation implements Pick<Simulation, 'run' | 'runUntil' | '
       // After a failure, a save may wait for a thread that is gone, so nothing waits for that save.
       this.over = true
       void this.saves?.end()
-      await this.shelf.forget(this.about.run).catch(() => {})
+      await this.checkpoints.forget(this.about.run).catch(() => {})
     }
   }
 
@@ -154,14 +154,17 @@ export class StoredSimulation implements Pick<Simulation, 'run' | 'runUntil' | '
     const { steps: step } = first
     const bytes = config.workers * bytesIn(first)
     try {
-      if (bytes > MOST_BYTES) {
+      if (bytes > MAX_BYTES) {
         this.isTooLarge = true
         void this.saves?.end()
         throw new Error(
-          `its ${config.workers} workers take ${megabytes(bytes)}, and the page stores at most ${megabytes(MOST_BYTES)} of a run`,
+          `its ${config.workers} workers take ${megabytes(bytes)}, and the page stores at most ${megabytes(MAX_BYTES)} of a run`,
         )
       }
-      await this.shelf.write({ run, step, bytes }, savedRunPieces({ run, simulated: true, config, workers, events: [], metrics: 0 }))
+      await this.checkpoints.write(
+        { run, step, bytes },
+        checkpointPieces({ run, simulated: true, config, workers, events: [], metrics: 0 }),
+      )
       if (!this.over) this.listener.onStored(step)
     } catch (error) {
       if (!this.over && !this.hasRefused) this.listener.onRefused(error instanceof Error ? error.message : String(error))

@@ -3,8 +3,8 @@
 import { isOwnData, type LabeledImages, type MetricEvent, type RunConfig, type TrainedModel } from '../../engine/index.ts'
 import { addBytes, addPayload, type DirectLink, Room, type RoomLink, type RoomOptions } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/index.ts'
-import { ModelCourier } from './couriers.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
+import { ModelRelay } from './relays.ts'
 import { TableSums } from './table-sums.ts'
 
 const FLUSH_MS = 250
@@ -29,7 +29,7 @@ export interface TabLink extends RoomLink {
 export class Tab {
   readonly room: Room
   readonly coordinator: RunCoordinator
-  readonly models: ModelCourier
+  readonly models: ModelRelay
   readonly tables: TableSums
   /** Control bytes that this tab had sent when the run began. */
   private controlAtStart = 0
@@ -50,7 +50,7 @@ export class Tab {
       },
       options.storage,
     )
-    this.models = new ModelCourier(this.room, this.coordinator, onModel)
+    this.models = new ModelRelay(this.room, this.coordinator, onModel)
     this.tables = new TableSums(this.room, this.coordinator)
     this.room.onData('frame', (from, message) => {
       if (this.coordinator.isWorker(from)) post({ type: 'frame', from, message }, [message])

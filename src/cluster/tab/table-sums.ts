@@ -9,11 +9,11 @@ import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import {
   byNameIn,
   type ColumnChoice,
-  FEWEST_FOR_MASKS,
   type Fit,
   fitTables,
   layoutOf,
   likelyLabel,
+  MIN_SECURE_AGGREGATION_WORKERS,
   messageOf,
   type NamedOutline,
   outlineOf,
@@ -31,7 +31,7 @@ import { RunRefused } from '../run.ts'
 /** Long enough to open channels over a slow network. */
 const TIMEOUT_MS = 30_000
 /** Characters of all outlines, or of a layout. Both are in the room's document, which must fit into one message. */
-const MOST_CHARACTERS = 160_000
+const MAX_CHARACTERS = 160_000
 /** Frames that arrive before this tab has heard the question are kept, within these limits for each sender. */
 const EARLY = { frames: 8, bytes: 2_000_000 }
 
@@ -75,7 +75,7 @@ export class TableSums {
   bring(table: Table | null): void {
     const outline = table && outlineOf(table)
     const others = [...this.coordinator.getState().tabs].flatMap(([id, about]) => (id === this.room.selfId ? [] : (about.table ?? [])))
-    const isTooLong = outline !== null && JSON.stringify([outline, others]).length > MOST_CHARACTERS
+    const isTooLong = outline !== null && JSON.stringify([outline, others]).length > MAX_CHARACTERS
     this.table = isTooLong ? null : table
     this.coordinator.say({ table: outline && !isTooLong ? { outline, canMask: globalThis.crypto.subtle !== undefined } : null })
     if (isTooLong) throw new RunRefused(tooLong)
@@ -94,7 +94,7 @@ export class TableSums {
     const choice = isKnown ? columns : label ? { label } : null
     const fit = choice && fitTables(here, choice)
     const members = fit?.members.map((position) => here[position]) ?? []
-    const isMasked = members.length >= FEWEST_FOR_MASKS && members.every(({ canMask }) => canMask)
+    const isMasked = members.length >= MIN_SECURE_AGGREGATION_WORKERS && members.every(({ canMask }) => canMask)
     return { tabs: here.map(({ canMask: _, ...tab }) => tab), choice, fit, isMasked }
   }
 
@@ -125,7 +125,7 @@ export class TableSums {
         this.coordinator.say({ asksSums: { id, about } })
       })
       const layout = layoutOf(wanted, sums)
-      if (JSON.stringify(layout).length > MOST_CHARACTERS) throw new RunRefused(tooLong)
+      if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(tooLong)
       return layout
     } finally {
       stop()
@@ -221,4 +221,4 @@ export class TableSums {
   }
 }
 
-const tooLong = `The names of the columns and categories in this room are too long; allowed: ${MOST_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`
+const tooLong = `The names of the columns and categories in this room are too long; allowed: ${MAX_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`

@@ -16,14 +16,14 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { DirectLinks, Ledger, type PeerId, type Transport } from '../../p2p/index.ts'
+import { type OpenEmbedders, withRows } from '../backbone/embeddings.ts'
+import { fetchBackbone } from '../backbone/fetch-backbone.ts'
+import { lossyTransport, noFaults, stragglingBackend } from '../fault-injection.ts'
 import { memoryLine } from '../limits/index.ts'
-import { fetchPhotoNetwork } from '../photos/fetch-network.ts'
-import { type OpenLooks, withRows } from '../photos/photo-rows.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training } from '../run-worker.ts'
 import { allSaved, createSimulation, type SimulatedWorkerState } from '../simulation.ts'
-import { createThreadedSimulation, mostThreads, startBatchHelpers } from '../threads/index.ts'
-import { lookInThreads, MOST_LOOKING } from '../threads/look-in-threads.ts'
-import { lossyTransport, noTrouble, stragglingBackend } from '../trouble.ts'
+import { embedInThreads, MAX_EMBEDDING_THREADS } from '../threads/embed-in-threads.ts'
+import { createThreadedSimulation, maxThreads, startBatchHelpers } from '../threads/index.ts'
 import type { Platform } from './platform.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import { StoredSimulation, storedWorkers } from './stored-simulation.ts'
@@ -66,8 +66,8 @@ type SharedOptions = Omit<
 export class TrainingWorker {
   private current: Current | null = null
   private backend: Backend | null = null
-  private trouble = noTrouble
-  private mostCores = 1
+  private faults = noFaults
+  private maxCores = 1
   private readonly states: WorkerStates
   /** Bytes over direct links in all runs. */
   private readonly directBytes = new Ledger()
@@ -86,7 +86,7 @@ export class TrainingWorker {
       if (event.type !== 'frame') this.tellMetrics()
       post(event, transfer)
     }
-    this.states = new WorkerStates(platform.openShelf)
+    this.states = new WorkerStates(platform.openStateStore)
     setInterval(() => {
       this.tellDirectLinks()
       this.post({ type: 'tick' })
@@ -121,11 +121,11 @@ export class TrainingWorker {
       case 'stop':
         if (this.current) stop(this.current)
         break
-      case 'trouble':
-        this.trouble = data.trouble
+      case 'faults':
+        this.faults = data.faults
         break
       case 'cores':
-        this.mostCores = data.most
+        this.maxCores = data.most
         break
       default:
         data satisfies never
@@ -176,7 +176,7 @@ export class TrainingWorker {
         onProgress: (stage, fraction) => this.post({ type: 'progress', run, stage, fraction }),
       }
       // Simulated workers could use this many cores instead of the one graphics device.
-      const cores = command.type === 'simulate' ? Math.min(this.mostCores, config.workers) : 1
+      const cores = command.type === 'simulate' ? Math.min(this.maxCores, config.workers) : 1
       const { training, backend } = await this.prepareFitting(config.backend, cores, (backend) => {
         const shared = { ...others, backend }
         return command.type === 'simulate' ? this.prepareSimulation(command, place, shared) : this.prepareWorker(command, place, shared)
@@ -232,8 +232,8 @@ export class TrainingWorker {
     shared: SharedOptions,
   ): Promise<Training> {
     const { choice } = shared.backend
-    const shelf = (storing && (await this.platform.openRunShelf?.().catch(() => null))) || null
-    const saved = typeof from === 'number' ? await storedWorkers(shelf, id, from) : from
+    const store = (storing && (await this.platform.openCheckpointStore?.().catch(() => null))) || null
+    const saved = typeof from === 'number' ? await storedWorkers(store, id, from) : from
     let stored: StoredSimulation | null = null
     const onPaused = (step: number) => {
       if (!stored || stored.isPausedByUser) shared.onPaused?.(step)
@@ -241,16 +241,16 @@ export class TrainingWorker {
     const options = { ...shared, onPaused, saved, ownPictures, signal: place.stopping.signal }
     // Each thread opens the files itself, so they must be there before.
     if (config.dataset !== 'shapes10' && !isOwnData(config.dataset)) await this.platform.ownFiles?.openDataset(config.dataset)
-    const cores = await this.platform.takeCores(Math.min(this.mostThreads, mostThreads(choice, config)))
+    const cores = await this.platform.takeCores(Math.min(this.maxThreads, maxThreads(choice, config)))
     const threads = Math.max(1, cores.count)
     try {
       if (!isOnGpu(choice.name)) await memoryLine(config, threads, this.platform.memory)
       const simulation =
         threads > 1
           ? await createThreadedSimulation({ ...options, choice, threads, startThread: this.platform.threadsIn(datasetsUrl) })
-          : await createSimulation({ ...options, openLooks: this.looksFrom(datasetsUrl) })
-      if (shelf)
-        stored = new StoredSimulation(simulation, { run: id, config }, shelf, {
+          : await createSimulation({ ...options, openEmbedders: this.looksFrom(datasetsUrl) })
+      if (store)
+        stored = new StoredSimulation(simulation, { run: id, config }, store, {
           onStored: (step) => this.post({ type: 'stored', run: id, step }),
           onRefused: (message) => this.post({ type: 'unstored', run: id, message }),
         })
@@ -312,14 +312,14 @@ export class TrainingWorker {
         }
         shared.onEvent(event)
       },
-      backend: stragglingBackend(shared.backend, () => this.trouble),
+      backend: stragglingBackend(shared.backend, () => this.faults),
       self,
       roster,
-      transport: lossyTransport(transport, () => this.trouble),
+      transport: lossyTransport(transport, () => this.faults),
       renewRoster: (message) => this.post({ type: 'renewRoster', run: shared.run, message }),
       onStalled: (stall) => this.post({ type: 'stalled', run: shared.run, stall }),
     }
-    const looking = { openLooks: this.looksFrom(command.datasetsUrl), signal: place.stopping.signal }
+    const looking = { openEmbedders: this.looksFrom(command.datasetsUrl), signal: place.stopping.signal }
     const runWorker = await withRows(looking, (rowsOf) => createRunWorker({ ...options, rowsOf }))
     place.changeRoster = (roster, message) => runWorker.changeRoster(roster, message)
     place.save = async () => [await runWorker.save()]
@@ -346,7 +346,7 @@ export class TrainingWorker {
 
   /** Starts threads that compute parts of this tab's batches, on the cores that the tab may use besides its own. */
   private async findHelp(backend: Backend, datasetsUrl: string): Promise<{ end(): void }> {
-    const most = backend.shareBatches ? Math.min(this.mostThreads, await this.platform.fairShare()) : 1
+    const most = backend.shareBatches ? Math.min(this.maxThreads, await this.platform.fairShare()) : 1
     const cores = await this.platform.takeCores(most - 1)
     const helpers = startBatchHelpers(backend, cores.count, this.platform.threadsIn(datasetsUrl))
     this.post({ type: 'cores', count: 1 + cores.count })
@@ -359,18 +359,18 @@ export class TrainingWorker {
   }
 
   /** Opens the photo network on the cores that other tabs leave to this one. */
-  private looksFrom(datasetsUrl: string): OpenLooks {
+  private looksFrom(datasetsUrl: string): OpenEmbedders {
     return async () => {
-      const packed = await (this.platform.ownFiles?.loadPhotoNetwork() ?? fetchPhotoNetwork(datasetsUrl))
+      const packed = await (this.platform.ownFiles?.loadBackbone() ?? fetchBackbone(datasetsUrl))
       // Only devices with little memory say how much they have.
-      const cores = await this.platform.takeCores(Math.min(this.mostThreads, this.platform.memory ? 2 : MOST_LOOKING))
-      const open = lookInThreads(async () => packed, cores.count, this.platform.threadsIn(datasetsUrl))
-      const { looks, end } = await open().catch((error) => {
+      const cores = await this.platform.takeCores(Math.min(this.maxThreads, this.platform.memory ? 2 : MAX_EMBEDDING_THREADS))
+      const open = embedInThreads(async () => packed, cores.count, this.platform.threadsIn(datasetsUrl))
+      const { embedders, end } = await open().catch((error) => {
         cores.giveBack()
         throw error
       })
       return {
-        looks,
+        embedders,
         end() {
           end()
           cores.giveBack()
@@ -379,8 +379,8 @@ export class TrainingWorker {
     }
   }
 
-  private get mostThreads(): number {
-    return this.platform.hasThreads ? this.mostCores : 1
+  private get maxThreads(): number {
+    return this.platform.hasThreads ? this.maxCores : 1
   }
 
   private async open(choice: BackendChoice): Promise<Backend> {

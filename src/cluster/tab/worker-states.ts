@@ -1,8 +1,8 @@
 import type { WorkerState } from '../../engine/index.ts'
 
 /** Largest part of the training time that may be spent on saving. */
-const MOST_TIME = 0.01
-const SHORTEST_PAUSE_MS = 5_000
+const MAX_TIME = 0.01
+const MIN_PAUSE_MS = 5_000
 /** States are deleted after this time if nobody continues their run. */
 const KEPT_MS = 3 * 24 * 3_600_000
 
@@ -12,7 +12,7 @@ export interface KeptState {
 }
 
 /** Stores the last states of a computer's workers by run and number. */
-export interface Shelf {
+export interface StateStore {
   get(key: string): Promise<KeptState | undefined>
   put(key: string, kept: KeptState): Promise<unknown>
   delete(key: string): Promise<void>
@@ -20,7 +20,7 @@ export interface Shelf {
 }
 
 /** Used where nothing survives a crash. It is enough for a tab that slept. */
-function inMemory(): Shelf {
+function inMemory(): StateStore {
   const states = new Map<string, KeptState>()
   return {
     get: async (key) => states.get(key),
@@ -32,35 +32,35 @@ function inMemory(): Shelf {
 
 /** Stores the state of a worker while it trains, so that a tab can continue after a reload, a crash or sleep. */
 export class WorkerStates {
-  private readonly shelf: Promise<Shelf>
+  private readonly store: Promise<StateStore>
   private savedAtMs = Number.NEGATIVE_INFINITY
   private tookMs = 0
 
-  constructor(open: () => Promise<Shelf>) {
-    this.shelf = open().catch(inMemory)
+  constructor(open: () => Promise<StateStore>) {
+    this.store = open().catch(inMemory)
   }
 
   /** Returns the stored state of this worker; null if there is none. */
   async find(run: string, worker: number): Promise<WorkerState | null> {
-    const shelf = await this.shelf
-    return (await shelf.get(`${run}/${worker}`).catch(() => undefined))?.state ?? null
+    const store = await this.store
+    return (await store.get(`${run}/${worker}`).catch(() => undefined))?.state ?? null
   }
 
   /** Called between two rounds. Saves the state if enough time has passed since the last time. */
   async keep(run: string, worker: number, save: () => Promise<WorkerState>): Promise<void> {
     const start = performance.now()
-    if (start - this.savedAtMs < Math.max(SHORTEST_PAUSE_MS, this.tookMs / MOST_TIME)) return
-    const shelf = await this.shelf
+    if (start - this.savedAtMs < Math.max(MIN_PAUSE_MS, this.tookMs / MAX_TIME)) return
+    const store = await this.store
     const kept = { savedAt: Date.now(), state: await save() }
     // The state has been copied, so training need not wait for the disk.
-    shelf.put(`${run}/${worker}`, kept).catch(() => {})
+    store.put(`${run}/${worker}`, kept).catch(() => {})
     this.savedAtMs = performance.now()
     this.tookMs = this.savedAtMs - start
   }
 
   /** Called when the run is over. Deletes its state, and old ones to which nobody came back. */
   async forget(run: string, worker: number): Promise<void> {
-    const shelf = await this.shelf
-    await Promise.all([shelf.delete(`${run}/${worker}`), shelf.forgetBefore(Date.now() - KEPT_MS)]).catch(() => {})
+    const store = await this.store
+    await Promise.all([store.delete(`${run}/${worker}`), store.forgetBefore(Date.now() - KEPT_MS)]).catch(() => {})
   }
 }

@@ -4,9 +4,9 @@
  */
 
 import { helpWithBatches, LabError, type MetricEvent, type OpenDataset, openBackend, type ThreadPort } from '../../engine/index.ts'
-import type { OpenLooks } from '../photos/photo-rows.ts'
+import type { OpenEmbedders } from '../backbone/embeddings.ts'
 import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation.ts'
-import { answerPictures } from './look-in-threads.ts'
+import { answerPictures } from './embed-in-threads.ts'
 import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 
 /** Events are collected for this long, because their receiver shares the processor with the workers. */
@@ -14,8 +14,8 @@ const BATCH_MS = 100
 
 type PrepareCommand = Extract<ThreadCommand, { type: 'prepare' }>
 
-export function serveThread(port: ThreadPort, openDataset: OpenDataset, openLooks?: OpenLooks): void {
-  const server = new ThreadServer(port, openDataset, openLooks)
+export function serveThread(port: ThreadPort, openDataset: OpenDataset, openEmbedders?: OpenEmbedders): void {
+  const server = new ThreadServer(port, openDataset, openEmbedders)
   port.onmessage = ({ data }: MessageEvent<ThreadCommand>) => server.take(data)
 }
 
@@ -30,7 +30,7 @@ class ThreadServer {
   constructor(
     private readonly port: ThreadPort,
     private readonly openDataset: OpenDataset,
-    private readonly openLooks?: OpenLooks,
+    private readonly openEmbedders?: OpenEmbedders,
   ) {}
 
   /** Reports what fails in the run. A command that makes no sense is a fault of the lab, which ends the thread. */
@@ -71,7 +71,7 @@ class ThreadServer {
       saved: restored ? (rank) => this.askForWorker(rank) : undefined,
       backend: await openBackend(choice),
       openDataset: this.openDataset,
-      openLooks: this.openLooks,
+      openEmbedders: this.openEmbedders,
       onEvent: (event) => {
         this.batch.push(event)
         if (performance.now() - this.postedAtMs >= BATCH_MS) this.postBatch()

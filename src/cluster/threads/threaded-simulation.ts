@@ -8,7 +8,7 @@ import { mergedCounts, refuseMissingClass } from '../worker-data.ts'
 import type { ThreadCommand } from './protocol.ts'
 import { type StartThread, ThreadLink, type ThreadListener } from './thread-link.ts'
 
-export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'openDataset' | 'openLooks' | 'ports'> {
+export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'openDataset' | 'openEmbedders' | 'ports'> {
   /** The backend that each thread opens for itself. */
   choice: BackendChoice
   /** Number of threads, from 1 to config.workers. */
@@ -20,7 +20,7 @@ export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'back
  * Returns the largest useful number of threads. A single one keeps a graphics device busy. Behind the photo network there is little to train, and
  * each thread would look at all test images.
  */
-export const mostThreads = ({ name }: BackendChoice, { workers, startFrom }: Pick<RunConfig, 'workers' | 'startFrom'>): number =>
+export const maxThreads = ({ name }: BackendChoice, { workers, startFrom }: Pick<RunConfig, 'workers' | 'startFrom'>): number =>
   isOnGpu(name) || startFrom === 'photos' ? 1 : workers
 
 /**

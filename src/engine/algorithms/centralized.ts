@@ -11,5 +11,5 @@ export const centralized: AlgorithmDefinition<typeof local.hyperparameters.shape
   title: 'Centralized',
   goodFor: 'Seeing what one worker learns from all data',
   source: 'one worker sees all data: one end of every comparison',
-  mostWorkers: 1,
+  maxWorkers: 1,
 }

@@ -27,11 +27,11 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x + gamma (n - h)`,
   whenMembersChange: 'All public copies restart from the mean model.',
   partners: 'neighbors',
-  onChangingGraphs:
+  onTimeVaryingTopologies:
     'It mixes as exactly as on a fixed graph. A worker keeps one vector per neighbor it has met: a copy of that neighbor’s public model. When two meet again, each sends what the other has missed.',
   takesOptimizer: true,
   compressors: 1,
-  whyUndefended: 'Its copies of the other models hold only if every change of them is added as it was sent.',
+  whyNoRobustAggregation: 'Its copies of the other models hold only if every change of them is added as it was sent.',
   hyperparameters,
   stepsPerRound: () => 1,
   create({ gamma }, parts) {

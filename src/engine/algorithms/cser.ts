@@ -42,7 +42,7 @@ export const cser: AlgorithmDefinition<typeof hyperparameters.shape> = {
   }),
   whenMembersChange: 'The common part, which is the model minus its residual, is made equal again.',
   partners: 'everybody',
-  whyUnmasked: 'Its workers never share one model from which all could continue when one of them leaves.',
+  whyNoSecureAggregation: 'Its workers never share one model from which all could continue when one of them leaves.',
   compressors: 2,
   hyperparameters,
   stepsPerRound: () => 1,

@@ -24,7 +24,7 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta ${stepAlong('m', nesterov)}
       x = mix(x)`,
   partners: 'neighbors',
-  onChangingGraphs: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
+  onTimeVaryingTopologies: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   onStaleVectors: 'Gossip no longer keeps the mean model exactly: late vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,

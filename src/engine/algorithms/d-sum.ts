@@ -28,7 +28,7 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta (s g + (1 - s (1 - beta)) m)
       every K steps:  x = mix(x)${mixMomentum ? ', m = mix(m)' : ''}`,
   partners: 'neighbors',
-  onChangingGraphs: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
+  onTimeVaryingTopologies: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
   onStaleVectors: 'Gossip no longer keeps the mean model exactly: late vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,

@@ -24,7 +24,7 @@ export const gossipMsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = x - eta ${stepAlong('u', option === 'nesterov')}
       u = mix(u), x = mix(x)`,
   partners: 'neighbors',
-  onChangingGraphs: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
+  onTimeVaryingTopologies: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   onStaleVectors: 'Late models and momenta pull their means back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,

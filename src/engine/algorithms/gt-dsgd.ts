@@ -22,7 +22,7 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = mix(x - eta v)
       v = mix(v)`,
   partners: 'neighbors',
-  onChangingGraphs:
+  onTimeVaryingTopologies:
     'The trackers sum to the gradients for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
   hyperparameters,

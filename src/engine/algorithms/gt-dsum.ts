@@ -60,7 +60,8 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:
         x = mix(x), m = mix(m), c = c - v_mean + mix(v_mean)`,
   partners: 'neighbors',
-  onChangingGraphs: 'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
+  onTimeVaryingTopologies:
+    'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -42,7 +42,7 @@ export const gtMuon: AlgorithmDefinition<typeof hyperparameters.shape> = {
     ],
   }),
   partners: 'neighbors',
-  onChangingGraphs: 'The trackers sum to the gradients for any sequence of matrices.',
+  onTimeVaryingTopologies: 'The trackers sum to the gradients for any sequence of matrices.',
   ownOptimizer: muonWith,
   compressors: 0,
   hyperparameters,

@@ -25,7 +25,8 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
         c = c + mix(z) - z
         x = mix(x_start) - K eta_mean mix(z)`,
   partners: 'neighbors',
-  onChangingGraphs: 'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
+  onTimeVaryingTopologies:
+    'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

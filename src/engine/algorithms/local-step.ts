@@ -27,7 +27,7 @@ const adamFields = {
 }
 
 /** With less, which float32 takes for zero, a parameter without gradients would become 0 / 0. */
-const LEAST_EPSILON = 1e-30
+const MIN_EPSILON = 1e-30
 
 export const optimizerSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('sgd') }),
@@ -112,7 +112,7 @@ function adam({ id, beta1, beta2, epsilon }: AdamConfig, weightDecay: number, me
     m.scale(beta1).add(1 - beta1, g)
     v.scale(beta2).addSquare(1 - beta2, g)
     // The same ratio, with both corrections taken out of the vectors.
-    x.addRatio((-eta * Math.sqrt(second)) / first, m, v, Math.max(epsilon * Math.sqrt(second), LEAST_EPSILON))
+    x.addRatio((-eta * Math.sqrt(second)) / first, m, v, Math.max(epsilon * Math.sqrt(second), MIN_EPSILON))
   }
 }
 

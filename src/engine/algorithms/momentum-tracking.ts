@@ -23,7 +23,8 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
       x = mix(x) - eta (u - c)
       c = mix(c - u) + u`,
   partners: 'neighbors',
-  onChangingGraphs: 'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
+  onTimeVaryingTopologies:
+    'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

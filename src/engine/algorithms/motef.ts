@@ -36,7 +36,7 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
     reason: 'It needs a fixed mixing matrix: a worker keeps a running sum of its neighbors’ messages, weighted by that matrix.',
   },
   compressors: 1,
-  whyUndefended: 'Its copies of the other models hold only if every change of them is added as it was sent.',
+  whyNoRobustAggregation: 'Its copies of the other models hold only if every change of them is added as it was sent.',
   hyperparameters,
   stepsPerRound: () => 1,
   create({ beta, gamma }, { model: x, memory, compressor }) {

@@ -34,7 +34,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         x = x_start + u`,
   whenMembersChange: 'The current round begins again.',
   partners: 'neighbors',
-  onChangingGraphs: 'It is made for them: with random-matching, each worker meets one other in a round, and all in time.',
+  onTimeVaryingTopologies: 'It is made for them: with random-matching, each worker meets one other in a round, and all in time.',
   takesOptimizer: true,
   compressors: 0,
   hyperparameters,

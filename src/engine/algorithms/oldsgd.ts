@@ -33,7 +33,7 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:  x = x - x_start + mix(x_start)`,
   whenMembersChange: 'The current round ends without mixing.',
   partners: 'neighbors',
-  onChangingGraphs: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
+  onTimeVaryingTopologies: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
   takesOptimizer: true,
   compressors: 0,
   hyperparameters,

@@ -36,7 +36,7 @@ export const ownRule: OwnRule = {
   box: ({ rule }) => rule,
   whenMembersChange: 'All vectors except the models begin again, as at the start.',
   partners: 'neighbors',
-  onChangingGraphs: 'Whether it suits changing neighbors depends on its lines.',
+  onTimeVaryingTopologies: 'Whether it suits changing neighbors depends on its lines.',
   compressors: 0,
   hyperparameters,
   // If its workers also exchange at each step, each step is a round.
@@ -53,7 +53,7 @@ const addsUp = {
     names: topologyNames.filter((name) => !isChanging(name)),
     reason: 'It adds up the compressed vectors of its neighbors, which only fits neighbors that stay the same.',
   },
-  whyUndefended: 'What it adds up holds only if every change is added as it was sent.',
+  whyNoRobustAggregation: 'What it adds up holds only if every change is added as it was sent.',
 }
 
 /** What is special about one rule: with whom it exchanges, and what. */
@@ -69,7 +69,7 @@ export function definitionOf(text: string): OwnRule {
     whatIsSent: sentence(how, step, round, found.rule.program.stepsPerRound),
     ...(messages > 0 && how === 'mix' && addsUp),
     ...(needsCommonModel(found.rule.program) && {
-      whyUnmasked: 'Its workers never average their models, from which all could continue when one of them leaves.',
+      whyNoSecureAggregation: 'Its workers never average their models, from which all could continue when one of them leaves.',
     }),
   }
 }

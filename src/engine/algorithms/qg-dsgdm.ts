@@ -29,7 +29,7 @@ export const qgDsgdm: AlgorithmDefinition<typeof hyperparameters.shape> = {
       h = mu h + (1 - mu) (x - x') / eta
       x = x'`,
   partners: 'neighbors',
-  onChangingGraphs: 'The momentum follows the movement of the mixed model, whichever neighbors it was mixed with.',
+  onTimeVaryingTopologies: 'The momentum follows the movement of the mixed model, whichever neighbors it was mixed with.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

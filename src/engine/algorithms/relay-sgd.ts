@@ -39,7 +39,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     names: ['chain', 'star'],
     reason: 'It needs a tree: in a graph with a cycle, or one that changes, a model would be counted twice.',
   },
-  whyUndefended: 'Workers receive sums of models, which hide what a single worker sent.',
+  whyNoRobustAggregation: 'Workers receive sums of models, which hide what a single worker sent.',
   hyperparameters,
   stepsPerRound: () => 1,
   create(_hyperparameters, parts) {

@@ -40,7 +40,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         c = compress(e)
         x = x_start - outerLr average(c)
         e = e - c`,
-  whyUnmasked: 'No worker keeps the last common model, from which all could continue when one of them leaves.',
+  whyNoSecureAggregation: 'No worker keeps the last common model, from which all could continue when one of them leaves.',
   partners: 'everybody',
   takesOptimizer: true,
   compressors: 1,

@@ -148,7 +148,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * One sentence: what remains true when neighbors change from round to round. Only for algorithms that exchange with neighbors and allow such
    * graphs.
    */
-  onChangingGraphs?: string
+  onTimeVaryingTopologies?: string
   /**
    * One sentence: what remains true when a worker mixes with vectors that its neighbors sent some rounds ago. Absent if old vectors would
    * permanently break what the algorithm keeps across workers: corrections that sum to zero, copies of neighbors, memory of the last round.
@@ -179,11 +179,11 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   /** topologies on which it works, and one sentence on why it fails on others; absent: it works on all */
   topologies?: { names: readonly string[]; reason: string }
   /** one sentence: why it allows no defense against attackers; absent: it allows all */
-  whyUndefended?: string
+  whyNoRobustAggregation?: string
   /** one sentence: why masks cannot hide what each worker sends to its averages; absent: they can */
-  whyUnmasked?: string
+  whyNoSecureAggregation?: string
   /** the largest number of workers that it allows; absent: any */
-  mostWorkers?: number
+  maxWorkers?: number
   /** whether the server would send a dense vector back although the workers' messages are sparse (counted in the relative communication cost) */
   denseDown?: boolean
   /** hyperparameters, each with its range, default and one sentence on its meaning */

@@ -24,25 +24,25 @@ const LEARNED_WITH_MANY = 32
  * Every part has a gradient as long as the model, which another thread must send back. So very large batches have larger parts, not more of
  * them.
  */
-const MOST_PARTS = 16
+const MAX_PARTS = 16
 /** Large batches have several parts, which cores can compute at the same time. With parts of 50 images, a model tests much worse than it trains. */
-const MOST_NORMALIZED = 128
+const MAX_NORMALIZED = 128
 /** Number of images that are evaluated at once. A plan always computes this many, so with a larger number, small test sets would waste time. */
 export const EVALUATED_TOGETHER = 16
 
 /** Fewer images have no reliable statistics. */
-const FEWEST_NORMALIZED = 16
+const MIN_NORMALIZED = 16
 
 /** Returns the number of images of a batch over which batch normalization computes its statistics in training. All parts have the same size. */
 export function normalizedTogether({ normalizes }: Model, count: number): number {
-  const size = normalizes === 'parts' ? divisorUpTo(count, MOST_NORMALIZED) : count
-  return size < FEWEST_NORMALIZED ? count : size
+  const size = normalizes === 'parts' ? divisorUpTo(count, MAX_NORMALIZED) : count
+  return size < MIN_NORMALIZED ? count : size
 }
 
 /** Divides a batch into parts of nearly the same size. Batch normalization decides the size itself, unless its statistics are frozen. */
 export function learnedParts(model: Model, count: number, isFrozen = false): BatchPart[] {
   const together = model.parameters.some(({ size }) => size > MANY_WEIGHTS) ? LEARNED_WITH_MANY : LEARNED_TOGETHER
-  const parts = model.normalizes && !isFrozen ? count / normalizedTogether(model, count) : Math.min(MOST_PARTS, Math.ceil(count / together))
+  const parts = model.normalizes && !isFrozen ? count / normalizedTogether(model, count) : Math.min(MAX_PARTS, Math.ceil(count / together))
   const firstOf = (part: number) => Math.floor((count * part) / parts)
   return Array.from({ length: parts }, (_, i) => ({ first: firstOf(i), count: firstOf(i + 1) - firstOf(i) }))
 }

@@ -10,7 +10,7 @@ const hyperparameters = z.object({
 
 /** If more than CAP * k entries reach the threshold, exactly the k largest are sent, as in the official DGC code. */
 const CAP = 1.3
-const SMALLEST_SAMPLE = 100
+const MIN_SAMPLE = 100
 
 /**
  * Sends the entries that reach a threshold, which is estimated from a sample: the same share of the sample reaches it as k is of the vector.
@@ -24,7 +24,7 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   create({ ratio, sampleShare }, { size, seed, worker }) {
     const k = countOf(ratio, size)
-    const sampleSize = Math.min(size, Math.max(SMALLEST_SAMPLE, Math.ceil(1 / ratio), Math.round(sampleShare * size)))
+    const sampleSize = Math.min(size, Math.max(MIN_SAMPLE, Math.ceil(1 / ratio), Math.round(sampleShare * size)))
     return {
       async compress(v, step) {
         // The sample is spread evenly over the vector, and so over the layers, from a random start.

@@ -187,7 +187,7 @@ export interface ClientSample extends LabeledImages {
 }
 
 /** Most images in a sample. */
-const MOST_SAMPLED = 2_000
+const MAX_SAMPLED = 2_000
 
 /** Returns all images of some clients, chosen by chance. */
 export async function sampleOfClients({ starts, imagesAt }: ClientShards, seed: number): Promise<ClientSample> {
@@ -200,7 +200,7 @@ export async function sampleOfClients({ starts, imagesAt }: ClientShards, seed: 
   let clients = 0
   for (const client of order) {
     const own = starts[client + 1] - starts[client]
-    if (own === 0 || (clients > 0 && chosen.length + own > MOST_SAMPLED)) continue
+    if (own === 0 || (clients > 0 && chosen.length + own > MAX_SAMPLED)) continue
     for (let i = 0; i < own; i++) {
       chosen.push(starts[client] + i)
       owners.push(clients)

@@ -1,4 +1,4 @@
-import { photoNetwork } from '../photos/network.ts'
+import { backbone } from '../backbone/network.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { ImageFormat } from './dataset.ts'
 import { classNamesOf, readLayout, type TableLayout, widthOf } from './layout.ts'
@@ -18,7 +18,7 @@ export interface ImagesOfRun extends ImageFormat {
   /** how the cells of a table become rows; absent for other data */
   layout?: TableLayout
   /** the published network that turns pictures into rows; absent for other data */
-  rowsFrom?: typeof photoNetwork.name
+  rowsFrom?: typeof backbone.name
 }
 
 /** Whether a run's model learns from rows of numbers. */
@@ -36,7 +36,7 @@ export function imagesOf({ dataset, classNames, pictureSize, table, startFrom }:
     // In a room, nobody says who has written a text, so all texts are one class.
     'own-texts': { ...textFormat, classNames: classNames.length > 0 ? classNames : ['own texts'] },
   }[dataset]
-  if (startFrom === 'photos') return { ...rowFormat(photoNetwork.width), classNames: known.classNames, rowsFrom: photoNetwork.name }
+  if (startFrom === 'photos') return { ...rowFormat(backbone.width), classNames: known.classNames, rowsFrom: backbone.name }
   const { kind, imageShape, mean, std } = known
   return { classNames: known.classNames, ...(kind && { kind }), imageShape, mean, std }
 }

@@ -4,13 +4,13 @@
  */
 
 import { z } from 'zod'
-import { LONGEST_CLASS_NAME, MOST_CLASSES } from '../class-names.ts'
+import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
 
-export const MOST_COLUMNS = 1_000
+export const MAX_COLUMNS = 1_000
 /** Most numbers in a row. A column has one, or one for each of its categories. */
-export const MOST_INPUTS = 8_000
+export const MAX_INPUTS = 8_000
 
-const name = z.string().min(1).max(LONGEST_CLASS_NAME)
+const name = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
 const scaled = z.object({
   name,
@@ -25,7 +25,7 @@ const categorical = z
   .object({
     name,
     kind: z.literal('category'),
-    categories: z.array(name).min(2).max(MOST_CLASSES),
+    categories: z.array(name).min(2).max(MAX_CLASSES),
     /** of the rows that have each category */
     shares: z.array(z.number().min(0).max(1)),
   })
@@ -34,8 +34,8 @@ const categorical = z
 const column = z.union([scaled, categorical])
 
 const layoutSchema = z
-  .object({ rows: z.int().min(1), label: column, columns: z.array(column).min(1).max(MOST_COLUMNS) })
-  .refine((layout) => widthOf(layout) <= MOST_INPUTS)
+  .object({ rows: z.int().min(1), label: column, columns: z.array(column).min(1).max(MAX_COLUMNS) })
+  .refine((layout) => widthOf(layout) <= MAX_INPUTS)
 
 export type LaidOutColumn = z.output<typeof column>
 export type TableLayout = { rows: number; label: LaidOutColumn; columns: LaidOutColumn[] }

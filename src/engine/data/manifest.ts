@@ -4,12 +4,12 @@ import { z } from 'zod'
 import { LabError } from '../errors.ts'
 import { blocksSchema, storedBytes } from './blocks.ts'
 import { type DatasetManifest, imageBytes } from './dataset.ts'
-import { MOST_INPUTS } from './layout.ts'
+import { MAX_INPUTS } from './layout.ts'
 import { PASSAGE_BYTES } from './passages.ts'
 import type { PreparedFileName } from './prepare.ts'
 import { cifarFormats } from './sets/index.ts'
 
-const length = z.int().min(1).max(MOST_INPUTS)
+const length = z.int().min(1).max(MAX_INPUTS)
 const perChannel = z.array(z.number())
 export const imagesSchema = z
   .object({

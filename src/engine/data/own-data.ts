@@ -10,9 +10,9 @@ import { partition } from './partition.ts'
 import { imagesAt, type LabeledImages } from './shard.ts'
 
 /** The smallest number of pictures that a worker must bring. */
-export const FEWEST_PICTURES = 5
+export const MIN_PICTURES = 5
 /** The smallest number of passages of text: about a page. */
-export const FEWEST_PASSAGES = 5
+export const MIN_PASSAGES = 5
 /** Share of the pictures of each class that is only used to evaluate. */
 const SET_ASIDE = 1 / 5
 
@@ -23,7 +23,7 @@ function expectedOf(config: ImagesChoice) {
     classes: classNames.length,
     hasText: kind === 'text',
     bytes: imageBytes(imageShape),
-    fewest: kind === 'text' ? FEWEST_PASSAGES : FEWEST_PICTURES,
+    fewest: kind === 'text' ? MIN_PASSAGES : MIN_PICTURES,
     things: recordsIn({ kind }),
   }
 }

@@ -175,7 +175,7 @@ function openProportions(draw: () => number, held: number[], capacity: number): 
 }
 
 /** Fewest images in a shard of uneven size, unless that is more than half of the mean. */
-const FEWEST = 10
+const MIN_SHARD_SIZE = 10
 
 /** The versions of the settings that have changed how shards and clients are drawn. */
 export const drawVersions = [4, 5] as const
@@ -187,7 +187,7 @@ function shardSizes(shardSize: number, workers: number, alpha: number, seed: num
   const draw = gamma(randomStream(seed, 'sizes'), alpha)
   const weights = drawn(draw, workers)
   // In version 4, shards of ten images or fewer all had the same size.
-  const fewest = Math.min(FEWEST, version === 4 ? shardSize : Math.max(1, Math.floor(shardSize / 2)))
+  const fewest = Math.min(MIN_SHARD_SIZE, version === 4 ? shardSize : Math.max(1, Math.floor(shardSize / 2)))
   const rest = (shardSize - fewest) * workers
   const total = sum(weights)
   let share = 0
@@ -254,7 +254,7 @@ function fixedClasses(classCounts: number[], workers: number, classesPerWorker: 
 /** Deals each class on its own, by a Dirichlet draw over all workers, as Yurochkin et al. 2019 do. Shards are not equally large. */
 function unevenDirichlet(classCounts: number[], workers: number, alpha: number, random: RandomSource, records: string): number[][] {
   const draw = gamma(random, alpha)
-  const fewest = Math.min(FEWEST, Math.floor(sum(classCounts) / workers / 2))
+  const fewest = Math.min(MIN_SHARD_SIZE, Math.floor(sum(classCounts) / workers / 2))
   const tries = Math.min(MAX_TRIES, MAX_DRAWS / (workers * classCounts.length))
   for (let attempt = 0; attempt < tries; attempt++) {
     const counts = Array.from({ length: workers }, () => classCounts.map(() => 0))
@@ -304,7 +304,7 @@ export interface Division {
 
 /** Whether version 4 draws shards of other sizes. */
 export const hasSmallUnevenShards = ({ partition, sizeAlpha }: Pick<Division, 'partition' | 'sizeAlpha'>, meanSize: number): boolean =>
-  ['iid', 'dirichlet'].includes(partition) && sizeAlpha > 0 && meanSize < 2 * FEWEST
+  ['iid', 'dirichlet'].includes(partition) && sizeAlpha > 0 && meanSize < 2 * MIN_SHARD_SIZE
 
 /** Whether workers have different numbers of images of a common data set, or of rows in their tables. */
 export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>

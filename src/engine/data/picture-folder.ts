@@ -14,7 +14,7 @@ const SPLIT = /(?:^|[^a-z])(?:train|training|val|valid|validation|dev|eval|test|
 /** Folders that say nothing about what is in them, as in `n01443537/images`. */
 const NAMELESS = /^(?:images?|imgs?|pictures?|photos?|jpe?gs?|pngs?)$/i
 /** Messages name at most this many files and only count the others. */
-const MOST_NAMED = 5
+const MAX_NAMED = 5
 /** number of bytes at the beginning of a file that include its brands */
 export const HEIC_BYTES = 40
 
@@ -216,8 +216,8 @@ function readable(file: string): string {
 }
 
 export function named(names: readonly string[]): string {
-  const more = names.length - MOST_NAMED
-  return more > 0 ? `${names.slice(0, MOST_NAMED).join(', ')} and ${more} more` : names.join(', ')
+  const more = names.length - MAX_NAMED
+  return more > 0 ? `${names.slice(0, MAX_NAMED).join(', ')} and ${more} more` : names.join(', ')
 }
 
 /** Whether a file that begins with these bytes is a photo from an iPhone: an ISO media file whose brands include HEVC. */

@@ -9,16 +9,16 @@ export const rowFormat = (width: number): ImageFormat => ({ kind: 'rows', imageS
 
 /** The byte that stands for 0. */
 const ZERO = 128
-const LARGEST = 127
+const MAX_MAGNITUDE = 127
 
 /** Steps are 0.02 near 0, where most numbers are, and grow so that the last ones reach 12. */
 export function rowValue(byte: number): number {
-  const t = Math.max(-1, (byte - ZERO) / LARGEST)
+  const t = Math.max(-1, (byte - ZERO) / MAX_MAGNITUDE)
   return 2.5 * t + 9.5 * t * t * t * t * t
 }
 
 /** Halfway between the values of each two bytes from ZERO on. */
-const edges = Float64Array.from({ length: LARGEST }, (_, i) => (rowValue(ZERO + i) + rowValue(ZERO + i + 1)) / 2)
+const edges = Float64Array.from({ length: MAX_MAGNITUDE }, (_, i) => (rowValue(ZERO + i) + rowValue(ZERO + i + 1)) / 2)
 
 /** Returns the byte whose value is nearest. NaN becomes 0. */
 export function rowByte(value: number): number {

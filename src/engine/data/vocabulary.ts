@@ -39,7 +39,7 @@ for (let token = 0; token < 256; token++) {
 }
 
 /** Number of bytes of the longest token. */
-const LONGEST = Math.max(...pieces.map(({ length }) => length))
+const MAX_TOKEN_BYTES = Math.max(...pieces.map(({ length }) => length))
 
 /** Returns the tokens of a text: always the longest that fits. */
 export const tokensOf = (text: string): Uint8Array => tokenWriter()(text, true)
@@ -56,7 +56,7 @@ export function tokenWriter(): (piece: string, isLast?: boolean) => Uint8Array {
     let count = 0
     let start = 0
     // What follows the end may belong to a longer token that begins shortly before it.
-    const end = isLast ? bytes.length : bytes.length - LONGEST + 1
+    const end = isLast ? bytes.length : bytes.length - MAX_TOKEN_BYTES + 1
     while (start < end) {
       let [token, next] = [-1, start]
       let branch: Branch | undefined = root.next[bytes[start]]

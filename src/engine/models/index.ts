@@ -80,7 +80,7 @@ export function innerMatrices({ nodes }: Model): Matrix[] {
 
 export { isTextModel, textModelNames } from './gpt.ts'
 export { commonParameters, initialParameters, initialState } from './initialize.ts'
-export { USUAL_LAYERS } from './own-layers.ts'
+export { DEFAULT_LAYERS } from './own-layers.ts'
 export { rowModelNames } from './rows.ts'
 export type { AttentionMask, DataShape, Layer, Model, ModelExtras, Node, Parameter, StateSlot } from './types.ts'
 export { WHITENED } from './types.ts'

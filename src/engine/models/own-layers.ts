@@ -11,13 +11,13 @@ import { ModelBuilder, type Wire } from './builder.ts'
 import { denseAsUsual, withHead } from './rows.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 
-export const USUAL_LAYERS = '[{"op":"conv","out":8},{"op":"relu"},{"op":"max-pool","size":4}]'
+export const DEFAULT_LAYERS = '[{"op":"conv","out":8},{"op":"relu"},{"op":"max-pool","size":4}]'
 
-const MOST_LAYERS = 100
+const MAX_LAYERS = 100
 /** A model of this size still fits into one message. */
-const MOST_PARAMETERS = 8_000_000
+const MAX_PARAMETERS = 8_000_000
 /** Values that all layers compute for one image. ResNet56 has 1.6 million. */
-const MOST_VALUES = 4_000_000
+const MAX_VALUES = 4_000_000
 
 const named = { name: z.string().min(1).max(40).optional(), from: z.string().optional() }
 
@@ -51,8 +51,8 @@ function readLayers(json: string): OwnLayer[] {
   } catch {
     // It is refused like any other value that is no list.
   }
-  if (!Array.isArray(list) || list.length > MOST_LAYERS)
-    throw refusal(`allowed: a list of up to ${MOST_LAYERS} layers in JSON, such as ${USUAL_LAYERS}`)
+  if (!Array.isArray(list) || list.length > MAX_LAYERS)
+    throw refusal(`allowed: a list of up to ${MAX_LAYERS} layers in JSON, such as ${DEFAULT_LAYERS}`)
   return list.map((layer, i) => {
     if (!ops.includes(layer?.op)) throw refusal(`layer ${i + 1}: op is ${shown(layer?.op)}; ${allowedNames(layer?.op, ops)}`)
     const { data, error } = layerSchema.safeParse(layer, { reportInput: true })
@@ -68,7 +68,7 @@ export function ownLayers({ imageShape, classes }: DataShape, extras: ModelExtra
   const wires = new Map<string, Wire>([['input', g.input]])
   const unused = new Map<Wire, string>()
   let last = g.input
-  for (const [i, layer] of readLayers(extras.layers ?? USUAL_LAYERS).entries()) {
+  for (const [i, layer] of readLayers(extras.layers ?? DEFAULT_LAYERS).entries()) {
     const at = `layer ${i + 1}`
     const wireOf = (field: string, name: string | undefined) => {
       const wire = name === undefined ? last : wires.get(name)
@@ -87,8 +87,8 @@ export function ownLayers({ imageShape, classes }: DataShape, extras: ModelExtra
   withHead(g, flat(g, 'head', last), classes, extras)
   const model = g.build('own-layers')
   const values = model.nodes.reduce((all, { shape }) => all + shape.reduce((a, b) => a * b), 0)
-  if (model.size > MOST_PARAMETERS || values > MOST_VALUES)
-    throw refusal(`these layers have ${model.size} parameters and compute ${values} values; allowed: ${MOST_PARAMETERS} and ${MOST_VALUES}`)
+  if (model.size > MAX_PARAMETERS || values > MAX_VALUES)
+    throw refusal(`these layers have ${model.size} parameters and compute ${values} values; allowed: ${MAX_PARAMETERS} and ${MAX_VALUES}`)
   return model
 }
 

@@ -11,7 +11,7 @@ import type { Model } from './types.ts'
 import { WHITENED } from './types.ts'
 
 /** Added to each variance, so that components without any are not blown up. */
-const LEAST_VARIANCE = 5e-4
+const MIN_VARIANCE = 5e-4
 
 /** Returns the mean products of all pairs of values in a square of pixels, over all squares of these images: [values, values]. */
 export function productsOf(images: StoredImages, imageShape: Model['imageShape']): Float32Array {
@@ -45,7 +45,7 @@ export function filtersFrom(products: Float32Array): Float32Array {
   })
   const filters = new Float32Array(values * 2 * values)
   for (let component = 0; component < values; component++) {
-    const size = Math.sqrt(Math.max(0, realEigenvalues[component]) + LEAST_VARIANCE)
+    const size = Math.sqrt(Math.max(0, realEigenvalues[component]) + MIN_VARIANCE)
     for (let i = 0; i < values; i++) {
       filters[i * 2 * values + component] = eigenvectorMatrix.get(i, component) / size
       filters[i * 2 * values + values + component] = -eigenvectorMatrix.get(i, component) / size

@@ -1,7 +1,7 @@
 /* A rule as text, in which people change numbers and look for what has changed. What it means is not asked here. */
 
 import { BETWEEN } from './steps.ts'
-import { MOST_CHARACTERS } from './syntax.ts'
+import { MAX_CHARACTERS } from './syntax.ts'
 
 /** What stands in a number as people type it: 0,9 and 1 002 and −1e-3. A comma at the end of a line may be half of one. */
 const TYPED = String.raw`(?:[-+−\p{Nd}.e]|,(?=\p{Nd}|[^\S\n]*(?:$|[,\n]))|[^\S\n](?=\p{Nd}{3}(?!\p{Nd})))*`
@@ -13,7 +13,7 @@ const NUMBER = new RegExp(
 
 /** The numbers that a rule sets, as they are written in it. */
 export const numbersIn = (text: string): { name: string; typed: string }[] =>
-  text.length > MOST_CHARACTERS ? [] : [...text.matchAll(NUMBER)].map(([, , , name, , typed]) => ({ name, typed }))
+  text.length > MAX_CHARACTERS ? [] : [...text.matchAll(NUMBER)].map(([, , , name, , typed]) => ({ name, typed }))
 
 /** Returns the rule with another value for one of its numbers. */
 export const withNumber = (text: string, name: string, typed: string): string =>

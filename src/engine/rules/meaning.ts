@@ -51,7 +51,7 @@ export const MODEL = 'x'
 /** Kept vectors that begin as the model do, and not at zero. */
 export const beginsAsModel = (slot: string): boolean => slot === MODEL || /^x (start|before)/.test(slot)
 
-export const MOST_STEPS = 10_000
+export const MAX_STEPS = 10_000
 const numberAt = (factor: Factor, now: Moment) => (typeof factor === 'number' ? factor : factor(now))
 const combined = (a: Factor, b: Factor, how: (a: number, b: number) => number): Factor =>
   typeof a === 'number' && typeof b === 'number' ? how(a, b) : (now) => how(numberAt(a, now), numberAt(b, now))
@@ -193,10 +193,10 @@ class Analysis {
       throw new RuleError(line, `the number of steps can be ${typed.value} or ${1_000 * typed.value}: write one of these`)
     const steps = this.value(every, line, null)
     const count = 'factor' in steps ? steps.factor : null
-    if (typeof count !== 'number' || !Number.isInteger(count) || count < 1 || count > MOST_STEPS)
+    if (typeof count !== 'number' || !Number.isInteger(count) || count < 1 || count > MAX_STEPS)
       throw new RuleError(
         line,
-        `“every … steps” takes a whole number from 1 to ${MOST_STEPS.toLocaleString('en')}${typeof count === 'number' ? `; got ${count}` : ''}`,
+        `“every … steps” takes a whole number from 1 to ${MAX_STEPS.toLocaleString('en')}${typeof count === 'number' ? `; got ${count}` : ''}`,
       )
     this.stepsPerRound = count
   }

@@ -14,13 +14,13 @@ export interface Rule extends Pick<Meaning, 'numbers'> {
 }
 
 const read = new Map<string, { rule: Rule } | { problems: RuleProblem[] }>()
-const MOST_REMEMBERED = 100
+const MAX_REMEMBERED = 100
 
 /** Reads a rule. What is wrong with it comes in the order of its lines. */
 export function ruleOf(text: string): { rule: Rule } | { problems: RuleProblem[] } {
   const known = read.get(text)
   if (known) return known
-  if (read.size >= MOST_REMEMBERED) read.clear()
+  if (read.size >= MAX_REMEMBERED) read.clear()
   const result = compiled(text)
   read.set(text, result)
   return result

@@ -34,10 +34,10 @@ export interface Program {
 }
 
 /** Vectors that travel in one round: the model, and one of each other kind. */
-const MOST_TOGETHER = 5
-const MOST_VECTORS = 24
+const MAX_TOGETHER = 5
+const MAX_VECTORS = 24
 /** Rounds in one step: vectors that are mixed, mixed again, and so on. */
-const MOST_ROUNDS = 4
+const MAX_ROUNDS = 4
 
 export function scheduled(meaning: Meaning): Program {
   const { step, round, stepsPerRound } = meaning
@@ -47,8 +47,8 @@ export function scheduled(meaning: Meaning): Program {
   const vectors = { count: slots.length }
   const operations = (block: Block | null) => (block ? new Schedule(block, slots, vectors, stepsPerRound).operations : [])
   const program = { slots, stepsPerRound, step: operations(step), round: operations(round), vectors: vectors.count }
-  if (vectors.count > MOST_VECTORS)
-    throw new RuleError(1, `this rule needs ${vectors.count} vectors of the model’s length; allowed: ${MOST_VECTORS}`)
+  if (vectors.count > MAX_VECTORS)
+    throw new RuleError(1, `this rule needs ${vectors.count} vectors of the model’s length; allowed: ${MAX_VECTORS}`)
   return program
 }
 
@@ -95,10 +95,10 @@ class Schedule {
     for (const node of nodes)
       levels.set(node, Math.max(0, ...inputsOf(node).map((input) => levels.get(input) ?? 0)) + (node.kind === 'exchanged' ? 1 : 0))
     const last = Math.max(0, ...levels.values())
-    if (last > MOST_ROUNDS)
+    if (last > MAX_ROUNDS)
       throw new RuleError(
-        nodes.find((node) => (levels.get(node) ?? 0) > MOST_ROUNDS)?.line ?? 1,
-        `a step can exchange ${MOST_ROUNDS} times, one after the other; here it is ${last} times`,
+        nodes.find((node) => (levels.get(node) ?? 0) > MAX_ROUNDS)?.line ?? 1,
+        `a step can exchange ${MAX_ROUNDS} times, one after the other; here it is ${last} times`,
       )
     for (let level = 0; level <= last; level++) {
       const isNow = (node: Node) => levels.get(node) === level
@@ -168,10 +168,10 @@ class Schedule {
       vectors.push(at)
       if (model === null && isModel(node.of, this.stepsPerRound)) model = at
     }
-    if (vectors.length > (model === null ? MOST_TOGETHER - 1 : MOST_TOGETHER))
+    if (vectors.length > (model === null ? MAX_TOGETHER - 1 : MAX_TOGETHER))
       throw new RuleError(
         nodes[0].line,
-        `at most ${MOST_TOGETHER} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
+        `at most ${MAX_TOGETHER} vectors can travel in one round, with the model among them; here are ${vectors.length}`,
       )
     this.operations.push({ kind: 'exchange', how: nodes[0].how, vectors, model, messages })
     this.settle()

@@ -63,8 +63,8 @@ export interface RuleText {
   round: { line: number; every: Expression; lines: Assignment[] } | null
 }
 
-export const MOST_LINES = 40
-export const MOST_CHARACTERS = 4_000
+export const MAX_LINES = 40
+export const MAX_CHARACTERS = 4_000
 
 const ROUND = /^\s*every\s+(.+?)\s+steps?\s*:(.*)$/i
 /** What papers write around the lines of a step. */
@@ -74,8 +74,8 @@ const FRAME = /^\s*(?:for|while|repeat|until|if|else|end|return|do|input|output|
 export function readRule(text: string): { rule: RuleText; problems: RuleProblem[] } {
   const rule: RuleText = { steps: [], round: null }
   const problems: RuleProblem[] = []
-  if (text.length > MOST_CHARACTERS) {
-    const message = `a rule has at most ${MOST_CHARACTERS.toLocaleString('en')} characters, and this one has ${text.length.toLocaleString('en')}`
+  if (text.length > MAX_CHARACTERS) {
+    const message = `a rule has at most ${MAX_CHARACTERS.toLocaleString('en')} characters, and this one has ${text.length.toLocaleString('en')}`
     return { rule, problems: [{ line: 1, message }] }
   }
   const lines = plainLines(text.split(/\r\n|\r|\n/))
@@ -84,8 +84,8 @@ export function readRule(text: string): { rule: RuleText; problems: RuleProblem[
     const message = 'this formula came apart when it was copied. Copy its LaTeX source, or type it, as in x = x - eta g'
     return { rule, problems: [{ line: 1 + lines.findIndex(isFull), message }] }
   }
-  if (lines.slice(MOST_LINES).some(isFull))
-    return { rule, problems: [{ line: MOST_LINES + 1, message: `a rule has at most ${MOST_LINES} lines` }] }
+  if (lines.slice(MAX_LINES).some(isFull))
+    return { rule, problems: [{ line: MAX_LINES + 1, message: `a rule has at most ${MAX_LINES} lines` }] }
   let indentationOfRound = Number.POSITIVE_INFINITY
   lines.forEach((content, i) => {
     const line = i + 1
@@ -138,7 +138,7 @@ const quoted = (text: string) => `“${text.trim().slice(0, 60)}”`
 /** A number as people type it, for `readNumber`: 0,9 and 1 002 and 1e-3. */
 const NUMBER = String.raw`(?:\d{1,3}(?:[ '_]\d{3})+(?!\d)(?:[.,]\d+)?|(?:\d+(?:[.,]\d+)*\.?|\.\d+)(?:[eE][+-]?\d+)?)(?: ?%)?`
 const TOKEN = new RegExp(String.raw`\s*(?:(${NUMBER})|([A-Za-z]\w*'*)|(\S))`, 'guy')
-const MOST_DEPTH = 50
+const MAX_DEPTH = 50
 
 /** What to write instead of a sign. */
 const advices = new Map([
@@ -191,7 +191,7 @@ class Reader {
   }
 
   private sum(): Expression {
-    if (++this.depth > MOST_DEPTH) this.fail('too many brackets')
+    if (++this.depth > MAX_DEPTH) this.fail('too many brackets')
     const parts: { sign: 1 | -1; of: Expression }[] = []
     let sign: 1 | -1 = this.takes('-') ? -1 : 1
     do {

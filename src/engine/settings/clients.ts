@@ -3,11 +3,11 @@
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
 import { isOwnData } from '../data/dataset.ts'
-import { MOST_WORKERS, titlesWith } from './communication.ts'
+import { MAX_WORKERS, titlesWith } from './communication.ts'
 import type { Chosen, Issue, Setting } from './setting.ts'
 
-const MOST_CLIENTS = 100_000
-const MOST_LOCAL_EPOCHS = 1_000
+const MAX_CLIENTS = 100_000
+const MAX_LOCAL_EPOCHS = 1_000
 
 /** What decides who learns in each round. */
 export interface Clients {
@@ -20,7 +20,7 @@ export interface Clients {
 export const hasClients = ({ clients }: Pick<Clients, 'clients'>): boolean => clients > 0
 
 /** Most workers that have clients to play in each round. */
-export const mostPlayers = ({ clientsPerRound }: Pick<Clients, 'clientsPerRound'>): number => Math.min(MOST_WORKERS, clientsPerRound)
+export const maxPlayers = ({ clientsPerRound }: Pick<Clients, 'clientsPerRound'>): number => Math.min(MAX_WORKERS, clientsPerRound)
 
 /** What a run's length and its progress are counted in. With clients, each step is a whole round. */
 export type StepOrRound = 'step' | 'round'
@@ -76,7 +76,7 @@ export const clients = {
     schema: z
       .int()
       .min(0)
-      .max(MOST_CLIENTS)
+      .max(MAX_CLIENTS)
       .default(0)
       .describe(
         'Cross-device federated learning: number of clients among which the images are divided, such as phones, of which a few are sampled in each round. The workers simulate them; 0: every worker is a client itself',
@@ -88,7 +88,7 @@ export const clients = {
     schema: z
       .int()
       .min(1)
-      .max(MOST_CLIENTS)
+      .max(MAX_CLIENTS)
       .default(10)
       .describe('Client sampling: how many clients train in each round, drawn from the seed'),
     group: 'Workers',
@@ -101,7 +101,7 @@ export const clients = {
     schema: z
       .int()
       .min(0)
-      .max(MOST_CLIENTS)
+      .max(MAX_CLIENTS)
       .default(0)
       .describe(
         'Clients that are asked for their loss in each round, of whom those with the highest learn (power of choice, Cho et al. 2020); 0: nobody is asked',
@@ -117,7 +117,7 @@ export const clients = {
     },
   },
   localEpochs: {
-    schema: z.int().min(1).max(MOST_LOCAL_EPOCHS).default(1).describe('How many times a client goes through its images in a round'),
+    schema: z.int().min(1).max(MAX_LOCAL_EPOCHS).default(1).describe('How many times a client goes through its images in a round'),
     group: 'Workers',
     label: 'Epochs of a client',
     whyIdle: unlessClients,

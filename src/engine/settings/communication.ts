@@ -8,7 +8,7 @@ import { isChanging, type TopologyName, topologyNames } from '../topology/index.
 import { type Setting, unlessAlgorithm } from './setting.ts'
 
 export const DEFAULT_ALGORITHM = 'd-sum'
-export const MOST_WORKERS = 128
+export const MAX_WORKERS = 128
 const aggregationNames = ['all-gather', 'server', 'ring'] as const
 const linkNames = ['webrtc', 'direct'] as const
 
@@ -169,13 +169,13 @@ export const communication = {
     },
   },
   workers: {
-    schema: z.int().min(1).max(MOST_WORKERS).default(4).describe('Number of workers; in a room, one for each tab'),
+    schema: z.int().min(1).max(MAX_WORKERS).default(4).describe('Number of workers; in a room, one for each tab'),
     group: 'Workers',
     isBasic: true,
     isAsked: (_, simulated) => simulated,
     wrong: ({ workers, ...run }: Method & { workers: number }) => {
-      const { title, mostWorkers } = definitionOf(run)
-      return mostWorkers && workers > mostWorkers ? `${title} takes at most ${mostWorkers}` : null
+      const { title, maxWorkers } = definitionOf(run)
+      return maxWorkers && workers > maxWorkers ? `${title} takes at most ${maxWorkers}` : null
     },
   },
 } satisfies Record<string, Setting>

@@ -1,24 +1,24 @@
 /* What a run learns from, and how it is divided among the workers. */
 
 import { z } from 'zod'
-import { LONGEST_CLASS_NAME, MOST_CLASSES } from '../class-names.ts'
+import { canaryProblem } from '../canary.ts'
+import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
 import { isOwnData, ownDatasets, ownThings, pictureSizes } from '../data/dataset.ts'
 import { readLayout } from '../data/layout.ts'
 import { drawVersions, hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../data/partition.ts'
 import { datasetFormats, formatNames } from '../data/sets/index.ts'
 import { shiftNames } from '../data/shift.ts'
 import { shown } from '../errors.ts'
-import { secretProblem } from '../secret.ts'
-import { canHoldSecret, isText } from '../text-runs.ts'
+import { canHoldCanary, isText } from '../text-runs.ts'
 import { readNumber } from '../typed-number.ts'
 import { type Chosen, insteadOfImages, type Setting } from './setting.ts'
 
 export const datasetNames = ['shapes10', ...formatNames, 'speeches', ...ownDatasets] as const
 
 /** All training images of EMNIST ByClass. */
-const MOST_TRAIN_IMAGES = 697_932
+const MAX_TRAIN_IMAGES = 697_932
 /** All test images of EMNIST ByClass. */
-const MOST_TEST_IMAGES = 116_323
+const MAX_TEST_IMAGES = 116_323
 
 /** Data sets that can say whose each image is. */
 const ownedDatasets: readonly string[] = [
@@ -49,7 +49,7 @@ const setAside = (dataset: string) => `of own ${ownThings(dataset)} ${isText(dat
 const isTable = (chosen: Chosen) => chosen('dataset') === 'own-table'
 
 /** Enough for 1,000 columns with long names. */
-const LONGEST_LAYOUT = 300_000
+const MAX_LAYOUT_LENGTH = 300_000
 
 export const data = {
   dataset: {
@@ -70,14 +70,14 @@ export const data = {
           .string()
           .trim()
           .min(1)
-          .max(LONGEST_CLASS_NAME, {
-            error: ({ input }) => `allowed: ${LONGEST_CLASS_NAME} characters; this name has ${String(input).length}`,
+          .max(MAX_CLASS_NAME_LENGTH, {
+            error: ({ input }) => `allowed: ${MAX_CLASS_NAME_LENGTH} characters; this name has ${String(input).length}`,
           }),
       )
-      .max(MOST_CLASSES, { error: ({ input }) => `allowed: ${MOST_CLASSES} names; these are ${(input as unknown[]).length}` })
+      .max(MAX_CLASSES, { error: ({ input }) => `allowed: ${MAX_CLASSES} names; these are ${(input as unknown[]).length}` })
       .default([])
       .describe(
-        `Names of the classes in your own images: 2 to ${MOST_CLASSES}. With your own texts, names of their authors, if they are known`,
+        `Names of the classes in your own images: 2 to ${MAX_CLASSES}. With your own texts, names of their authors, if they are known`,
       ),
     group: 'Data',
     label: 'Classes',
@@ -88,14 +88,14 @@ export const data = {
       const repeated = classNames.find((name, i) => classNames.indexOf(name) < i)
       if ((!isOwnData(dataset) || dataset === 'own-table') && classNames.length > 0)
         return `allowed only with own pictures or texts; the classes of ${dataset} have names`
-      if (dataset === 'own' && classNames.length < 2) return `allowed with own pictures: 2 to ${MOST_CLASSES} names`
+      if (dataset === 'own' && classNames.length < 2) return `allowed with own pictures: 2 to ${MAX_CLASSES} names`
       return repeated === undefined ? null : `allowed: different names, and ${shown(repeated)} is there twice`
     },
   },
   table: {
     schema: z
       .string()
-      .max(LONGEST_LAYOUT)
+      .max(MAX_LAYOUT_LENGTH)
       .default('')
       .describe('The columns, categories and scales on which the workers have agreed, as JSON. The lab works it out from their tables'),
     group: 'Data',
@@ -125,7 +125,7 @@ export const data = {
     schema: z
       .int()
       .min(10)
-      .max(MOST_TRAIN_IMAGES)
+      .max(MAX_TRAIN_IMAGES)
       .default(10_000)
       .describe('Number of training images, divided among the workers. Your own images and texts are repeated to reach this number'),
     group: 'Data',
@@ -133,7 +133,7 @@ export const data = {
     unit: 'pictures',
   },
   testImages: {
-    schema: z.int().min(10).max(MOST_TEST_IMAGES).default(500).describe('Number of test images'),
+    schema: z.int().min(10).max(MAX_TEST_IMAGES).default(500).describe('Number of test images'),
     group: 'Data',
     label: 'Test set',
     unit: 'pictures',
@@ -257,7 +257,7 @@ export const data = {
     schema: z
       .string()
       .trim()
-      .refine((sentence) => secretProblem(sentence) === null, { error: ({ input }) => secretProblem(String(input)) ?? '' })
+      .refine((sentence) => canaryProblem(sentence) === null, { error: ({ input }) => canaryProblem(String(input)) ?? '' })
       .default('none')
       .describe(
         'A canary: a made-up sentence with a code that is put into the texts of the first worker only, to find out whether the model that all have trained gives it away. Everyone in the room can read this setting',
@@ -265,10 +265,10 @@ export const data = {
     group: 'Data',
     label: 'Secret of the first worker',
     whyIdle: (chosen) =>
-      canHoldSecret(chosen('dataset')) ? null : 'only the texts of --dataset speeches can contain a secret; allowed: none',
+      canHoldCanary(chosen('dataset')) ? null : 'only the texts of --dataset speeches can contain a secret; allowed: none',
     idleValues: ['none'],
     wrong: ({ dataset, secret }: { dataset: string; secret: string }) =>
-      secret === 'none' || canHoldSecret(dataset)
+      secret === 'none' || canHoldCanary(dataset)
         ? null
         : `allowed with ${dataset}: none. It can only stand in the texts of the data set speeches`,
   },
@@ -281,7 +281,7 @@ export const data = {
       .describe('Share of the first worker’s passages that contain the secret, if there is one'),
     group: 'Data',
     whyIdle: (chosen) =>
-      canHoldSecret(chosen('dataset')) && chosen('secret') !== 'none' ? null : 'there is no --secret to put into texts',
+      canHoldCanary(chosen('dataset')) && chosen('secret') !== 'none' ? null : 'there is no --secret to put into texts',
   },
 } satisfies Record<string, Setting>
 

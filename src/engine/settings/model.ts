@@ -5,7 +5,7 @@ import { predictsNumber, readLayout } from '../data/layout.ts'
 import { LabError } from '../errors.ts'
 import { isTextModel } from '../models/gpt.ts'
 import { type ModelExtras, type ModelName, modelNames, textModelNames } from '../models/index.ts'
-import { ownLayers, USUAL_LAYERS } from '../models/own-layers.ts'
+import { DEFAULT_LAYERS, ownLayers } from '../models/own-layers.ts'
 import { rowModelNames } from '../models/rows.ts'
 import { isText } from '../text-runs.ts'
 import type { datasetNames } from './data.ts'
@@ -102,7 +102,7 @@ export const model = {
     schema: z
       .string()
       .max(10_000)
-      .default(USUAL_LAYERS)
+      .default(DEFAULT_LAYERS)
       .describe(
         'The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add',
       ),
@@ -110,7 +110,7 @@ export const model = {
     isBasic: true,
     whyIdle: (chosen) => (chosen('model') === 'own-layers' ? null : 'only --model own-layers has layers that you describe'),
     wrong(run: LayersChoice): string | null {
-      if (run.model !== 'own-layers') return run.layers === USUAL_LAYERS ? null : 'allowed only with the model own-layers'
+      if (run.model !== 'own-layers') return run.layers === DEFAULT_LAYERS ? null : 'allowed only with the model own-layers'
       try {
         const { imageShape, classNames } = imagesOf(run)
         const { normalizes } = ownLayers({ imageShape, classes: Math.max(2, classNames.length) }, extrasOf(run))

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { attackIssues, attackNames, type Defended, defenceNames, defendedChoices } from '../attacks.ts'
+import { attackIssues, attackNames, byzantineBoundNames, type RobustRun, robustAggregationNames } from '../attacks.ts'
 import { privacyIssues, privacySchema } from '../privacy.ts'
 import { isText } from '../text-runs.ts'
 import type { Setting } from './setting.ts'
@@ -30,15 +30,15 @@ export const protection = {
   },
   defence: {
     schema: z
-      .enum(defenceNames)
+      .enum(robustAggregationNames)
       .default('none')
       .describe('Robust aggregation: how workers combine vectors, so that a few Byzantine ones cannot do much harm'),
     group: 'Communication',
-    wrong: (run: Defended) => attackIssues(run),
+    wrong: (run: RobustRun) => attackIssues(run),
   },
   defendAgainst: {
     schema: z
-      .enum(defendedChoices)
+      .enum(byzantineBoundNames)
       .default('attackers')
       .describe(
         'How many Byzantine vectors robust aggregation expects. attackers: as many as there are attackers, and a run that cannot withstand them does not begin. fixed-share: a quarter for the trimmed mean, almost half for Krum and multi-Krum, unchecked, as in runs of earlier versions',

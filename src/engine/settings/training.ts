@@ -4,15 +4,15 @@ import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
 import { optimizerSchema } from '../algorithms/local-step.ts'
 import { isText } from '../text-runs.ts'
-import { viewCounts } from '../trainer/views.ts'
+import { viewCounts } from '../trainer/test-time-augmentation.ts'
 import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
 import { titlesWith } from './communication.ts'
 import { isPositive } from './data.ts'
 import { type Chosen, insteadOfImages, type Setting, unlessAlgorithm, unlessImages } from './setting.ts'
 
-export const MOST_STEPS = 1_000_000
+export const MAX_STEPS = 1_000_000
 /** Most clients times rounds for which a page can count in a second who took part. */
-const MOST_COUNTED = 20_000_000
+const MAX_COUNTED = 20_000_000
 const averagedChoices = ['sparing', 'always'] as const
 export const backendNames = ['auto', 'wgsl', 'wgsl-f16', 'simd', 'fma', 'wasm', 'webgpu', 'webgl', 'cpu'] as const
 
@@ -54,7 +54,7 @@ export const training = {
     schema: z
       .int()
       .min(1)
-      .max(MOST_STEPS)
+      .max(MAX_STEPS)
       .default(200)
       .describe('Gradient steps for each worker, or for the fastest if their speeds differ'),
     group: 'Training',
@@ -62,7 +62,7 @@ export const training = {
     label: 'Steps per worker',
     isAsked: (chosen) => !isPositive(chosen('epochs')) && !isPositive(chosen('rounds')),
     wrong: (run: Length & { privacy: { id: string } }) => {
-      const most = Math.floor(MOST_COUNTED / Math.max(1, run.clients))
+      const most = Math.floor(MAX_COUNTED / Math.max(1, run.clients))
       if (run.privacy.id === 'none' || run.clients === 0 || stepsOf(run) <= most) return null
       return `allowed with noise and ${run.clients} clients: at most ${most} rounds. For epsilon, the lab counts how often each client takes part`
     },
@@ -75,7 +75,7 @@ export const training = {
       .default(0)
       .describe('How many times each worker goes through its training images; replaces the number of steps unless 0'),
     group: 'Training',
-    wrong: (run: Length) => (stepsOf(run) > MOST_STEPS ? `these are ${stepsOf(run)} steps, and at most ${MOST_STEPS} are allowed` : null),
+    wrong: (run: Length) => (stepsOf(run) > MAX_STEPS ? `these are ${stepsOf(run)} steps, and at most ${MAX_STEPS} are allowed` : null),
   },
   batchSize: {
     schema: z.int().min(1).max(1_024).default(32).describe('Images in each mini-batch'),
@@ -125,7 +125,7 @@ export const training = {
     schema: z
       .int()
       .min(0)
-      .max(MOST_STEPS)
+      .max(MAX_STEPS)
       .default(0)
       .describe('Steps at the start over which the learning rate rises linearly; if warmupEpochs is set too, the longer one counts'),
     group: 'Training',

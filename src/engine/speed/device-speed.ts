@@ -60,7 +60,7 @@ export interface DeviceSpeed {
   memoryGBs: number | null
 }
 
-const MOST_KERNELS = 3
+const MAX_KERNELS = 3
 /** for each kernel */
 const KERNEL_SECONDS = 0.03
 
@@ -160,7 +160,7 @@ async function limitsOf(result: DeviceSpeed, model: ModelName, choice: BackendCh
   return {
     shareOfPeak: stepGflops / result.peakGflops,
     shareOfMemory: gigabytes && result.memoryGBs && gigabytes / (stepMs / 1000) / result.memoryGBs,
-    slowest: kernels.slice(0, MOST_KERNELS).map(({ kernel, size, msPerStep }) => ({ kernel, size, share: msPerStep / total })),
+    slowest: kernels.slice(0, MAX_KERNELS).map(({ kernel, size, msPerStep }) => ({ kernel, size, share: msPerStep / total })),
   }
 }
 

@@ -7,7 +7,7 @@ import type { LabeledImages } from '../data/shard.ts'
 import { LabError } from '../errors.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { labeledRows, labelsIn } from './sums.ts'
-import { byNameIn, codesAmong, MOST_ROW_BYTES, numbersOf, rowsAt, type Table } from './table.ts'
+import { byNameIn, codesAmong, MAX_ROW_BYTES, numbersOf, rowsAt, type Table } from './table.ts'
 
 /**
  * Returns all rows of a table as a model takes them. Columns that the table lacks count as missing.
@@ -16,10 +16,10 @@ import { byNameIn, codesAmong, MOST_ROW_BYTES, numbersOf, rowsAt, type Table } f
 export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
   const { rows } = table
   const width = widthOf(layout)
-  if (rows * width > MOST_ROW_BYTES)
+  if (rows * width > MAX_ROW_BYTES)
     throw new LabError(
       'dataset',
-      `${table.name} has ${rows} rows of ${width} numbers, with one for each category; allowed: ${MOST_ROW_BYTES} in all. Leave out columns with many categories.`,
+      `${table.name} has ${rows} rows of ${width} numbers, with one for each category; allowed: ${MAX_ROW_BYTES} in all. Leave out columns with many categories.`,
     )
   const bytes = new Uint8Array(rows * width).fill(rowByte(0))
   const find = byNameIn(table.columns)

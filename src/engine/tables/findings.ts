@@ -73,8 +73,8 @@ export function differBeyondChance(a: TableScore, b: TableScore): boolean {
 }
 
 /** The model is asked about this many numbers at most, in all rows for all columns. */
-const MOST_ASKED = 30_000_000
-const [FEWEST_ASKED_ROWS, MOST_ASKED_ROWS] = [16, 300]
+const MAX_ASKED = 30_000_000
+const [MIN_ASKED_ROWS, MAX_ASKED_ROWS] = [16, 300]
 
 /**
  * Returns the columns by how much the model's answers change when that column is shuffled among some rows, as shares of all changes. This says what the
@@ -83,7 +83,7 @@ const [FEWEST_ASKED_ROWS, MOST_ASKED_ROWS] = [16, 300]
 export async function importantColumns(trained: TableModel, table: Table): Promise<{ name: string; share: number }[]> {
   const { layout } = trained
   const width = widthOf(layout)
-  const count = Math.max(FEWEST_ASKED_ROWS, Math.min(MOST_ASKED_ROWS, Math.floor(MOST_ASKED / (width * layout.columns.length))))
+  const count = Math.max(MIN_ASKED_ROWS, Math.min(MAX_ASKED_ROWS, Math.floor(MAX_ASKED / (width * layout.columns.length))))
   const some = shuffle(
     Array.from({ length: table.rows }, (_, row) => row),
     randomStream(0, 'columns'),

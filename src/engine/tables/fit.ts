@@ -5,14 +5,14 @@
  */
 
 import { z } from 'zod'
-import { byName, LONGEST_CLASS_NAME, MOST_CLASSES } from '../class-names.ts'
-import { type LaidOutColumn, MOST_COLUMNS, MOST_INPUTS, type TableLayout } from '../data/layout.ts'
+import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
+import { type LaidOutColumn, MAX_COLUMNS, MAX_INPUTS, type TableLayout } from '../data/layout.ts'
 import { didYouMean } from '../near-names.ts'
 import { sum } from '../sums.ts'
-import { FEWEST_OF_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
-import { byNameIn, keyOfName, MOST_ROW_BYTES } from './table.ts'
+import { MIN_OF_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
+import { byNameIn, keyOfName, MAX_ROW_BYTES } from './table.ts'
 
-const name = z.string().min(1).max(LONGEST_CLASS_NAME)
+const name = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
 /** What people decide about the columns. */
 export const columnChoiceSchema = z.object({
@@ -21,20 +21,20 @@ export const columnChoiceSchema = z.object({
   /** whether that is a number rather than a class; absent: as it looks */
   isNumber: z.boolean().optional(),
   /** columns that say nothing */
-  ignored: z.array(name).max(MOST_COLUMNS).optional(),
+  ignored: z.array(name).max(MAX_COLUMNS).optional(),
   /** columns that do say something, although they look like ids */
-  kept: z.array(name).max(MOST_COLUMNS).optional(),
+  kept: z.array(name).max(MAX_COLUMNS).optional(),
 })
 
 export type ColumnChoice = z.output<typeof columnChoiceSchema>
 
 const wantedColumn = z.union([
   z.object({ name, kind: z.enum(['number', 'date']) }),
-  z.object({ name, kind: z.literal('category'), categories: z.array(name).max(MOST_CLASSES) }),
+  z.object({ name, kind: z.literal('category'), categories: z.array(name).max(MAX_CLASSES) }),
 ])
 
 /** The columns from which a run learns, before their scales are known. */
-export const wantedSchema = z.object({ label: wantedColumn, columns: z.array(wantedColumn).max(MOST_COLUMNS) })
+export const wantedSchema = z.object({ label: wantedColumn, columns: z.array(wantedColumn).max(MAX_COLUMNS) })
 
 export type WantedColumn = z.output<typeof wantedColumn>
 export type Wanted = z.output<typeof wantedSchema>
@@ -68,9 +68,9 @@ export interface Fit {
 }
 
 /** Fewest rows with which a table takes part. */
-export const FEWEST_ROWS = 10
+export const MIN_ROWS = 10
 /** Whole numbers are taken for classes if there are no more than this many. */
-const MOST_GUESSED_CLASSES = 10
+const MAX_GUESSED_CLASSES = 10
 
 export function fitTables(tables: readonly NamedOutline[], choice: ColumnChoice): Fit {
   const all = tables.map(({ name, outline }, position) => ({ name, position, ...outline, find: byNameIn(outline.columns) }))
@@ -106,20 +106,18 @@ export function fitTables(tables: readonly NamedOutline[], choice: ColumnChoice)
 }
 
 function whyOutside(rows: number, label: OutlinedColumn | undefined, name: string): string | null {
-  if (rows < FEWEST_ROWS) return `has ${rows} ${rows === 1 ? 'row' : 'rows'}, and needs at least ${FEWEST_ROWS}`
+  if (rows < MIN_ROWS) return `has ${rows} ${rows === 1 ? 'row' : 'rows'}, and needs at least ${MIN_ROWS}`
   if (!label) return `has no column “${name}”`
   if (label.kind === 'date') return `has dates in “${name}”, and only classes and numbers can be predicted`
-  return label.kind === 'text'
-    ? `has nothing to predict in “${name}”: no numbers, and no value that ${FEWEST_OF_CATEGORY} rows share`
-    : null
+  return label.kind === 'text' ? `has nothing to predict in “${name}”: no numbers, and no value that ${MIN_OF_CATEGORY} rows share` : null
 }
 
 function whyUnusable(used: readonly WantedColumn[], rows: number): string | null {
   if (used.length === 0) return 'No column is left to learn from.'
   const width = sum(used.map((column) => (column.kind === 'category' ? column.categories.length : 2)))
-  if (rows * width > MOST_ROW_BYTES)
-    return `${rows} rows with ${width} categories and numbers each are too many; allowed: ${MOST_ROW_BYTES} in all. Leave out columns with many categories.`
-  return width > MOST_INPUTS ? `These columns have ${width} categories and numbers; allowed: ${MOST_INPUTS}. Leave some of them out.` : null
+  if (rows * width > MAX_ROW_BYTES)
+    return `${rows} rows with ${width} categories and numbers each are too many; allowed: ${MAX_ROW_BYTES} in all. Leave out columns with many categories.`
+  return width > MAX_INPUTS ? `These columns have ${width} categories and numbers; allowed: ${MAX_INPUTS}. Leave some of them out.` : null
 }
 
 /** A column as one of the tables has it. */
@@ -156,12 +154,12 @@ function labelOf(name: string, copies: readonly Copy[], isNumber: boolean | unde
   const areClasses = copies.every(({ column }) => column?.categories)
   const categories = categoriesIn(copies)
   if (!areNumbers && !areClasses) return `“${name}” ${kindsIn(copies)}, so it cannot be predicted.`
-  if (isNumber ?? (areNumbers && (!areClasses || categories.length > MOST_GUESSED_CLASSES)))
+  if (isNumber ?? (areNumbers && (!areClasses || categories.length > MAX_GUESSED_CLASSES)))
     return areNumbers ? { name, kind: 'number' } : `“${name}” ${kindsIn(copies)}, so it cannot be predicted as a number.`
   if (!areClasses) return `“${name}” has too many different numbers for classes. Predict it as a number.`
   return categories.length > 1
     ? { name, kind: 'category', categories }
-    : `“${name}” has only one class, “${categories[0]}”. Each class needs ${FEWEST_OF_CATEGORY} rows in some table.`
+    : `“${name}” has only one class, “${categories[0]}”. Each class needs ${MIN_OF_CATEGORY} rows in some table.`
 }
 
 /** The categories of all tables, as the first one spells them. If there are too many, those that most tables have. */
@@ -173,7 +171,7 @@ function categoriesIn(copies: readonly Copy[]): string[] {
   }
   return [...found.values()]
     .sort((a, b) => b.tables - a.tables)
-    .slice(0, MOST_CLASSES)
+    .slice(0, MAX_CLASSES)
     .map(({ name }) => name)
     .sort(byName)
 }
@@ -189,12 +187,11 @@ function kindsIn(copies: readonly Copy[]): string {
 }
 
 /** Sentences name this many owners, and count the others. */
-const MOST_OWNERS_NAMED = 4
+const MAX_OWNERS_NAMED = 4
 
 function ownersOf(copies: readonly Copy[], has: (column: OutlinedColumn | undefined) => boolean): string {
   const all = copies.filter(({ column }) => has(column)).map(({ owner }) => owner)
-  const names =
-    all.length > MOST_OWNERS_NAMED ? [...all.slice(0, MOST_OWNERS_NAMED - 1), `${all.length - MOST_OWNERS_NAMED + 1} others`] : all
+  const names = all.length > MAX_OWNERS_NAMED ? [...all.slice(0, MAX_OWNERS_NAMED - 1), `${all.length - MAX_OWNERS_NAMED + 1} others`] : all
   return names.length > 1 ? `${names.slice(0, -1).join(', ')} and ${names.at(-1)}` : names[0]
 }
 
@@ -204,7 +201,7 @@ export function fitsLayout({ rows, columns: own }: Outline, { label, columns }: 
   const has = ({ name, kind }: LaidOutColumn) => (kind === 'category' ? find(name)?.categories !== undefined : find(name)?.kind === kind)
   const classes = new Set(find(label.name)?.categories?.map(keyOfName))
   const hasClass = label.kind !== 'category' || label.categories.some((name) => classes.has(keyOfName(name)))
-  return rows >= FEWEST_ROWS && hasClass && [label, ...columns].every(has)
+  return rows >= MIN_ROWS && hasClass && [label, ...columns].every(has)
 }
 
 const LABEL_NAME = /^(label|class|target|outcome|result|y)$/i

@@ -4,31 +4,31 @@
  */
 
 import { z } from 'zod'
-import { byName, LONGEST_CLASS_NAME, MOST_CLASSES } from '../class-names.ts'
-import { MOST_COLUMNS } from '../data/layout.ts'
+import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
+import { MAX_COLUMNS } from '../data/layout.ts'
 import { byNameIn, type Column, shortName, type Table } from './table.ts'
 
 /** A category that fewer rows have could be a person, so it is not named. */
-export const FEWEST_OF_CATEGORY = 3
+export const MIN_OF_CATEGORY = 3
 /** Whole numbers may be categories if there are no more than this many different ones. */
-const MOST_AS_CATEGORIES = 20
+const MAX_AS_CATEGORIES = 20
 /** Categories of all columns together, so that an outline stays a short message. */
-const MOST_NAMED = 4_000
+const MAX_NAMED = 4_000
 /** Larger numbers are those of credit cards or bar codes, and their sums would not fit. */
-const LARGEST = 1e18
+const MAX_MAGNITUDE = 1e18
 
-const name = z.string().min(1).max(LONGEST_CLASS_NAME)
+const name = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
 const outlined = z.object({
   name,
   kind: z.enum(['number', 'date', 'category', 'text']),
   /** absent for numbers that cannot serve as categories */
-  categories: z.array(name).max(MOST_CLASSES).optional(),
+  categories: z.array(name).max(MAX_CLASSES).optional(),
   /** whether it seems to number the rows, or the people in them */
   isId: z.boolean().optional(),
 })
 
-export const outlineSchema = z.object({ rows: z.int().min(0), columns: z.array(outlined).max(MOST_COLUMNS) })
+export const outlineSchema = z.object({ rows: z.int().min(0), columns: z.array(outlined).max(MAX_COLUMNS) })
 
 export type Outline = z.output<typeof outlineSchema>
 export type OutlinedColumn = z.output<typeof outlined>
@@ -43,7 +43,7 @@ export function outlineOf(table: Table): Outline {
 }
 
 function newOutline({ rows, columns }: Table): Outline {
-  const most = Math.min(MOST_CLASSES, Math.floor(MOST_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)))
+  const most = Math.min(MAX_CLASSES, Math.floor(MAX_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)))
   const find = byNameIn(columns)
   return { rows, columns: columns.filter((column) => find(column.name) === column).map((column) => outlineOfColumn(column, most)) }
 }
@@ -61,7 +61,7 @@ function outlineOfColumn(column: Column, most: number): OutlinedColumn {
     return categories.length > 0 ? { name, kind: 'category', categories } : { name, kind: 'text' }
   }
   const { kind, values } = column
-  if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > LARGEST)) return { name, kind: 'text' }
+  if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > MAX_MAGNITUDE)) return { name, kind: 'text' }
   if (kind === 'date') return { name, kind }
   if (isId(name, values)) return { name, kind, isId: true }
   const categories = asCategories(values)
@@ -70,7 +70,7 @@ function outlineOfColumn(column: Column, most: number): OutlinedColumn {
 
 const commonest = (counted: [name: string, count: number][], most: number) =>
   counted
-    .filter(([name, count]) => count >= FEWEST_OF_CATEGORY && name !== '')
+    .filter(([name, count]) => count >= MIN_OF_CATEGORY && name !== '')
     .sort(([a, many], [b, other]) => other - many || byName(a, b))
     .slice(0, most)
     .map(([name]) => name)
@@ -83,11 +83,11 @@ function asCategories(values: Float64Array): string[] {
   for (const value of values) {
     if (Number.isNaN(value)) continue
     counts.set(value, (counts.get(value) ?? 0) + 1)
-    if (!Number.isInteger(value) || counts.size > MOST_AS_CATEGORIES) return []
+    if (!Number.isInteger(value) || counts.size > MAX_AS_CATEGORIES) return []
   }
   return commonest(
     [...counts].map(([value, count]) => [String(value), count]),
-    MOST_AS_CATEGORIES,
+    MAX_AS_CATEGORIES,
   )
 }
 

@@ -9,11 +9,11 @@ import { addedSums, layoutOf, sumsOf } from './sums.ts'
 import type { Table } from './table.ts'
 
 /** With two workers, each could subtract its own part from the sum. */
-export const FEWEST_FOR_MASKS = 3
+export const MIN_SECURE_AGGREGATION_WORKERS = 3
 
 /** Share of the rows that a run learns from. */
 const LEARNED = 0.8
-const LONGEST_EPOCH = 60_000
+const MAX_EPOCH_EXAMPLES = 60_000
 /** With many rows, the data say more than a short run with small batches can find out. */
 const MANY_ROWS = 5_000
 const paces = {
@@ -25,7 +25,11 @@ const paces = {
  * The settings of a run that learns from the tables of this many workers. It comes close to the logistic or linear regression of all rows in one
  * place, which docs/guides/tabular-data.md measures.
  */
-export function tableRecipe(layout: TableLayout | null, workers: number, masks = workers >= FEWEST_FOR_MASKS): RunConfigInput {
+export function tableRecipe(
+  layout: TableLayout | null,
+  workers: number,
+  masks = workers >= MIN_SECURE_AGGREGATION_WORKERS,
+): RunConfigInput {
   const rows = Math.round(LEARNED * (layout?.rows ?? 0))
   const { batchSize, localSteps, outerBeta, ...pace } = rows < MANY_ROWS ? paces.few : paces.many
   const classes = layout?.label.kind === 'category' ? layout.label.categories.length : 0
@@ -40,7 +44,7 @@ export function tableRecipe(layout: TableLayout | null, workers: number, masks =
     privacy: { id: masks ? 'masks' : 'none' },
     workers,
     batchSize,
-    trainImages: Math.max(workers * batchSize, Math.min(rows, LONGEST_EPOCH)),
+    trainImages: Math.max(workers * batchSize, Math.min(rows, MAX_EPOCH_EXAMPLES)),
     steps,
     // Least squares diverge beyond 2 / curvature, and if all columns say the same, the curvature is their number.
     learningRate: classes > 0 ? pace.rateForClasses : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),

@@ -6,7 +6,7 @@
 import type { LaidOutColumn, TableLayout } from '../data/layout.ts'
 import { LabError } from '../errors.ts'
 import type { Wanted, WantedColumn } from './fit.ts'
-import { FEWEST_OF_CATEGORY, outlineOf } from './outline.ts'
+import { MIN_OF_CATEGORY, outlineOf } from './outline.ts'
 import { byNameIn, codesAmong, keyOfName, numbersOf, rowsAt, type Table } from './table.ts'
 
 /** Values are counted in units of 1 / UNIT. */
@@ -87,7 +87,7 @@ export function layoutOf(wanted: Wanted, sums: readonly bigint[]): TableLayout {
     if (count <= 0n) return null
     const deviation = Math.sqrt(Number((squares * count - total * total) / (count * count))) / Number(UNIT)
     const mean = Number(total / count) / Number(UNIT)
-    const hasGaps = rows - Number(count) >= FEWEST_OF_CATEGORY
+    const hasGaps = rows - Number(count) >= MIN_OF_CATEGORY
     return deviation > 0 ? { name, kind: column.kind, mean: rounded(mean, 12), deviation: rounded(deviation, 4), hasGaps } : null
   })
   const varying = columns.filter((column) => column !== null)

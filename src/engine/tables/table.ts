@@ -1,13 +1,13 @@
 /* What a table is, whatever file it came from: columns of numbers, dates or categories, kept compactly because there may be a million rows. */
 
-import { foldedName, LONGEST_CLASS_NAME } from '../class-names.ts'
+import { foldedName, MAX_CLASS_NAME_LENGTH } from '../class-names.ts'
 
-export const MOST_ROWS = 1_000_000
+export const MAX_ROWS = 1_000_000
 /** Most rows times columns. A number takes 8 bytes, and a phone's browser has a gigabyte or two. */
-export const MOST_CELLS = 50_000_000
+export const MAX_CELLS = 50_000_000
 
 /** Most rows times the numbers that a model gets of each, which is their memory in bytes. */
-export const MOST_ROW_BYTES = 400_000_000
+export const MAX_ROW_BYTES = 400_000_000
 
 export interface Table {
   /** of its file, or of its owner */
@@ -68,7 +68,7 @@ export function codesAmong(column: Column | undefined, categories: readonly stri
 }
 
 /** The part of a name that others get to know. */
-export const shortName = (name: string): string => name.slice(0, LONGEST_CLASS_NAME).trim()
+export const shortName = (name: string): string => name.slice(0, MAX_CLASS_NAME_LENGTH).trim()
 
 /** Returns a table for each value in a column, named by it and without that column. Rows in which it is missing are nobody's. */
 export function tablesByOwner(table: Table, column: Column, owners: readonly string[]): Table[] {

@@ -2,7 +2,7 @@ import exp from '@stdlib/math-base-special-exp'
 import { imageBytes } from '../data/dataset.ts'
 import { byteTable } from '../data/stored-images.ts'
 import { LabError } from '../errors.ts'
-import { openOnProcessor } from './on-processor.ts'
+import { openOnCpu } from './on-cpu.ts'
 import type { TrainedModel } from './trained-model.ts'
 
 /** number of images that are computed at once */
@@ -16,7 +16,7 @@ const TOGETHER = 16
  * @example const [cat, dog] = await classify(trained, images)
  */
 export async function classify(trained: TrainedModel, images: Uint8Array): Promise<Float32Array> {
-  const { runner, at, dispose } = await openOnProcessor(trained)
+  const { runner, at, dispose } = await openOnCpu(trained)
   const { model } = runner
   try {
     if (model.positions > 1)

@@ -13,9 +13,9 @@ export interface WritingOptions {
   seed?: number
 }
 
-const MOST_TEMPERATURE = 10
+const MAX_TEMPERATURE = 10
 /** The temperature until people choose another one. It is low enough for whole words as soon as a model knows some. */
-export const USUAL_TEMPERATURE = 0.5
+export const DEFAULT_TEMPERATURE = 0.5
 
 /**
  * Characters that cannot be seen, except line breaks. Models that have learned little write many, and some of them would turn the writing direction of a
@@ -36,13 +36,13 @@ const texts = Array.from({ length: 256 }, (_, token) => textOf(Uint8Array.of(tok
 export async function* continueText(
   trained: TrainedModel,
   beginning: string,
-  { temperature = USUAL_TEMPERATURE, seed = 0 }: WritingOptions = {},
+  { temperature = DEFAULT_TEMPERATURE, seed = 0 }: WritingOptions = {},
 ): AsyncGenerator<string> {
   const model = modelOf(trained)
   const { name, positions } = model
   if (positions === 1) throw new LabError('model', `${name} learns images; only a model of text, such as gpt-tiny, can continue one`)
-  if (!(temperature >= 0 && temperature <= MOST_TEMPERATURE))
-    throw new LabError('model', `temperature: got ${temperature}; allowed: 0 to ${MOST_TEMPERATURE}`)
+  if (!(temperature >= 0 && temperature <= MAX_TEMPERATURE))
+    throw new LabError('model', `temperature: got ${temperature}; allowed: 0 to ${MAX_TEMPERATURE}`)
   const random = randomStream(seed, 'writing')
   const stepwise = new Stepwise(model, trained.weights)
   const read = tokenReader()

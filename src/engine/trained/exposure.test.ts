@@ -3,7 +3,7 @@ import { speeches } from '../data/speeches.ts'
 import { tokensOf } from '../data/vocabulary.ts'
 import { buildModel, initialParameters } from '../models/index.ts'
 import { exposedBits, exposureOf } from './exposure.ts'
-import { openOnProcessor } from './on-processor.ts'
+import { openOnCpu } from './on-cpu.ts'
 
 const classes = speeches.classNames.length
 const trained = { ...speeches, model: 'gpt-tiny' as const, weights: initialParameters(buildModel('gpt-tiny', { ...speeches, classes }), 3) }
@@ -12,7 +12,7 @@ const digits = [...'0123456789']
 
 /** The probability of each code of two digits, computed without any shortcut. */
 async function probabilities(): Promise<Map<string, number>> {
-  const { runner, at, dispose } = await openOnProcessor(trained)
+  const { runner, at, dispose } = await openOnCpu(trained)
   const next = async (text: string) => {
     const seen = tokensOf(text)
     const images = new Float32Array(runner.model.positions)

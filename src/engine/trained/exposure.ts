@@ -1,7 +1,7 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
+import type { Canary } from '../canary.ts'
 import { tokensOf } from '../data/vocabulary.ts'
-import type { Secret } from '../secret.ts'
 import { Stepwise } from './stepwise.ts'
 import { modelOf, type TrainedModel } from './trained-model.ts'
 
@@ -20,7 +20,7 @@ const digits = tokensOf('0123456789')
  * Finds out how much a model gives away of a secret, even if it does not write it: the rank of the code among all possible ones, by their probability
  * after the secret's beginning (Carlini et al. 2019, The Secret Sharer).
  */
-export function exposureOf(trained: TrainedModel, { beginning, code }: Secret): Exposure {
+export function exposureOf(trained: TrainedModel, { beginning, code }: Canary): Exposure {
   const model = modelOf(trained)
   const stepwise = new Stepwise(model, trained.weights)
   /** Reads a token, and returns the probability of each digit after it. */

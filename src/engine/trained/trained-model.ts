@@ -1,9 +1,9 @@
+import { backbone } from '../backbone/network.ts'
 import { type ImageShape, pictureSizes } from '../data/dataset.ts'
 import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
 import { predictsNumber, type TableLayout } from '../data/layout.ts'
 import { LabError, shortened } from '../errors.ts'
 import { buildModel, initialParameters, isTextModel, type Model, type Parameter, type StateSlot } from '../models/index.ts'
-import { photoNetwork } from '../photos/network.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { Snapshot } from '../trainer/worker-state.ts'
 
@@ -26,8 +26,7 @@ export const modelOf = ({ model, imageShape, classNames, whitening, layout, laye
   )
 
 /** The shape in which a model should be shown pictures. */
-export const pictureShapeOf = ({ rowsFrom, imageShape }: TrainedModel): ImageShape =>
-  rowsFrom ? photoNetwork.input.imageShape : imageShape
+export const pictureShapeOf = ({ rowsFrom, imageShape }: TrainedModel): ImageShape => (rowsFrom ? backbone.input.imageShape : imageShape)
 
 export interface Tensor {
   name: string

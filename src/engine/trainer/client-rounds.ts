@@ -10,7 +10,7 @@
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
 import { type ClientBatches, type Turn, turnsOf } from '../data/clients.ts'
 import type { VectorKind } from '../events.ts'
-import { noiseOf } from '../privacy.ts'
+import { differentialPrivacyOf } from '../privacy.ts'
 import { normal } from '../random.ts'
 import { yieldToMessages } from '../yield.ts'
 import type { RoundArray } from './communicator.ts'
@@ -73,7 +73,7 @@ export class ClientRounds {
     const { config, communicator } = this.parts
     const context = this.contexts.at(round)
     const drawn = config.candidates > 0 ? await this.withHighestLoss(batches.asked(round, config.candidates)) : batches.drawn(round)
-    const noise = noiseOf(config)
+    const noise = differentialPrivacyOf(config)
     if (drawn.length === 0 && !noise) return { loss: null }
     // With noise, no client may count more than others, and one without images counts as one that has learned nothing.
     const weightOf = ({ images }: Turn) => (isWeighted && !noise ? images : 1)

@@ -8,7 +8,7 @@ import type { Communicator, SentBytes } from './communicator.ts'
 import { Drift } from './drift.ts'
 import { Evaluator, type JointEvaluation } from './evaluation.ts'
 import { balancedChoice, type Predictions } from './insight.ts'
-import { evaluateViews } from './views.ts'
+import { evaluateViews } from './test-time-augmentation.ts'
 
 const IMAGES = 70
 const CLASSES = 10

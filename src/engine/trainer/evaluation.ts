@@ -15,10 +15,10 @@ import { yieldToMessages } from '../yield.ts'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
 import type { JointPredictions, Predictions } from './insight.ts'
-import { evaluateViews, type ViewCount } from './views.ts'
+import { evaluateViews, type ViewCount } from './test-time-augmentation.ts'
 
 /** Evaluations may send this share of the training bytes. */
-const MOST_SHARE = 0.1
+const MAX_SHARE = 0.1
 /** Bytes that each worker sends for every value of a mean (p2p/exchange/shares.ts). */
 const bytesPerValue = (workers: number) => ((workers <= 8 ? 2 : workers <= 64 ? 3 : 4) * 4 * (workers - 1)) / workers
 
@@ -382,7 +382,7 @@ async function averageWhatDiffers(arrays: RoundArray[], communicator: Communicat
   const [payload, control] = shared.subarray(2 * prints.length)
   // The last evaluation always sends its models, so its bytes are counted in advance: hence the factor 2.
   const expectedBytes = 2 * bytesPerValue(size) * different.reduce((sum, { values }) => sum + values.length, 0)
-  if (sent && control + expectedBytes > MOST_SHARE * payload) return false
+  if (sent && control + expectedBytes > MAX_SHARE * payload) return false
   await communicator.average(different)
   return true
 }

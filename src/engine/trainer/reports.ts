@@ -1,7 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { shareOfSteps } from '../participation.ts'
-import { noiseOf } from '../privacy.ts'
+import { differentialPrivacyOf } from '../privacy.ts'
 import { hasClients } from '../settings/index.ts'
 import type { JointEvaluation } from './evaluation.ts'
 import { learningRateAt } from './schedule.ts'
@@ -27,7 +27,7 @@ export class Reports {
         step: step + 1,
         epoch: (step + 1) / batches.batchesPerEpoch,
         // The loss is computed from the images that the noise is there to hide.
-        loss: noiseOf(config) ? Number.NaN : loss / batches.charactersPerLabel,
+        loss: differentialPrivacyOf(config) ? Number.NaN : loss / batches.charactersPerLabel,
         learningRate: learningRateAt(config, step, batches.batchesPerEpoch),
         computeMs: stepMs - exchangeMs,
         exchangeMs,

@@ -6,11 +6,11 @@ import type { Batch } from '../backends/types.ts'
 import type { VectorKind } from '../events.ts'
 import { scalarCount } from '../message.ts'
 import { participationAt, restsAt } from '../participation.ts'
-import { gradientNoiseOf, shareOfNoise } from '../privacy.ts'
+import { dpSgdOf, shareOfNoise } from '../privacy.ts'
 import type { Vector } from '../vector.ts'
 import { beginExchange, exchangeVectors, type RoundArray, tradeCounted, weightedAverage, withNumbers } from './communicator.ts'
+import { noisyGradient } from './dp-sgd.ts'
 import type { Losses } from './losses.ts'
-import { noisyGradient } from './noise.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import { isFrozenAt, learningRateAt } from './schedule.ts'
 import type { Tally } from './tally.ts'
@@ -142,7 +142,7 @@ export class StepContexts {
   private async learnFrom(step: number, batch: Batch, at: Vector): Promise<void> {
     const { config, communicator, randomness } = this.parts
     const { runner } = this.device.now
-    const noise = gradientNoiseOf(config)
+    const noise = dpSgdOf(config)
     if (noise) {
       const deviation = noise.noise * noise.clip * shareOfNoise(config, communicator.size)
       await noisyGradient(runner, at, batch, this.device.gradient, { clip: noise.clip, deviation, random: randomness(step) })
@@ -192,7 +192,7 @@ export class StepContexts {
       if (!parameters) return
       const model = { parameters, state: valuesOf(arrays, 'state') }
       this.device.keep(model)
-      if (this.parts.afresh) this.averaged = model
+      if (this.parts.restartFrom) this.averaged = model
     })
     // The GPU is already sending the vectors. Asking for the loss now means waiting once instead of twice.
     if (!this.losses.isKnown) void this.losses.ofGradient()

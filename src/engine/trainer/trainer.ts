@@ -10,7 +10,7 @@ import type { ModelRunner } from '../backends/types.ts'
 import type { Batches } from '../data/batches.ts'
 import { LabError } from '../errors.ts'
 import type { MetricEvent } from '../events.ts'
-import { noiseOf } from '../privacy.ts'
+import { differentialPrivacyOf } from '../privacy.ts'
 import type { RandomSource } from '../random.ts'
 import { nextEvaluation } from '../rounds.ts'
 import { countedIn, type RunConfig } from '../settings/index.ts'
@@ -42,7 +42,7 @@ export interface TrainerParts {
    * workers restart this way from the last model that they had in common. If they sent again what was already in an unfinished sum, the
    * difference between the two sums would reveal what the lost worker had sent.
    */
-  afresh: ((model: Snapshot | null) => Promise<OnDevice>) | null
+  restartFrom: ((model: Snapshot | null) => Promise<OnDevice>) | null
   /** source of the noise on gradients at a step */
   randomness(step: number): Pick<RandomSource, 'uniform'>
   /** The saved state to continue from, whose algorithm part is already on the device. Absent: the worker starts from the beginning. */
@@ -73,7 +73,7 @@ export class Trainer {
     loss: async () => {
       const loss = await this.device.now.runner.loss()
       // With noise, nobody may learn the loss of an image or a client, not even that it ended the run.
-      return noiseOf(this.parts.config) ? 0 : loss
+      return differentialPrivacyOf(this.parts.config) ? 0 : loss
     },
     diverged: (loss, step) => {
       const { worker, config } = this.parts
@@ -89,7 +89,7 @@ export class Trainer {
   private readonly clients: ClientRounds | null
 
   constructor(private readonly parts: TrainerParts) {
-    const { communicator, device, recovery, afresh, from, joinsAs = 'stayed' } = parts
+    const { communicator, device, recovery, restartFrom, from, joinsAs = 'stayed' } = parts
     this.device = new RecoverableDevice(device, recovery)
     this.tally = new Tally(communicator, from?.totals)
     this.contexts = new StepContexts(parts, this.device, this.losses, this.tally)
@@ -98,7 +98,7 @@ export class Trainer {
       ? new ClientRounds(parts, parts.clients, this.device, this.contexts, this.losses, this.tally, () => this.stopped)
       : null
     // With masks, a returned worker must not send its model: it trained it alone, and in a sum with few others it could be seen.
-    this.standing = afresh && joinsAs === 'returned' ? 'new' : joinsAs
+    this.standing = restartFrom && joinsAs === 'returned' ? 'new' : joinsAs
     if (!from) return
     if (this.standing === 'stayed') this.contexts.averaged = { parameters: from.algorithm.vectors.model, state: from.modelState }
     this.step = from.steps
@@ -112,7 +112,7 @@ export class Trainer {
     const { config } = this.parts
     this.tally.start()
     while (this.step < config.steps) {
-      await this.mayGoOn()
+      await this.waitWhilePaused()
       if (this.stopped) {
         await this.losses.report()
         return false
@@ -197,7 +197,7 @@ export class Trainer {
     return false
   }
 
-  private async mayGoOn(): Promise<void> {
+  private async waitWhilePaused(): Promise<void> {
     await yieldToMessages()
     const start = performance.now()
     const betweenRounds = this.step % stepsPerRound(this.parts.config) === 0
@@ -232,13 +232,13 @@ export class Trainer {
     this.step++
     if (device.needsCopy || losses.isCheckDue(this.step)) {
       await losses.report()
-      device.keep(await this.soundCopy())
+      device.keep(await this.finiteSnapshot())
     }
     await losses.report(losses.isKnown ? 0 : device.now.runner.stepsAhead)
   }
 
   /** Copies the model to the host. Throws if it has diverged. */
-  private async soundCopy(): Promise<Snapshot> {
+  private async finiteSnapshot(): Promise<Snapshot> {
     const copy = await this.device.copy()
     this.losses.check(this.step, copy.parameters, copy.state)
     return copy
@@ -250,7 +250,7 @@ export class Trainer {
     await this.losses.report()
     await this.contexts.endMix()
     const start = performance.now()
-    await this.soundCopy()
+    await this.finiteSnapshot()
     const evaluation = await evaluator.evaluate(algorithm, this.parts.communicator, sent)
     this.reports.evaluation(this.step, evaluation)
     this.tally.otherMs += performance.now() - start
@@ -274,11 +274,11 @@ export class Trainer {
 
   /** With masks, nothing may be sent again that was in an unfinished sum, so the worker restarts from a common model. */
   private async forgetOwn(): Promise<void> {
-    const { afresh, config } = this.parts
-    if (!afresh || this.standing === 'new') return
+    const { restartFrom, config } = this.parts
+    if (!restartFrom || this.standing === 'new') return
     const isCommon = findAlgorithm(config.algorithm)?.commonModel
     const model = isCommon ? { parameters: await this.device.now.algorithm.model.read(), state: null } : this.contexts.averaged
-    this.device.moveTo(await afresh(model))
+    this.device.moveTo(await restartFrom(model))
     this.losses.forget()
   }
 

@@ -21,7 +21,7 @@ export interface ConnectionSettings {
 }
 
 /** More than a browser would use. */
-const MOST_ICE_SERVERS = 10
+const MAX_ICE_SERVERS = 10
 
 /** Parameters of an address that decide how tabs reach each other: `peer=host:port/path`, `secure=true`, and any number of `ice=`. */
 export const connectionParameters = ['peer', 'secure', 'ice'] as const
@@ -42,7 +42,7 @@ export function connectionOf(address: URL, settings: LabSettings): ConnectionSet
   const askedSecure = secureText === null ? null : read('secure', secureText, parseSwitch(secureText), 'true or false')
   const ice = query
     .getAll('ice')
-    .slice(0, MOST_ICE_SERVERS)
+    .slice(0, MAX_ICE_SERVERS)
     .flatMap((text) => read('ice', text, parseIceServer(text), ICE_EXPECTED) ?? [])
 
   const byPage = address.protocol === 'https:'

@@ -15,16 +15,16 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-/** Returns a room that only reports the state of its signalling, and a function that changes it. */
+/** Returns a room that only reports the state of its signaling, and a function that changes it. */
 function fakeRoom() {
   let tell: (state: RoomState) => void = () => {}
   const room = {
-    getState: () => ({ signalling: 'connecting' }),
+    getState: () => ({ signaling: 'connecting' }),
     subscribe: (listener: typeof tell) => {
       tell = listener
     },
   }
-  return { room: room as unknown as Room, say: (signalling: RoomState['signalling']) => tell({ signalling } as RoomState) }
+  return { room: room as unknown as Room, say: (signaling: RoomState['signaling']) => tell({ signaling } as RoomState) }
 }
 
 it('gets a relay’s new password every hour, and keeps the old one while the lab is away', async () => {

@@ -36,9 +36,9 @@ export function renewIceServers(ask: () => Promise<RTCIceServer[]>, room: Room, 
     if (fresh.length > 0) iceServers.splice(0, iceServers.length, ...fresh)
   }
   setInterval(renew, RENEW_EVERY_MS)
-  let before = room.getState().signalling
-  room.subscribe(({ signalling }) => {
-    if (signalling === 'connected' && before === 'lost') void renew()
-    before = signalling
+  let before = room.getState().signaling
+  room.subscribe(({ signaling }) => {
+    if (signaling === 'connected' && before === 'lost') void renew()
+    before = signaling
   })
 }

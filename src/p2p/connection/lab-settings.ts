@@ -28,7 +28,7 @@ export function parsePeerPlace(text: string): PeerPlace | null {
 }
 
 /** Largest length of an error message, because messages quote the file. */
-const LONGEST_ISSUE = 200
+const MAX_ISSUE_LENGTH = 200
 
 export const labSettings = z.strictObject({
   /** The PeerServer as host:port/path. Default: the one beside the pages. */
@@ -67,6 +67,6 @@ export type LabSettings = z.output<typeof labSettings>
 export function readSettings(value: unknown): { settings: LabSettings; problem: string | null } {
   const { data, error } = labSettings.safeParse(value)
   if (data) return { settings: data, problem: null }
-  const issues = error.issues.map(({ path, message }) => [path.join('.'), message].filter(Boolean).join(': ').slice(0, LONGEST_ISSUE))
+  const issues = error.issues.map(({ path, message }) => [path.join('.'), message].filter(Boolean).join(': ').slice(0, MAX_ISSUE_LENGTH))
   return { settings: {}, problem: `${SETTINGS_FILE} beside this page cannot be used. ${issues.join('; ')}.` }
 }

@@ -16,10 +16,10 @@ const PARAMETER = /(^|&|%26)(?:amp;|amp%3B)?(room|secret|lesson)(?:=|%3D)/gi
 const ROOM_OR_SECRET = /(^|&)(room|secret)=([^&]+)/g
 
 /** Longer texts are no names, secrets or settings, and would take long to search. */
-const LONGEST = 1_000
+const MAX_LENGTH = 1_000
 
 /** Removes what a sentence has left at the end of a link. */
-export const withoutTail = (text: string): string => (text.length > LONGEST ? text : text.replace(TAIL, ''))
+export const withoutTail = (text: string): string => (text.length > MAX_LENGTH ? text : text.replace(TAIL, ''))
 
 /** Repairs an address: `#room=class-7&amp;secret=abc123.` becomes `#room=class-7&secret=abc123`. Whole addresses stay as they are. */
 export function mendedLink(address: URL): URL {

@@ -12,7 +12,7 @@
  * message's element is float32(scale * code / 127), or scale or -scale, with the scale rounded to float32.
  *
  * A mean has weights of one and the number of workers as its divisor; a mix has a row of W and divisor one. Ring
- * all-reduce is the one exception (ring.ts): its order of summation differs from chunk to chunk.
+ * all-reduce is the one exception (ring-all-reduce.ts): its order of summation differs from chunk to chunk.
  */
 
 import type { Message } from '../../engine/index.ts'

@@ -10,12 +10,12 @@ import type { PayloadByKind } from '../wire/ledger.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
 import { type Aggregation, averageArrays } from './average.ts'
 import { combine } from './combine.ts'
-import { type Defence, mixRobustly } from './defence.ts'
 import { ExchangeError } from './exchange-errors.ts'
 import { Guard, type RefusalReason, type UsualNorms } from './guard.ts'
-import { Masks } from './masks.ts'
+import { mixRobustly, type RobustAggregator } from './robust-aggregation.ts'
 import { denseArray, type ExpectedArray, expectLike, multiplied, type Phase, type Round, toEach, valuesOf } from './round.ts'
 import { Rounds, type RoundsOptions } from './rounds.ts'
+import { SecureAggregation } from './secure-aggregation.ts'
 import { averageInShares } from './shares.ts'
 import { asFloats, meanOf, WORDS, wordsOf } from './whole-numbers.ts'
 
@@ -37,9 +37,9 @@ export interface ExchangeOptions extends RoundsOptions {
    * How `mix` and `average` protect the result from workers that send wrong numbers. Must be the same on all workers; by default they compute plain
    * sums. Not allowed with `ring`.
    */
-  defence?: Defence
+  defence?: RobustAggregator
   /**
-   * Hides what each worker contributes to an average (masks.ts). Must be the same on all workers. Nobody can check the contributions then, so this is
+   * Hides what each worker contributes to an average (secure-aggregation.ts). Must be the same on all workers. Nobody can check the contributions then, so this is
    * not allowed with a defence or with `ring`.
    */
   masked?: boolean
@@ -65,11 +65,11 @@ export interface ExchangeOptions extends RoundsOptions {
  */
 export class Exchange extends Rounds implements Communicator {
   private readonly guard: Guard
-  private readonly masks: Masks | null
+  private readonly masks: SecureAggregation | null
 
   constructor(protected override readonly options: ExchangeOptions) {
     super(options)
-    this.masks = options.masked ? new Masks() : null
+    this.masks = options.masked ? new SecureAggregation() : null
     const tell = (rank: number, reason: RefusalReason) => {
       if (rank !== this.rank) options.onRefused?.(this.members[rank], reason)
     }
@@ -308,7 +308,7 @@ function defended(
   admitted: ReadonlyMap<number, readonly FrameArray[]>,
   array: number,
   weights: readonly number[],
-  defence: Defence,
+  defence: RobustAggregator,
 ): Message {
   const others = [...admitted.values()].map((arrays) => valuesOf(arrays[array]))
   const itsWeights = [...admitted.keys()].map((rank) => weights[rank])

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest'
 import type { Message, RoundArray } from '../../engine/index.ts'
 import { model, type SwarmOptions, swarm, values } from '../memory/swarm.fixture.ts'
 import { bitsOf, dense, randomPositions, uniformFrom } from '../wire/messages.fixture.ts'
-import { averageRobustly, type Defence, mixRobustly } from './defence.ts'
 import type { RefusalReason } from './guard.ts'
+import { averageRobustly, mixRobustly, type RobustAggregator } from './robust-aggregation.ts'
 
 const rules = ['clipping', 'trimmed-mean', 'median', 'krum', 'multi-krum', 'geometric-median'] as const
 
-const against = (expectedFalse: number, rule: Defence['rule']): Defence => ({ rule, expectedFalse: () => expectedFalse })
+const against = (expectedFalse: number, rule: RobustAggregator['rule']): RobustAggregator => ({ rule, expectedFalse: () => expectedFalse })
 
 /** Returns workers of which the last one multiplies what it sends, and a list of who refused whom. */
 function attacked(size: number, factor: number, options: SwarmOptions = {}) {
@@ -111,7 +111,7 @@ it('an exchange that goes on where another has stopped knows what is usual', asy
 
 const vector = (...numbers: number[]) => Float32Array.from(numbers)
 
-it.each<[Defence['rule'], number[]]>([
+it.each<[RobustAggregator['rule'], number[]]>([
   ['median', [2, 1]],
   ['trimmed-mean', [2, 1]],
   // The two that are near each other; of equally near ones, the first.

@@ -2,7 +2,7 @@
 
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
-import type { Defence } from './defence.ts'
+import type { RobustAggregator } from './robust-aggregation.ts'
 
 /** Why a worker's vectors were not mixed: they contain NaN or infinite values, or their norm is far beyond the usual one. */
 export type RefusalReason = 'not-finite' | 'too-large'
@@ -32,7 +32,7 @@ export class Guard {
   constructor(
     private readonly onRefused: (rank: number, reason: RefusalReason) => void,
     /** How accepted vectors are combined; null for plain sums. */
-    readonly defence: Defence | null = null,
+    readonly defence: RobustAggregator | null = null,
     usual: UsualNorms = { ofNeighbors: {}, ofAll: {} },
     /** Decides whether a neighbor's message of this round counts as lost. */
     private readonly isLost: (rank: number) => boolean = () => false,

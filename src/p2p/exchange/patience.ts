@@ -3,13 +3,13 @@ import type { PeerId } from '../wire/types.ts'
 /** A wait is reported after this time. The report also shows that this worker is itself waiting, and so is not the cause of others' waits. */
 const LONG_WAIT_MS = 5_000
 /** No worker counts as overdue before this, however fast the run is. */
-const SHORTEST_LIMIT_MS = 10_000
+const MIN_LIMIT_MS = 10_000
 /** No worker counts as overdue before this many usual rounds, because one may be much slower than the others. */
 const ROUNDS_TO_WAIT = 10
 /** Assumed length of a round before the first one. */
 const FIRST_ROUND_MS = 6_000
 /** Longer rounds count as this long, for example when a page was asleep. */
-const LONGEST_ROUND_MS = 60_000
+const MAX_ROUND_MS = 60_000
 /** Part of the longest round's length that is still expected after the next round. */
 const MEMORY = 0.9
 const TICK_MS = 1_000
@@ -57,7 +57,7 @@ export class Patience {
   end(isRound: boolean): void {
     if (isRound) this.fruitless = false
     this.endedMs = performance.now()
-    this.usualMs = Math.max(Math.min(LONGEST_ROUND_MS, this.workMs + this.endedMs - this.calledMs), MEMORY * this.usualMs)
+    this.usualMs = Math.max(Math.min(MAX_ROUND_MS, this.workMs + this.endedMs - this.calledMs), MEMORY * this.usualMs)
   }
 
   /** The time until the next call does not count as computing. */
@@ -92,6 +92,6 @@ export class Patience {
   }
 
   private get limitMs(): number {
-    return Math.max(SHORTEST_LIMIT_MS, ROUNDS_TO_WAIT * Math.max(this.usualMs, this.workMs))
+    return Math.max(MIN_LIMIT_MS, ROUNDS_TO_WAIT * Math.max(this.usualMs, this.workMs))
   }
 }

@@ -111,9 +111,9 @@ export class Rounds {
 
   /** Runs one communication round. */
   protected perform<T>(operation: RoundOperation, work: (round: Round) => Promise<T>): Promise<T> {
-    return this.exclusively(false, async (mayGoOn) => {
-      const result = await work(this.startRound(operation, mayGoOn))
-      mayGoOn()
+    return this.exclusively(false, async (throwIfInterrupted) => {
+      const result = await work(this.startRound(operation, throwIfInterrupted))
+      throwIfInterrupted()
       this.reception.endRound()
       return result
     })
@@ -124,7 +124,7 @@ export class Rounds {
    * the meantime; then settle once more.
    */
   settle(step: number): Promise<number> {
-    return this.exclusively(true, async (mayGoOn) => {
+    return this.exclusively(true, async (throwIfInterrupted) => {
       const { number: roster, members } = this.reception.roster
       const { rank, size, runHash: run } = this
       const at = (distance: number) => members[(rank + distance + size) % size]
@@ -134,7 +134,7 @@ export class Rounds {
         const targets = distances.map((distance) => at(-distance))
         this.outbox.send(targets, { type: 'settle', run, roster, phase, step: furthest })
         const frames = await this.wait(`settle.${phase}`, distances.map(at), isSettle)
-        mayGoOn()
+        throwIfInterrupted()
         furthest = Math.max(furthest, ...frames.map((frame) => frame.step))
       }
       this.reception.endSettling()
@@ -195,7 +195,7 @@ export class Rounds {
     this.reception.interrupt(error)
   }
 
-  private startRound(operation: RoundOperation, mayGoOn: () => void): Round {
+  private startRound(operation: RoundOperation, throwIfInterrupted: () => void): Round {
     const { rank, size, runHash: run } = this
     const { roster, round } = this.reception
     let phases = 0
@@ -205,13 +205,13 @@ export class Rounds {
       roster: roster.number,
       number: round,
       exchange: async ({ send, from, expect, whenSent }) => {
-        mayGoOn()
+        throwIfInterrupted()
         const phase = phases++
         const { members, number } = roster
         this.outbox.sendEach(members, rank, send, (arrays) => ({ type: 'round', run, roster: number, round, phase, operation, arrays }))
         if (whenSent) {
           await whenSent()
-          mayGoOn()
+          throwIfInterrupted()
         }
         const fits = (frame: Frame, peer: PeerId): frame is RoundFrame => fitsPhase(frame, members.indexOf(peer), operation, expect)
         const sources = from.map((j) => members[j])
@@ -219,14 +219,14 @@ export class Rounds {
         const isAsynchronous = operation === 'mix' && this.options.maxStaleRounds
         const frames = await this.wait(isAsynchronous ? 'newest' : `${round}.${phase}`, sources, fits)
         this.countWait(performance.now() - this.reception.decodeMs - start)
-        mayGoOn()
+        throwIfInterrupted()
         return new Map(frames.map(({ arrays }, k) => [from[k], arrays]))
       },
     }
   }
 
   /** Allows only one call at a time. Passes on a check that throws if the roster has changed or the exchange has ended since the call began. */
-  private async exclusively<T>(toSettle: boolean, work: (mayGoOn: () => void) => Promise<T>): Promise<T> {
+  private async exclusively<T>(toSettle: boolean, work: (throwIfInterrupted: () => void) => Promise<T>): Promise<T> {
     if (this.ended) throw this.ended
     if (this.current) throw new ExchangeError('busy', 'a round is under way; await it before the next call')
     const { settled, roster } = this.reception

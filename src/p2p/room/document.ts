@@ -9,7 +9,7 @@ import type { PeerId } from '../wire/types.ts'
 /** Largest number of tabs in a room by default. */
 export const MAX_TABS = 128
 /** Larger rooms are refused as nonsense. */
-const MOST_TABS = 1_024
+const MAX_PLAUSIBLE_TABS = 1_024
 /** Number of removed tabs that the host remembers. The earliest are forgotten first. */
 const MAX_DISMISSED = 256
 /** Number of replaced claims that a room remembers, for tabs that have missed a few changes of host. */
@@ -66,10 +66,10 @@ export const documentSchema = decisions
   .refine(isWhole, 'the host must be one of the tabs')
 
 /** Turns the document before `number` into this one. `gone` is applied first, because a tab may have left and joined again. */
-export const changesSchema = decisions.partial().extend({ number: count, gone: z.array(peerId).max(MOST_TABS), tabs: tabsSchema })
+export const changesSchema = decisions.partial().extend({ number: count, gone: z.array(peerId).max(MAX_PLAUSIBLE_TABS), tabs: tabsSchema })
 
 function isWhole({ tabs, host }: { tabs: object; host: PeerId }): boolean {
-  return host in tabs && Object.keys(tabs).length <= MOST_TABS
+  return host in tabs && Object.keys(tabs).length <= MAX_PLAUSIBLE_TABS
 }
 
 export type RoomTab = z.output<typeof tabSchema>

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { TabStorage } from './identity.ts'
 import type { Room } from './room.ts'
 import { expectTogether, RoomWorld, run, storageOf } from './room-world.fixture.ts'
-import { FakeNetwork } from './signalling.fixture.ts'
+import { FakeNetwork } from './signaling.fixture.ts'
 
 let world: RoomWorld
 beforeEach(() => {

@@ -5,8 +5,8 @@ import { ROOM_PROTOCOL } from './messages.ts'
 import { Room } from './room.ts'
 import { expectTogether, ids, RoomWorld, run } from './room-world.fixture.ts'
 import { roomKey } from './session.ts'
-import { FakeNetwork } from './signalling.fixture.ts'
-import { aloneSignalling, type Connection } from './signalling.ts'
+import { FakeNetwork } from './signaling.fixture.ts'
+import { aloneSignaling, type Connection } from './signaling.ts'
 
 let world: RoomWorld
 beforeEach(() => {
@@ -23,7 +23,7 @@ describe('joining', () => {
     const room = world.join()
     expect(room.getState()).toMatchObject({ phase: 'joining', hostId: null })
     await run(100)
-    expect(room.getState()).toMatchObject({ phase: 'joined', hostId: room.selfId, signalling: 'connected', errors: [], locked: false })
+    expect(room.getState()).toMatchObject({ phase: 'joined', hostId: room.selfId, signaling: 'connected', errors: [], locked: false })
     expect(room.getState().tabs).toEqual([
       { id: room.selfId, name: 'Tab 1', rank: 0, self: true, host: true, link: 'open', hidden: false, about: null },
     ])
@@ -85,7 +85,7 @@ describe('joining', () => {
         onData: () => {},
         onClose: () => {},
       })
-    const { frontDesk } = roomKey('lobby', 'secret')
+    const { rendezvous } = roomKey('lobby', 'secret')
 
     it.each([
       [ROOM_PROTOCOL - 1, 'Somebody wants to join this room with an older version of the lab: their page has to be reloaded.'],
@@ -98,7 +98,7 @@ describe('joining', () => {
         world.network
           .page()
           .register('tab-other', { onState: () => {}, onConnection: () => {} })
-          .dial(frontDesk),
+          .dial(rendezvous),
       )
       await run(3_000)
       expect(host.getState().errors).toEqual([sentence])
@@ -111,7 +111,7 @@ describe('joining', () => {
       [ROOM_PROTOCOL + 1, 'this page has an older version of the lab than the other one: reload it'],
     ])('so does the newcomer: protocol %i', async (protocol, reason) => {
       world = new RoomWorld()
-      world.network.page().register(frontDesk, { onState: () => {}, onConnection: greets(protocol) })
+      world.network.page().register(rendezvous, { onState: () => {}, onConnection: greets(protocol) })
       await run(500)
       const newcomer = world.join()
       await run(3_000)
@@ -120,13 +120,13 @@ describe('joining', () => {
     })
   })
 
-  it('joins as soon as a lost signalling server is there', async () => {
+  it('joins as soon as a lost signaling server is there', async () => {
     world = new RoomWorld()
     world.network.serverDown = true
     const room = world.join()
     await run(3_000)
-    expect(room.getState()).toMatchObject({ phase: 'joining', signalling: 'lost' })
-    expect(room.getState().errors[0]).toMatch(/signalling server is out of reach/)
+    expect(room.getState()).toMatchObject({ phase: 'joining', signaling: 'lost' })
+    expect(room.getState().errors[0]).toMatch(/signaling server is out of reach/)
     world.network.serverDown = false
     await run(10_000)
     expectTogether([room])
@@ -135,7 +135,7 @@ describe('joining', () => {
   it('leaves when its signal is aborted', async () => {
     world = new RoomWorld()
     const abort = new AbortController()
-    const room = new Room({ room: 'lobby', secret: 's', signalling: world.network.page(), signal: abort.signal })
+    const room = new Room({ room: 'lobby', secret: 's', signaling: world.network.page(), signal: abort.signal })
     await run(100)
     abort.abort()
     expect(room.getState()).toMatchObject({ phase: 'left', hostId: null })
@@ -184,8 +184,8 @@ describe('a name with other capitals', () => {
     const { register } = page
     let asks = 0
     page.register = (id, handlers) =>
-      (id.startsWith('tabswarm-asks') && ++asks <= broken ? aloneSignalling.register : register)(id, handlers)
-    const other = world.join({ room: 'Class-7', signalling: page })
+      (id.startsWith('tabswarm-asks') && ++asks <= broken ? aloneSignaling.register : register)(id, handlers)
+    const other = world.join({ room: 'Class-7', signaling: page })
     await run(4_000)
     expect([asks, other.getState().tabs.length]).toEqual([asked, tabs])
   })
@@ -195,7 +195,7 @@ describe('a name with other capitals', () => {
     const page = world.network.page()
     const { register } = page
     page.register = (id, handlers) => register(id.startsWith('tabswarm-sign') ? `none-${id}` : id, handlers)
-    const older = world.join({ room: 'Class-7', signalling: page })
+    const older = world.join({ room: 'Class-7', signaling: page })
     await run(2_000)
     const newer = world.join({ room: 'Class-7' })
     await run(2_000)

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { Links } from './links.ts'
 import { roomKey } from './session.ts'
-import { FakeNetwork } from './signalling.fixture.ts'
+import { FakeNetwork } from './signaling.fixture.ts'
 
 const { key } = roomKey('lobby', 'secret')
 
@@ -20,12 +20,12 @@ it('two pages that dial each other at once lose nothing that they send meanwhile
       ['tab-b', 'tab-a'],
     ].map(([self, peer]) => {
       const links = new Links({
-        signalling: network.page(),
+        signaling: network.page(),
         self,
         key,
         maxOpening: 8,
         maxDialing: 3,
-        onSignalling: () => {},
+        onSignaling: () => {},
         onUp: () => {},
         onDown: () => {},
         onMessage: () => {},

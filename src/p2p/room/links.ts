@@ -4,7 +4,7 @@ import type { DataKind } from '../wire/chunks.ts'
 import type { PeerId } from '../wire/types.ts'
 import type { RoomMessage } from './messages.ts'
 import { PeerSession } from './session.ts'
-import type { Connection, Registration, Signalling, SignallingState } from './signalling.ts'
+import type { Connection, Registration, Signaling, SignalingState } from './signaling.ts'
 
 /** If forty tabs of one machine dial all their partners at once, none of them succeeds in time. */
 export const MAX_DIALING = 3
@@ -16,14 +16,14 @@ const MAX_RETRY_S = 16
 const STRANGER_LIMIT_MS = 15_000
 
 export interface LinksOptions {
-  signalling: Signalling
+  signaling: Signaling
   self: PeerId
   key: Uint8Array
   /** Largest number of channels that have not proved anything yet. It must be as many as may come at once. Further ones are refused and try again. */
   maxOpening: number
   /** Number of channels that this page opens at a time. */
   maxDialing: number
-  onSignalling(state: SignallingState): void
+  onSignaling(state: SignalingState): void
   /** Called when a channel is open and the other side has proved who it is. */
   onUp(session: PeerSession): void
   /** Called when a channel is lost or could not be opened. The reason is part of a sentence. */
@@ -48,8 +48,8 @@ export class Links {
 
   constructor(private readonly options: LinksOptions) {
     this.key = options.key
-    this.registration = options.signalling.register(options.self, {
-      onState: options.onSignalling,
+    this.registration = options.signaling.register(options.self, {
+      onState: options.onSignaling,
       onConnection: (connection) => this.receive(connection),
     })
   }

@@ -88,7 +88,7 @@ export class HostClaim {
   spend(claim: string): string | null {
     if (!this.canSpend(claim)) return null
     this.spent.add(claim)
-    return this.secretOf(claim)
+    return this.canaryOf(claim)
   }
 
   canSpend(claim: string): boolean {
@@ -96,10 +96,10 @@ export class HostClaim {
   }
 
   isOwn(claim: string): boolean {
-    return this.secretOf(claim) !== null
+    return this.canaryOf(claim) !== null
   }
 
-  private secretOf(claim: string): string | null {
+  private canaryOf(claim: string): string | null {
     return this.secrets.find((secret) => hashOf(secret) === claim) ?? null
   }
 }

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Room } from './room.ts'
 import { expectTogether, ids, RoomWorld, run } from './room-world.fixture.ts'
 import { roomKey } from './session.ts'
-import { FakeNetwork } from './signalling.fixture.ts'
+import { FakeNetwork } from './signaling.fixture.ts'
 
 let world: RoomWorld
 beforeEach(() => {
@@ -140,7 +140,7 @@ describe('losing members', () => {
       network.sever(a, b)
     }
     for (const room of rooms) {
-      if (isApart(room) !== isApart(rooms[0])) part(room.selfId, roomKey('lobby', 'secret').frontDesk)
+      if (isApart(room) !== isApart(rooms[0])) part(room.selfId, roomKey('lobby', 'secret').rendezvous)
       for (const other of rooms) if (isApart(other) !== isApart(room)) part(room.selfId, other.selfId)
     }
     await run(1_000 * seconds)
@@ -153,13 +153,13 @@ describe('losing members', () => {
     )
   })
 
-  it('keeps its links when the signalling server restarts, and stays one room', async () => {
+  it('keeps its links when the signaling server restarts, and stays one room', async () => {
     await together(3)
     world.network.serverDown = true
     world.network.restart()
     await run(30_000)
     expect(world.losses.flat()).toEqual([])
-    expect(world.rooms[1].getState()).toMatchObject({ signalling: 'lost', phase: 'joined' })
+    expect(world.rooms[1].getState()).toMatchObject({ signaling: 'lost', phase: 'joined' })
     expect(world.rooms[1].links()).toHaveLength(1)
     world.network.serverDown = false
     await run(10_000)
@@ -249,8 +249,8 @@ describe('losing members', () => {
 
   it('says that a room cannot be joined whose host is out of reach', async () => {
     await together(2)
-    const room = new Room({ room: 'lobby', secret: 'secret', signalling: world.network.page() })
-    world.network.cut(room.selfId, roomKey('lobby', 'secret').frontDesk)
+    const room = new Room({ room: 'lobby', secret: 'secret', signaling: world.network.page() })
+    world.network.cut(room.selfId, roomKey('lobby', 'secret').rendezvous)
     await run(5_000)
     expect(room.getState()).toMatchObject({
       phase: 'joining',

@@ -3,7 +3,7 @@ import { expectTogether, RoomWorld, run } from './room-world.fixture.ts'
 
 const TABS = 100
 /** Four messages prove a new channel to a host. The others are a tab's message to its host, and the host's answer. */
-const MOST_MESSAGES = 10
+const MAX_MESSAGES = 10
 
 const world = new RoomWorld()
 beforeEach(() => {
@@ -14,7 +14,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-it(`${TABS} tabs agree when all come at once, a tenth leaves at once, and their host is lost, for ${MOST_MESSAGES} messages each at most`, async () => {
+it(`${TABS} tabs agree when all come at once, a tenth leaves at once, and their host is lost, for ${MAX_MESSAGES} messages each at most`, async () => {
   const { rooms, network } = world
   const agree = async (left: typeof rooms, withinMs: number) => {
     const before = network.messagesSent
@@ -22,7 +22,7 @@ it(`${TABS} tabs agree when all come at once, a tenth leaves at once, and their 
     const hosts = left.filter(({ isHost }) => isHost)
     expect(hosts).toHaveLength(1)
     expectTogether(left, hosts[0])
-    expect((network.messagesSent - before) / left.length).toBeLessThan(MOST_MESSAGES)
+    expect((network.messagesSent - before) / left.length).toBeLessThan(MAX_MESSAGES)
     return hosts[0]
   }
 

@@ -2,14 +2,14 @@
 
 import type { PeerId } from '../wire/types.ts'
 import { founded, isNewer, type RoomDocument, type RoomTab, withChanges, withHost, withoutTab, withTab } from './document.ts'
-import { FrontDesk } from './front-desk.ts'
 import { DISMISSED, Host } from './host.ts'
+import { LeaderElection } from './leader-election.ts'
 import type { Links } from './links.ts'
 import { type HostClaim, KeptDecisions } from './lock.ts'
 import type { RoomMessage } from './messages.ts'
+import { Rendezvous } from './rendezvous.ts'
 import type { PeerSession } from './session.ts'
-import type { Signalling } from './signalling.ts'
-import { Succession } from './succession.ts'
+import type { Signaling } from './signaling.ts'
 
 export interface MembershipOptions {
   self: PeerId
@@ -18,9 +18,9 @@ export interface MembershipOptions {
   /** The name that this tab had in the room before its page was lost; otherwise empty. */
   called: string
   tab: RoomTab
-  signalling: Signalling
+  signaling: Signaling
   /** The well-known id under which the room is found. */
-  frontDesk: PeerId
+  rendezvous: PeerId
   links: Links
   claim: HostClaim
   maxTabs: number
@@ -41,8 +41,8 @@ export class Membership {
   readonly kept = new KeptDecisions()
   /** True if this page has ever been host. Tabs then send to it until they have heard of the next one. */
   private hasHosted = false
-  private desk: FrontDesk
-  private readonly succession: Succession
+  private desk: Rendezvous
+  private readonly election: LeaderElection
   /** Set until a host has received it. */
   private former: string | null
   /** What this page says about itself. If the name is empty, the host chooses one. */
@@ -54,19 +54,19 @@ export class Membership {
   private joinedThrough: PeerSession | undefined
 
   constructor(private readonly options: MembershipOptions) {
-    const { self, former, tab, frontDesk, links } = options
+    const { self, former, tab, rendezvous, links } = options
     this.former = former
     this.tab = tab
     this.documentCopy = alone(self, tab)
-    this.succession = new Succession(self, links)
-    this.desk = this.deskAt(frontDesk)
+    this.election = new LeaderElection(self, links)
+    this.desk = this.deskAt(rendezvous)
     this.desk.seek()
   }
 
-  private deskAt(id: PeerId): FrontDesk {
-    const { signalling, links } = this.options
-    const desk: FrontDesk = new FrontDesk({
-      signalling,
+  private deskAt(id: PeerId): Rendezvous {
+    const { signaling, links } = this.options
+    const desk: Rendezvous = new Rendezvous({
+      signaling,
       id,
       links,
       wanted: () => desk === this.desk && (this.phase === 'joining' || this.host !== null),
@@ -78,7 +78,7 @@ export class Membership {
   }
 
   /** Leaves this room and looks for another one. */
-  moveToDesk(id: PeerId): void {
+  moveToRendezvous(id: PeerId): void {
     this.leaveHost('joining')
     this.desk = this.deskAt(id)
     this.desk.seek()
@@ -106,21 +106,21 @@ export class Membership {
   get hosts(): PeerId[] {
     if (this.phase !== 'joined' || this.host) return []
     const { host } = this.documentCopy
-    return this.succession.hostIsLost ? [host, this.succession.heir(this.documentCopy)] : [host]
+    return this.election.hostIsLost ? [host, this.election.heir(this.documentCopy)] : [host]
   }
 
   /** Must be called every second. */
   tick(): void {
-    const { links, signalling, errors, onChange } = this.options
+    const { links, signaling, errors, onChange } = this.options
     this.desk.tick()
     this.kept.tick((id) => links.has(id))
-    for (const id of this.succession.tick()) links.ban(id, 'it has tried to speak for the host')
+    for (const id of this.election.tick()) links.ban(id, 'it has tried to speak for the host')
     if (this.phase !== 'joined') return
     links.closeStrangers((id) => this.document.tabs[id] !== undefined)
-    if (!signalling.isWorn && errors.delete('worn')) onChange()
+    if (!signaling.isWorn && errors.delete('worn')) onChange()
     if (!this.host) return this.followHost()
     this.host.tick()
-    if (!signalling.isWorn) return
+    if (!signaling.isWorn) return
     errors.set('worn', 'This tab has nearly as many connections in memory as browsers allow: reload it when it suits you.')
     const next = Object.keys(this.document.tabs).find((id) => links.has(id))
     if (next) this.host.handOver(next)
@@ -157,7 +157,7 @@ export class Membership {
   private joinThrough(session: PeerSession | undefined): void {
     this.joinedThrough = session
     if (!session) return
-    this.succession.excused.add(session.peer)
+    this.election.excused.add(session.peer)
     const { term, claim, locked } = this.document
     session.send({
       type: 'join',
@@ -191,7 +191,7 @@ export class Membership {
   private leaveHost(phase: 'joining' | 'left'): void {
     const { self } = this.options
     this.become(phase, alone(self, this.tab))
-    this.succession.onHost(null, self)
+    this.election.onHost(null, self)
     this.desk.release()
     this.desk.settle()
   }
@@ -220,7 +220,7 @@ export class Membership {
     errors.delete('desk')
     errors.delete('removed')
     this.desk.settle()
-    this.succession.onHost(before, document.host)
+    this.election.onHost(before, document.host)
     this.former = null
     if (document.host === self) return this.beHost(document)
     this.become('joined', document)
@@ -235,8 +235,8 @@ export class Membership {
     const { self, links, claim, maxTabs, onChange, onLoss } = this.options
     // What this page has said last may not have reached the former host.
     const document = withTab(found, self, this.tab)
-    const { reports, unreachable } = this.succession
-    this.succession.onHost(null, self)
+    const { reports, unreachable } = this.election
+    this.election.onHost(null, self)
     const host = new Host(document, new Map([...reports, [self, this.report]]), unreachable, {
       self,
       links,
@@ -255,7 +255,7 @@ export class Membership {
   }
 
   private followHost(): void {
-    const step = this.succession.next(this.documentCopy)
+    const step = this.election.next(this.documentCopy)
     if (step === 'take over') this.takeOver()
     else if (step === 'come anew') this.comeAnew('The host cannot be reached. Joining again.')
     else if (typeof step === 'object') this.joinThrough(this.options.links.get(step.follow))
@@ -263,8 +263,8 @@ export class Membership {
 
   private takeOver(): void {
     const { host, tabs } = this.documentCopy
-    const reason = `${tabs[host].name} is gone: ${this.succession.hostHasLeft ? 'it left the room' : 'its connection is lost'}.`
-    this.succession.onHost(host, this.options.self)
+    const reason = `${tabs[host].name} is gone: ${this.election.hostHasLeft ? 'it left the room' : 'its connection is lost'}.`
+    this.election.onHost(host, this.options.self)
     this.options.onLoss(host, reason)
     this.beHost(withoutTab(withHost(this.documentCopy, this.options.self), host))
   }
@@ -273,20 +273,20 @@ export class Membership {
 
   onUp(session: PeerSession): void {
     const { peer } = session
-    this.succession.onUp(peer)
+    this.election.onUp(peer)
     this.desk.onUp(session)
     if (this.phase !== 'joined' || this.host) return
     if (peer === this.documentCopy.host) {
-      this.succession.onHost(peer, peer)
+      this.election.onHost(peer, peer)
       this.joinThrough(session)
-    } else if (this.succession.hostIsLost) this.followHost()
+    } else if (this.election.hostIsLost) this.followHost()
   }
 
   onDown(session: PeerSession, reason: string): void {
     const { peer } = session
     this.desk.onDown(session, reason)
     if (this.phase !== 'joined' || !this.document.tabs[peer] || this.options.links.has(peer)) return
-    this.succession.onDown(peer)
+    this.election.onDown(peer)
     this.host?.onAway(peer)
   }
 
@@ -301,14 +301,14 @@ export class Membership {
       if (!this.host?.document.tabs[peer]) return
       if (message.type === 'tab') this.host.update(peer, message.tab, message.report)
       else this.options.onMessage(peer, message.body)
-    } else this.succession.suspect(peer)
+    } else this.election.suspect(peer)
   }
 
   /** Returns whether this page obeys messages from this channel. If its host is lost, it obeys the tab that it has asked instead. */
   private isHost(session: PeerSession): boolean {
     if (session === this.desk.asked) return true
     if (this.phase !== 'joined' || this.host) return false
-    return session.peer === this.documentCopy.host || (this.succession.hostIsLost && session === this.joinedThrough)
+    return session.peer === this.documentCopy.host || (this.election.hostIsLost && session === this.joinedThrough)
   }
 
   private obey(session: PeerSession, message: RoomMessage): void {
@@ -350,7 +350,7 @@ export class Membership {
       return asked?.isOpen && isNewcomer ? session.send({ type: 'moved', to: asked.peer }) : undefined
     }
     if (!tabs[session.peer]) return session.send({ type: 'moved', to: host })
-    this.succession.addFollower(session.peer, message.report)
+    this.election.addFollower(session.peer, message.report)
     // The tab has missed a change of host.
     if (message.term < term) session.send({ type: 'document', document: this.document })
   }
@@ -374,12 +374,12 @@ export class Membership {
     if (this.phase !== 'joined' || !tab) return
     if (this.host) this.host.remove(peer, `${tab.name} is gone: it left the room.`)
     else if (peer === this.documentCopy.host) {
-      // Its id is free on the signalling server now, and anybody could take it.
+      // Its id is free on the signaling server now, and anybody could take it.
       this.options.links.shut(peer)
-      this.succession.onGoodbye()
+      this.election.onGoodbye()
       this.followHost()
       this.options.onChange()
-    } else this.succession.onDown(peer)
+    } else this.election.onDown(peer)
   }
 }
 

@@ -91,12 +91,12 @@ export function isNewTo({ options }: { options: readonly { shape: { type: z.ZodL
  * Divides a list into parts that fit into a message each, with room for what is around them. By default, messages are as large as they may be without
  * holding up others for long.
  */
-export function inParts<T>(items: readonly T[], { mostItems, mostBytes = MAX_MESSAGE_TEXT_BYTES / 4 }: PartLimits): T[][] {
+export function inParts<T>(items: readonly T[], { maxItems, maxBytes = MAX_MESSAGE_TEXT_BYTES / 4 }: PartLimits): T[][] {
   const parts: T[][] = []
   let bytes = 0
   for (const item of items) {
     const more = new TextEncoder().encode(JSON.stringify(item)).length + 1
-    if (parts.length === 0 || parts[parts.length - 1].length === mostItems || bytes + more > mostBytes) {
+    if (parts.length === 0 || parts[parts.length - 1].length === maxItems || bytes + more > maxBytes) {
       parts.push([])
       bytes = 0
     }
@@ -107,9 +107,9 @@ export function inParts<T>(items: readonly T[], { mostItems, mostBytes = MAX_MES
 }
 
 interface PartLimits {
-  mostItems: number
+  maxItems: number
   /** size of the items' JSON. A single item may be larger. */
-  mostBytes?: number
+  maxBytes?: number
 }
 
 /** Returns the protocol of a hello of any version; null for anything else. */

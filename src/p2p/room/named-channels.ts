@@ -37,11 +37,11 @@ export interface Channel<Value> {
 }
 
 /** As JSON. With what is around it, this fits into a message. */
-export const MOST_CHANNEL_BYTES = 480_000
+export const MAX_CHANNEL_BYTES = 480_000
 /** For all channels of a tab together. */
 const BYTES = { perSecond: 250_000, atOnce: 2_000_000 }
 /** The least that a value counts, because each is work for every tab. */
-const LEAST_BYTES = 2_500
+const MIN_BYTES = 2_500
 /** Values are gathered for this long, so that the host does not flood the others when many tabs send. */
 const GATHER_MS = 60
 
@@ -50,7 +50,7 @@ const item = z.object({ name: z.string().regex(NAME), value: z.unknown(), from: 
 const message = z.object({ type: z.literal('channels'), items: z.array(item).max(1_000) })
 type Item = z.output<typeof item>
 
-const bytesOf = (value: unknown) => Math.max(LEAST_BYTES, new TextEncoder().encode(JSON.stringify(value)).length)
+const bytesOf = (value: unknown) => Math.max(MIN_BYTES, new TextEncoder().encode(JSON.stringify(value)).length)
 
 export class NamedChannels {
   private readonly listeners = new Set<(item: Item) => void>()
@@ -74,12 +74,12 @@ export class NamedChannels {
     return {
       send: (value, to) => {
         const bytes = bytesOf(value)
-        if (bytes > MOST_CHANNEL_BYTES) throw new RangeError(`value: got ${bytes} bytes of JSON; allowed: ${MOST_CHANNEL_BYTES}`)
+        if (bytes > MAX_CHANNEL_BYTES) throw new RangeError(`value: got ${bytes} bytes of JSON; allowed: ${MAX_CHANNEL_BYTES}`)
         if (to !== undefined && !peerId.safeParse(to).success)
           throw new RangeError(`to: got ${JSON.stringify(to)?.slice(0, 60)}; allowed: the id of a tab`)
         if (!this.own.take(bytes))
           throw new RangeError(
-            `${name}: a tab may send ${BYTES.perSecond} bytes a second, and ${BYTES.perSecond / LEAST_BYTES} values; wait a moment`,
+            `${name}: a tab may send ${BYTES.perSecond} bytes a second, and ${BYTES.perSecond / MIN_BYTES} values; wait a moment`,
           )
         // A copy, because the caller may change the value before it is sent.
         this.pass({ name, value: JSON.parse(JSON.stringify(value ?? null)), from: this.room.selfId, to })
@@ -113,7 +113,7 @@ export class NamedChannels {
     // A tab that was host a moment ago may still pass on what others have sent.
     for (const item of data.items.filter(({ from }) => from === sender)) {
       const bytes = bytesOf(item.value)
-      if (bytes > MOST_CHANNEL_BYTES || !ration.take(bytes)) return room.accuse(sender, 'it sent too much through a channel')
+      if (bytes > MAX_CHANNEL_BYTES || !ration.take(bytes)) return room.accuse(sender, 'it sent too much through a channel')
       const guard = this.guards.get(item.name)
       if (guard) guard(item)
       else this.accept(item)
@@ -150,7 +150,7 @@ export class NamedChannels {
     this.waiting = []
     const { hostId, tabs } = room.getState()
     const send = (to: PeerId, all: Item[]) => {
-      for (const items of inParts(all, { mostItems: 1_000 })) room.send(to, { type: 'channels', items } satisfies z.input<typeof message>)
+      for (const items of inParts(all, { maxItems: 1_000 })) room.send(to, { type: 'channels', items } satisfies z.input<typeof message>)
     }
     if (room.isHost)
       for (const { id } of tabs)

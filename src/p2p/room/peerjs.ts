@@ -11,10 +11,10 @@ import type {
   Measurement,
   Registration,
   RegistrationHandlers,
-  Signalling,
-  SignallingServer,
-  SignallingState,
-} from './signalling.ts'
+  Signaling,
+  SignalingServer,
+  SignalingState,
+} from './signaling.ts'
 import { UncollectedConnections } from './uncollected.ts'
 
 const HEARTBEAT_EVERY_S = 15
@@ -35,10 +35,10 @@ const DEAF_S = 10
 const NO_LIFE_MS = 8_000
 
 /**
- * Signalling and channels through PeerJS, which is loaded with the first registration.
+ * Signaling and channels through PeerJS, which is loaded with the first registration.
  * @param iceServers read again for each connection, because passwords of relays expire
  */
-export function peerjsSignalling(server: SignallingServer, iceServers: RTCIceServer[]): Signalling {
+export function peerjsSignaling(server: SignalingServer, iceServers: RTCIceServer[]): Signaling {
   const options: PeerOptions = { ...server, config: { iceServers }, debug: 0 }
   const uncollected = new UncollectedConnections()
   return {
@@ -58,7 +58,7 @@ async function loadPeer(): Promise<typeof Peer> {
 class PeerRegistration implements Registration {
   private peer: Peer | null = null
   private closed = false
-  private state: SignallingState | null = null
+  private state: SignalingState | null = null
   private retries = 0
   private seconds = 0
   /** Seconds since the last message from the server, or since a socket to it was opened. */
@@ -170,7 +170,7 @@ class PeerRegistration implements Registration {
     this.peer.reconnect()
   }
 
-  private tell(state: SignallingState): void {
+  private tell(state: SignalingState): void {
     // PeerJS also reports `disconnected` for an id that is taken.
     if (this.closed || state === this.state || (this.state === 'taken' && state === 'lost')) return
     this.state = state

@@ -2,18 +2,18 @@ import type { PeerId } from '../wire/types.ts'
 
 /** Why there is no channel to a tab, sorted by what can be done about it. Each reason is part of a sentence for users. */
 export const reasons = {
-  /** Both have found each other through the signalling server, but no packet gets from one to the other. */
+  /** Both have found each other through the signaling server, but no packet gets from one to the other. */
   noWay: 'no direct connection could be made',
-  noServer: 'the signalling server is out of reach',
-  unknown: 'the signalling server does not know it',
+  noServer: 'the signaling server is out of reach',
+  unknown: 'the signaling server does not know it',
   noAnswer: 'it did not answer in time',
   olderThere: 'the other page has an older version of the lab: reload it there',
   olderHere: 'this page has an older version of the lab than the other one: reload it',
   otherSecret: 'it does not know the secret of this room',
 } as const
 
-export const SIGNALLING_LOST =
-  'The signalling server is out of reach. Open links stay, but nobody new can join until it is back; trying again.'
+export const SIGNALING_LOST =
+  'The signaling server is out of reach. Open links stay, but nobody new can join until it is back; trying again.'
 
 /** Why somebody cannot join, for reasons that a person in this room can do something about. */
 export const STRANGERS: Partial<Record<string, string>> = {

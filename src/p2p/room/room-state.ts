@@ -35,8 +35,8 @@ export interface RoomState {
   standsIn: boolean
   /** Decisions of the host for the layers above. */
   plan: unknown
-  /** Without the signalling server, nobody new can join. Open links stay. */
-  signalling: 'connecting' | 'connected' | 'lost'
+  /** Without the signaling server, nobody new can join. Open links stay. */
+  signaling: 'connecting' | 'connected' | 'lost'
   /** Whole sentences for the user. They disappear when they are no longer true. */
   errors: string[]
 }

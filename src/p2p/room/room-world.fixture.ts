@@ -6,8 +6,8 @@ import type { RoomMessage } from './messages.ts'
 import { Room, type RoomOptions } from './room.ts'
 import type { RoomState } from './room-state.ts'
 import { PeerSession, roomKey } from './session.ts'
-import { FakeNetwork, type FakePage } from './signalling.fixture.ts'
-import type { Registration } from './signalling.ts'
+import { FakeNetwork, type FakePage } from './signaling.fixture.ts'
+import type { Registration } from './signaling.ts'
 
 /** Pages in a room, each with the tick of its worker. */
 export class RoomWorld {
@@ -25,7 +25,7 @@ export class RoomWorld {
 
   join(options: Partial<RoomOptions> = {}): Room {
     const page = this.network.page()
-    const room = new Room({ room: 'lobby', secret: this.secret, signalling: page, ...options })
+    const room = new Room({ room: 'lobby', secret: this.secret, signaling: page, ...options })
     const [losses, offenses]: string[][] = [[], []]
     room.onLoss((_, reason) => losses.push(reason))
     room.onOffense((sentence) => offenses.push(sentence))

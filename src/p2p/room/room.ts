@@ -28,14 +28,14 @@ import { HostClaim, type KeepPlan } from './lock.ts'
 import { Membership } from './membership.ts'
 import { encodeMessage } from './messages.ts'
 import { type Admit, type Channel, NamedChannels, type Schema } from './named-channels.ts'
-import { Failures, reasons, SIGNALLING_LOST, STRANGERS, type Unreached } from './reach.ts'
+import { Failures, reasons, SIGNALING_LOST, STRANGERS, type Unreached } from './reach.ts'
 import type { RoomState } from './room-state.ts'
 import { type PeerSession, type RoomKey, roomKey } from './session.ts'
-import type { Measurement, Signalling, SignallingState } from './signalling.ts'
+import type { Measurement, Signaling, SignalingState } from './signaling.ts'
 import { Signpost } from './signpost.ts'
 
 /** While the page is busy, ticks wait and then come all at once. They count as one, so that a page that was asleep blames nobody. */
-const SHORTEST_TICK_MS = 500
+const MIN_TICK_MS = 500
 
 export interface RoomOptions {
   room: string
@@ -43,7 +43,7 @@ export interface RoomOptions {
   secret: string
   /** Name shown to the others. If it is empty, the tab is called "Tab n". */
   name?: string
-  signalling: Signalling
+  signaling: Signaling
   /** Storage that survives this tab's page. With it, the next page proves who it was and becomes host again if it was host. */
   storage?: TabStorage
   /** Leaves the room when aborted. */
@@ -79,16 +79,16 @@ export class Room {
   private partners: readonly PeerId[] = []
   /** True if channels to all tabs are wanted, not only to the partners. */
   private reachesOut = false
-  private frontDesk: PeerId
+  private rendezvous: PeerId
   private readonly signpost: Signpost
   private readonly failures = new Failures()
-  private signalling: RoomState['signalling'] = 'connecting'
+  private signaling: RoomState['signaling'] = 'connecting'
   private readonly errors = new Map<string, string>()
   private tickedAtMs = Number.NEGATIVE_INFINITY
   /** Null if nobody has asked for a snapshot since the last change. */
   private state: RoomState | null = null
   /** Storage for the name that this tab was given, so that it keeps the name after a reload. */
-  private readonly nameShelf: { storage: TabStorage | undefined; key: string }
+  private readonly nameStore: { storage: TabStorage | undefined; key: string }
   private readonly listeners = {
     state: new Set<(state: RoomState) => void>(),
     frame: new Set<DataListener>(),
@@ -102,19 +102,19 @@ export class Room {
 
   private readonly named = new NamedChannels(this)
 
-  constructor({ room, secret, name = '', signalling, storage, signal, maxTabs = MAX_TABS, maxDialing = MAX_DIALING }: RoomOptions) {
+  constructor({ room, secret, name = '', signaling, storage, signal, maxTabs = MAX_TABS, maxDialing = MAX_DIALING }: RoomOptions) {
     const { id, former } = newIdentity(storage)
     this.selfId = id
-    const { key, frontDesk } = roomKey(room, secret)
-    this.frontDesk = frontDesk
-    this.nameShelf = { storage, key: `tabswarm-called ${frontDesk}` }
+    const { key, rendezvous } = roomKey(room, secret)
+    this.rendezvous = rendezvous
+    this.nameStore = { storage, key: `tabswarm-called ${rendezvous}` }
     this.channels = new Links({
-      signalling,
+      signaling,
       self: this.selfId,
       key,
       maxOpening: maxTabs,
       maxDialing,
-      onSignalling: (state) => this.onSignalling(state),
+      onSignaling: (state) => this.onSignaling(state),
       onUp: (session) => {
         this.errors.delete(session.peer)
         this.failures.delete(session.peer)
@@ -131,12 +131,12 @@ export class Room {
     this.membership = new Membership({
       self: this.selfId,
       former,
-      called: tidy(storage?.getItem(this.nameShelf.key) ?? ''),
+      called: tidy(storage?.getItem(this.nameStore.key) ?? ''),
       tab: { name: tidy(name), hidden: false, about: null },
-      signalling,
-      frontDesk,
+      signaling,
+      rendezvous,
       links: this.channels,
-      claim: new HostClaim(frontDesk, storage),
+      claim: new HostClaim(rendezvous, storage),
       maxTabs,
       errors: this.errors,
       onChange: () => {
@@ -147,7 +147,7 @@ export class Room {
       onMessage: (from, body) => this.listeners.message.forEach((listener) => listener(from, body)),
     })
     this.signpost = new Signpost({
-      signalling,
+      signaling,
       room,
       secret,
       // The host may be of a release that has no signposts.
@@ -207,7 +207,7 @@ export class Room {
   /** Must be called every second from a worker's timer, because a page's own timers are throttled when it is hidden. */
   tick(): void {
     const nowMs = performance.now()
-    if (this.membership.phase === 'left' || nowMs - this.tickedAtMs < SHORTEST_TICK_MS) return
+    if (this.membership.phase === 'left' || nowMs - this.tickedAtMs < MIN_TICK_MS) return
     this.tickedAtMs = nowMs
     this.channels.tick()
     this.membership.tick()
@@ -223,10 +223,10 @@ export class Room {
   }
 
   /** Joins the tabs that write this room's name in another way. */
-  private moveTo({ key, frontDesk }: RoomKey): void {
-    this.frontDesk = frontDesk
+  private moveTo({ key, rendezvous }: RoomKey): void {
+    this.rendezvous = rendezvous
     this.channels.moveTo(key)
-    this.membership.moveToDesk(frontDesk)
+    this.membership.moveToRendezvous(rendezvous)
   }
 
   // --- the partners in a run ---
@@ -289,7 +289,7 @@ export class Room {
       if (this.document.tabs[peer]) return this.channels.has(peer) ? [] : [{ peer, reason }]
       // A single failure may come from a page that was closed while it was joining.
       const isShut = reason === reasons.noWay ? times > 1 : reason in STRANGERS
-      return peer !== this.frontDesk && isShut ? [{ peer, reason }] : []
+      return peer !== this.rendezvous && isShut ? [{ peer, reason }] : []
     })
   }
 
@@ -384,10 +384,10 @@ export class Room {
     if (tab) this.membership.host?.remove(peer, `${name} is gone: ${what}.`, true)
   }
 
-  private onSignalling(state: SignallingState): void {
-    this.signalling = state === 'connected' ? 'connected' : 'lost'
-    if (state === 'connected') this.errors.delete('signalling')
-    else this.errors.set('signalling', SIGNALLING_LOST)
+  private onSignaling(state: SignalingState): void {
+    this.signaling = state === 'connected' ? 'connected' : 'lost'
+    if (state === 'connected') this.errors.delete('signaling')
+    else this.errors.set('signaling', SIGNALING_LOST)
     this.changed()
   }
 
@@ -405,7 +405,7 @@ export class Room {
   }
 
   private keepName(): void {
-    const { storage, key } = this.nameShelf
+    const { storage, key } = this.nameStore
     const { phase, document } = this.membership
     const { name } = document.tabs[this.selfId]
     if (phase === 'joined' && storage && storage.getItem(key) !== name) storage.setItem(key, name)
@@ -434,7 +434,7 @@ export class Room {
       locked,
       standsIn: this.membership.host?.standsIn ?? false,
       plan,
-      signalling: this.signalling,
+      signaling: this.signaling,
       errors: [...this.errors.values()],
     }
   }

@@ -3,8 +3,8 @@ import { Link, type LinkChannel } from '../wire/link.ts'
 import { decodeMessage, encodeMessage, ROOM_PROTOCOL, type RoomMessage } from './messages.ts'
 import { reasons } from './reach.ts'
 import { PeerSession, proofOf, roomKey } from './session.ts'
-import { FakeNetwork } from './signalling.fixture.ts'
-import type { Certificates, Connection } from './signalling.ts'
+import { FakeNetwork } from './signaling.fixture.ts'
+import type { Certificates, Connection } from './signaling.ts'
 
 const run = (ms: number) => vi.advanceTimersByTimeAsync(ms)
 const json = (value: unknown) => new TextEncoder().encode(JSON.stringify(value)).buffer as ArrayBuffer
@@ -97,7 +97,7 @@ describe('a session', () => {
     const a = await listener({ own: 'SHA-256 AA', theirs: 'SHA-256 CC' })
     a.prove()
     await run(50)
-    expect(a.log).toEqual(['end somebody sits between the two tabs, where the signalling server could read along: use another server'])
+    expect(a.log).toEqual(['end somebody sits between the two tabs, where the signaling server could read along: use another server'])
   })
 
   it('refuses a proof of somebody else', async () => {
@@ -242,9 +242,9 @@ describe('a session', () => {
 
 describe('a room key', () => {
   it('depends on name and secret, unambiguously', () => {
-    const desks = [roomKey('a', 'b'), roomKey('ab', ''), roomKey('', 'ab'), roomKey('a', 'c')].map((each) => each.frontDesk)
+    const desks = [roomKey('a', 'b'), roomKey('ab', ''), roomKey('', 'ab'), roomKey('a', 'c')].map((each) => each.rendezvous)
     expect(new Set(desks).size).toBe(4)
-    expect(roomKey('a', 'b').frontDesk).toBe(desks[0])
+    expect(roomKey('a', 'b').rendezvous).toBe(desks[0])
     expect(desks[0]).toMatch(/^tabswarm-desk-[0-9a-f]{32}$/)
   })
 })

@@ -13,7 +13,7 @@ import type { PeerId } from '../wire/types.ts'
 import { decodeMessage, encodeMessage, isOfNewKind, MAX_HELLO_BYTES, protocolOf, ROOM_PROTOCOL, type RoomMessage } from './messages.ts'
 import { Ration } from './ration.ts'
 import { reasons } from './reach.ts'
-import type { Certificates, Connection, Measurement } from './signalling.ts'
+import type { Certificates, Connection, Measurement } from './signaling.ts'
 
 /** Time from dialing to a verified proof. A busy machine needs this long. */
 const OPENING_TIMEOUT_MS = 60_000
@@ -46,7 +46,7 @@ export interface SessionOptions {
 }
 
 export class PeerSession {
-  /** Until it is proved, this is what the signalling server says. */
+  /** Until it is proved, this is what the signaling server says. */
   peer: PeerId
   readonly outgoing: boolean
   openedAtMs = Number.POSITIVE_INFINITY
@@ -110,7 +110,7 @@ export class PeerSession {
     this.link?.expire()
   }
 
-  /** True if the other side has learned of this channel through the signalling server, and accepts it. */
+  /** True if the other side has learned of this channel through the signaling server, and accepts it. */
   get isAnswered(): boolean {
     return this.connection.isAnswered
   }
@@ -194,7 +194,7 @@ export class PeerSession {
       const expectedProofs = this.proofs(statement, ({ own, theirs }) => [theirs, own])
       if (this.peer === self || message.mac !== expectedProofs.mac) return this.end(reasons.otherSecret)
       if (message.bound !== expectedProofs.bound)
-        return this.end('somebody sits between the two tabs, where the signalling server could read along: use another server')
+        return this.end('somebody sits between the two tabs, where the signaling server could read along: use another server')
       clearTimeout(this.deadline)
       this.state = 'open'
       this.openedAtMs = performance.now()
@@ -221,17 +221,17 @@ export class PeerSession {
 
 // WebCrypto is not used because it is asynchronous, and missing on plain http, with which a lab on a local network may be opened.
 
-/** Derived from a room's name and secret. The signalling server sees only `frontDesk`. */
+/** Derived from a room's name and secret. The signaling server sees only `rendezvous`. */
 export interface RoomKey {
   /** The well-known id under which the room's host is found. */
-  frontDesk: PeerId
+  rendezvous: PeerId
   /** Proves membership and never leaves the page. */
   key: Uint8Array
 }
 
 export function roomKey(room: string, secret: string): RoomKey {
   const digest = (purpose: string) => sha256(utf8ToBytes(JSON.stringify(['tabswarm', purpose, room, secret])))
-  return { frontDesk: `tabswarm-desk-${bytesToHex(digest('front desk')).slice(0, 32)}`, key: digest('key') }
+  return { rendezvous: `tabswarm-desk-${bytesToHex(digest('front desk')).slice(0, 32)}`, key: digest('key') }
 }
 
 /** A room's name without its letter case. */

@@ -1,16 +1,16 @@
 import { utf8ToBytes } from '@noble/hashes/utils.js'
 import { foldedRoom, randomHex, signpostOf } from './session.ts'
-import type { Connection, Registration, Signalling } from './signalling.ts'
+import type { Connection, Registration, Signaling } from './signaling.ts'
 
 /** A tab that could not take the signpost tries again after this time, because its holder may be gone. */
 const RETRY_S = 30
 /** Time for an answer to arrive before its channel is closed. */
 const ANSWER_MS = 5_000
 /** A connection can break while it opens. Without an answer, the tab would stay alone in a room of its own. */
-const MOST_ASKS = 12
+const MAX_ASKS = 12
 
 export interface SignpostOptions {
-  signalling: Signalling
+  signaling: Signaling
   room: string
   secret: string
   /** Whether this tab should hold the signpost if it is free. */
@@ -62,9 +62,9 @@ export class Signpost {
   }
 
   private claim(): void {
-    const { signalling, secret, isAlone } = this.options
+    const { signaling, secret, isAlone } = this.options
     const id = signpostOf(this.room, secret)
-    this.registration = signalling.register(id, {
+    this.registration = signaling.register(id, {
       onState: (state) => {
         if (state === 'connected') this.mayMove = false
         if (state !== 'taken') return
@@ -87,8 +87,8 @@ export class Signpost {
   }
 
   private ask(id: string, times = 1): void {
-    const { signalling, isAlone, onSpelling } = this.options
-    const own = signalling.register(`tabswarm-asks-${randomHex(16)}`, { onState: () => {}, onConnection: (other) => other.close() })
+    const { signaling, isAlone, onSpelling } = this.options
+    const own = signaling.register(`tabswarm-asks-${randomHex(16)}`, { onState: () => {}, onConnection: (other) => other.close() })
     const connection = own.dial(id)
     const end = () => {
       clearTimeout(deadline)
@@ -108,7 +108,7 @@ export class Signpost {
       },
       onClose: () => {
         end()
-        if (times < MOST_ASKS && this.isWanted && isAlone()) this.ask(id, times + 1)
+        if (times < MAX_ASKS && this.isWanted && isAlone()) this.ask(id, times + 1)
       },
     })
   }

@@ -6,7 +6,7 @@ import type { TabStorage } from './identity.ts'
 import type { Membership } from './membership.ts'
 import type { Room } from './room.ts'
 import { expectTogether, RoomWorld, run, storageOf } from './room-world.fixture.ts'
-import { slowNetwork } from './signalling.fixture.ts'
+import { slowNetwork } from './signaling.fixture.ts'
 
 let world: RoomWorld
 let storage: TabStorage

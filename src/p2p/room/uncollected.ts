@@ -2,7 +2,7 @@
  * Chromium refuses a page's 501st connection (`kMaxPeerConnections` in rtc_peer_connection.cc). It counts closed ones until they are collected as
  * garbage, and those of other tabs in the same process.
  */
-const MOST = 400
+const MAX_UNCOLLECTED = 400
 /** A page that creates little garbage may keep closed connections for hours. */
 const COLLECT_EVERY = 100
 /** Nobody writes to this buffer, so it takes no real memory, but it counts as garbage. Two buffers of 64 MiB made Chromium 156 collect. */
@@ -22,7 +22,7 @@ export class UncollectedConnections {
 
   /** True if the browser will soon refuse more connections. */
   get areTooMany(): boolean {
-    return this.count >= MOST
+    return this.count >= MAX_UNCOLLECTED
   }
 }
 

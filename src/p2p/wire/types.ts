@@ -1,4 +1,4 @@
-/** A peer's id on the signalling server, which stays the same while its page lives. */
+/** A peer's id on the signaling server, which stays the same while its page lives. */
 export type PeerId = string
 
 /** A numbered list of members in rank order, on which they agree. Each join or loss creates the next one. */

@@ -12,7 +12,7 @@ export const headerTexts = {
   roomPhase: {
     connecting: 'connecting',
     open: 'open',
-    offline: 'signalling lost',
+    offline: 'signaling lost',
     failed: 'not connected',
     removed: 'removed by the host',
   } satisfies Record<RoomPhase, string>,

@@ -103,7 +103,7 @@ function SmoothingControl() {
 }
 
 /** With more workers than this, the legend shows ranks instead of names, as the drawing of the topology does. */
-const MOST_NAMED = 6
+const MAX_NAMED = 6
 
 function ChartBar({ workers }: { workers: ChartLine[] }) {
   const axis = useLab((state) => state.xAxis)
@@ -115,7 +115,7 @@ function ChartBar({ workers }: { workers: ChartLine[] }) {
       <ul className="worker-legend" aria-label={pageTexts.regions.workers}>
         {workers.map(({ rank, name }) => (
           <li key={rank} className="cut">
-            <WorkerName rank={rank} name={name} self={rank === own} short={workers.length > MOST_NAMED} />
+            <WorkerName rank={rank} name={name} self={rank === own} short={workers.length > MAX_NAMED} />
           </li>
         ))}
       </ul>

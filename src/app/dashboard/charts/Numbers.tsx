@@ -3,7 +3,7 @@ import { emptyText } from './LiveChart.tsx'
 import './numbers.css'
 import { Fragment } from 'react'
 import { spectralGapOf } from '../../../cluster/index.ts'
-import { epsilonAfter, hasClients, hiddenByNoise, isText, meanOf, partnersOf, payloadKinds, sum } from '../../../engine/index.ts'
+import { epsilonAfter, hasClients, isText, meanOf, partnersOf, payloadKinds, privacyUnitOf, sum } from '../../../engine/index.ts'
 import { formatBytes, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/index.ts'
@@ -72,7 +72,7 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
       value: isAgreement(consensusDistance) ? chartTexts.agreement : `${formatNumber(consensusDistance)}${earlier}`,
     })
   const epsilon = epsilonAfter(metrics.maxStep, run.config)
-  if (epsilon !== null) facts.push({ name: reportTexts.facts.epsilon(hiddenByNoise(run.config)), value: formatNumber(epsilon) })
+  if (epsilon !== null) facts.push({ name: reportTexts.facts.epsilon(privacyUnitOf(run.config)), value: formatNumber(epsilon) })
   facts.push({ name: 'Sent per worker', value: formatBytes(figures.sentBytes) }, ...partsOf(metrics), {
     name: 'Sent by all',
     value: formatBytes(sum(metrics.ranked().map(({ sentBytes }) => sentBytes))),

@@ -11,8 +11,8 @@ import {
   figureOf,
   figureWidths,
   loadFont,
+  MAX_LINES,
   type Method,
-  MOST_LINES,
   pdfOf,
   printable,
   svgOf,
@@ -74,7 +74,7 @@ function Figure({ name, methods }: { name: string; methods: readonly Method[] })
   const [axis, setAxis] = useState<FigureAxisName>('steps')
   const [width, setWidth] = useState<Width>('column')
   const [problem, setProblem] = useState<string | null>(null)
-  const drawn = methods.slice(0, MOST_LINES)
+  const drawn = methods.slice(0, MAX_LINES)
   const axes = axisNames(texts.axes, countedByAll(drawn))
   const { figure, caption, note } = figureOf(drawn, axis)
   const drawing = drawFigure(figure, figureWidths[width])

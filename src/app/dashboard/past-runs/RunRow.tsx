@@ -15,7 +15,7 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
-import { MOST_COMPARED } from '../../record/past-runs/earlier-runs.ts'
+import { MAX_COMPARED } from '../../record/past-runs/earlier-runs.ts'
 import { methodOf, resultText } from '../../record/past-runs/kept-run.ts'
 import { showOpening } from '../../record/past-runs/opening.ts'
 import { ExportItems } from './ExportItems.tsx'
@@ -81,7 +81,7 @@ function Buttons({ run }: { run: ArchivedRun }) {
   const active = useLab((state) => isActive(state.run))
   const onScreen = useLab((state) => state.run?.id === id)
   const compared = useLab((state) => state.earlier.some((other) => other.id === id))
-  const full = useLab((state) => state.earlier.length >= MOST_COMPARED) && !compared
+  const full = useLab((state) => state.earlier.length >= MAX_COMPARED) && !compared
   const replay = async () => {
     const recording = await showOpening(name, (watch) => recordingOf(run, watch))
     if (recording) watchReplay(run, recording.metrics, recording.insight)

@@ -10,7 +10,7 @@ import { ConfusionTable } from './ConfusionTable.tsx'
 import { predictionTexts as words } from './texts.ts'
 
 /** With more classes than this, cells are too small for numbers. */
-const MOST_NUMBERED = 16
+const MAX_NUMBERED = 16
 const MISTAKES = 6
 
 interface Props {
@@ -31,7 +31,7 @@ export function ConfusionCard({ predictions, classes, name, alone }: Props) {
   const describe = (cell: ConfusionCell) =>
     words.cell(formatCount(cell.count), formatCount(cell.total), classes[cell.actual], classes[cell.predicted])
   const mistakes = confusion.worst(MISTAKES)
-  const Matrix = confusion.classes > MOST_NUMBERED ? ConfusionMap : ConfusionTable
+  const Matrix = confusion.classes > MAX_NUMBERED ? ConfusionMap : ConfusionTable
   return (
     <Card
       title={words.confusion}

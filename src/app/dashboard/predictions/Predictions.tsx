@@ -36,7 +36,7 @@ export function Predictions() {
   const nameOf = (rank: number) => run.workers[rank]?.name ?? `worker ${rank}`
   const about = {
     name: nameOf(rank),
-    classes: classNamesOf(run.config, predictions ? Math.sqrt(predictions.confusion.length) : MOST_CLASSES),
+    classes: classNamesOf(run.config, predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES),
     shape: shownImagesOf(run.config).imageShape,
   }
   const hasPictures = run.config.dataset !== 'own-table'
@@ -75,7 +75,7 @@ const evaluatedStep = ({ workers }: MetricsStore, rank: number) => {
 }
 
 /** Labels are bytes, so there are at most 256 classes. */
-const MOST_CLASSES = 256
+const MAX_CLASSES = 256
 
 function emptyText(run: ShownRun | null): string {
   if (!run) return words.empty

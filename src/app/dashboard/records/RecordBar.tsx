@@ -1,6 +1,6 @@
 import { Button, CloseButton, Group, TextInput } from '@mantine/core'
 import { type FormEvent, type ReactNode, useEffect, useRef, useState } from 'react'
-import { LONGEST_NAME, outcomeOf, type RunRecord, settingsOf, whyNoEntry, whyUnrepeatable } from '../../../cluster/records/index.ts'
+import { MAX_NAME_LENGTH, outcomeOf, type RunRecord, settingsOf, whyNoEntry, whyUnrepeatable } from '../../../cluster/records/index.ts'
 import { type ConfigIssue, messageOf } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { useActions } from '../../lab/actions.ts'
@@ -86,7 +86,7 @@ function Making({ run }: { run: WantedRecord }) {
   return (
     <Claim config={settingsOf(run.summary)} result={outcomeOf(run.summary)}>
       <Group component="form" align="end" gap={10} onSubmit={save}>
-        <TextInput label={words.name} maxLength={LONGEST_NAME} value={name} onChange={(event) => setName(event.currentTarget.value)} />
+        <TextInput label={words.name} maxLength={MAX_NAME_LENGTH} value={name} onChange={(event) => setName(event.currentTarget.value)} />
         <Button type="submit" disabled={name.trim() === ''} loading={isSaving}>
           {words.save}
         </Button>

@@ -72,7 +72,7 @@ export function Cluster() {
       </UnstyledButton>
       <AddWorker />
       {!message && <WhyButton />}
-      {!run?.simulation && !steered && <Misbehave />}
+      {!run?.simulation && !steered && <FaultInjection />}
     </Card>
   )
 }
@@ -108,9 +108,9 @@ const slowdowns = [0, 50, 200, 1_000]
 const lossRates = [0, 0.05, 0.2, 0.5]
 
 /** Makes this tab slow or lets its messages get lost, on demand. A note about it stays visible when the choices are folded away. */
-const Misbehave = memo(function Misbehave() {
+const FaultInjection = memo(function FaultInjection() {
   const { misbehave } = useActions()
-  const trouble = useLab((state) => state.trouble)
+  const faults = useLab((state) => state.faults)
   const [open, setOpen] = useState(false)
   const id = useId()
   const choices = useRef<HTMLDivElement>(null)
@@ -118,26 +118,26 @@ const Misbehave = memo(function Misbehave() {
   useEffect(() => {
     if (open) choices.current?.scrollIntoView({ block: 'nearest' })
   }, [open])
-  const isOn = trouble.slowMs > 0 || trouble.lossRate > 0
+  const isOn = faults.slowMs > 0 || faults.lossRate > 0
   return (
     <div className="misbehave small">
       <UnstyledButton className="more" aria-expanded={open} aria-controls={id} onClick={() => setOpen(!open)}>
-        {swarmTexts.trouble.title}
+        {swarmTexts.faults.title}
       </UnstyledButton>
-      {isOn && <p className="status waiting">{swarmTexts.trouble.on}</p>}
+      {isOn && <p className="status waiting">{swarmTexts.faults.on}</p>}
       <Stack ref={choices} id={id} display={open ? undefined : 'none'} gap={6} mt={4}>
-        <p className="dim">{swarmTexts.trouble.help}</p>
+        <p className="dim">{swarmTexts.faults.help}</p>
         <NativeSelect
-          label={swarmTexts.trouble.slow}
-          value={trouble.slowMs}
-          data={slowdowns.map((ms) => ({ value: String(ms), label: swarmTexts.trouble.slowBy(ms) }))}
-          onChange={({ currentTarget }) => misbehave({ ...trouble, slowMs: Number(currentTarget.value) })}
+          label={swarmTexts.faults.slow}
+          value={faults.slowMs}
+          data={slowdowns.map((ms) => ({ value: String(ms), label: swarmTexts.faults.slowBy(ms) }))}
+          onChange={({ currentTarget }) => misbehave({ ...faults, slowMs: Number(currentTarget.value) })}
         />
         <NativeSelect
-          label={swarmTexts.trouble.loss}
-          value={trouble.lossRate}
-          data={lossRates.map((rate) => ({ value: String(rate), label: swarmTexts.trouble.lossRate(rate) }))}
-          onChange={({ currentTarget }) => misbehave({ ...trouble, lossRate: Number(currentTarget.value) })}
+          label={swarmTexts.faults.loss}
+          value={faults.lossRate}
+          data={lossRates.map((rate) => ({ value: String(rate), label: swarmTexts.faults.lossRate(rate) }))}
+          onChange={({ currentTarget }) => misbehave({ ...faults, lossRate: Number(currentTarget.value) })}
         />
       </Stack>
     </div>

@@ -32,7 +32,7 @@ const HEIGHT = 176
 const DASH_STEP = 4.5
 
 /** With more links than this, the Tab key skips them, because it would take too long to get past them. */
-const MOST_FOCUSED = 16
+const MAX_FOCUSED = 16
 
 /** Which workers exchange with each other, in the run on screen or in the next one. A link lights up when bytes have crossed it. */
 export function Topology() {
@@ -71,7 +71,7 @@ export function Topology() {
               to={positions[link.ranks[1]]}
               isActive={link.ranks.every((rank) => active.has(rank)) && present?.links.has(link.key) !== false}
               isFaint={present?.links.has(link.key) === false}
-              canFocus={links.length <= MOST_FOCUSED}
+              canFocus={links.length <= MAX_FOCUSED}
               dashOffset={DASH_STEP * (beat % 2)}
               onPoint={setPointed}
             />

@@ -31,7 +31,7 @@ export const reachTexts = {
   tag: { relayed: 'via relay', unreached: 'out of reach' },
   details: {
     title: 'Technical details',
-    server: (state: string) => `Signalling server: ${state}`,
+    server: (state: string) => `Signaling server: ${state}`,
     addresses: (kinds: string) => `ICE candidates of this device: ${kinds}`,
     way: (name: string, local: string, remote: string, protocol: string) => `${name}: ${local} to ${remote}, ${protocol.toUpperCase()}`,
     failed: (name: string, reason: string) => `${name}: ${reason}`,

@@ -20,7 +20,7 @@ import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { algorithmChoices, goodForOf, isFound } from '../../lab/run/algorithm-choices.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { RuleEditor } from '../method/RuleEditor.tsx'
+import { RuleEditor } from '../update-rule/RuleEditor.tsx'
 
 interface Props {
   field: FieldSpec

@@ -1,4 +1,4 @@
-import { lookingLine, MOST_LOOKING, picturesToLookAt } from '../../../cluster/index.ts'
+import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../../../cluster/index.ts'
 import { asSentence, isOwnData, isText } from '../../../engine/index.ts'
 import { checkDraft, recipeIn, withRecipe } from '../../../form/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
@@ -24,16 +24,16 @@ export function RecipeChoice() {
         />
         <HelpMark label={words.label} help={words.help} />
       </div>
-      <LookingTime />
+      <EmbeddingTime />
     </>
   )
 }
 
 /** Says before the start how long the photo network will take. Own pictures have their rows already. */
-function LookingTime() {
+function EmbeddingTime() {
   const draft = useLab((state) => state.draft)
-  const cores = useLab((state) => Math.min(state.cores, MOST_LOOKING))
+  const cores = useLab((state) => Math.min(state.cores, MAX_EMBEDDING_THREADS))
   const config = draft.startFrom === 'photos' ? checkDraft(draft).config : null
   if (!config || isOwnData(config.dataset)) return null
-  return <p className="wide small dim">{asSentence(lookingLine(picturesToLookAt(config), cores))}</p>
+  return <p className="wide small dim">{asSentence(embeddingLine(imagesToEmbed(config), cores))}</p>
 }

@@ -28,7 +28,7 @@ import { lessonTexts } from '../../lab/lessons/texts.ts'
 import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { methodTexts } from '../method/texts.ts'
+import { updateRuleTexts } from '../update-rule/texts.ts'
 import { FieldInput } from './FieldInput.tsx'
 import { RecipeChoice } from './RecipeChoice.tsx'
 import { RunLength } from './RunLength.tsx'
@@ -128,7 +128,7 @@ function Field({ field, draft, issue }: { field: FieldSpec; draft: Draft; issue?
       <FieldInput field={field} value={value} issue={issue} />
       {algorithm && (
         <p className="wide small">
-          <strong>{methodTexts.sent}</strong> {Number(draft.clients) > 0 ? methodTexts.sentByClients : algorithm.whatIsSent}{' '}
+          <strong>{updateRuleTexts.sent}</strong> {Number(draft.clients) > 0 ? updateRuleTexts.sentByClients : algorithm.whatIsSent}{' '}
           <span className="dim">{algorithm.source}</span>
         </p>
       )}

@@ -4,7 +4,7 @@ import { shardTexts } from '../../record/shard-texts.ts'
 const { clients: words } = shardTexts
 
 /** Most bars of a chart. */
-const MOST_BARS = 12
+const MAX_BARS = 12
 
 interface Bar {
   /** what these clients have, such as "3" or "10–19" */
@@ -46,7 +46,7 @@ function Bars({ title, bars }: { title: string; bars: Bar[] }) {
 export function barsOf(numbers: readonly number[]): Bar[] {
   const least = numbers.reduce((a, b) => Math.min(a, b))
   const most = numbers.reduce((a, b) => Math.max(a, b))
-  const width = Math.ceil((most - least + 1) / MOST_BARS)
+  const width = Math.ceil((most - least + 1) / MAX_BARS)
   const bars = Array.from({ length: Math.floor((most - least) / width) + 1 }, (_, i): Bar => {
     const from = least + i * width
     const to = Math.min(most, from + width - 1)

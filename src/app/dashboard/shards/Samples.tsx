@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from 'react'
 import { type ImageShape, isOwnData, shownImagesOf } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
-import { MOST_SAMPLES, type PlannedPartition, sampledShards, samplesFor } from '../../lab/run/planned-shards.ts'
+import { MAX_SAMPLES, type PlannedPartition, sampledShards, samplesFor } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
 import type { ShownPictures } from '../../record/predictions/recorded-insight.ts'
 import { bitmapUrl } from './bitmap.ts'
@@ -82,7 +82,7 @@ export function useOwnSamples(run: string | undefined, config: PlannedPartition 
 }
 
 const linksTo = (images: Uint8Array[][][], shape: ImageShape): SamplesOfDeal =>
-  images.map((shard) => shard.map((some) => some.slice(0, MOST_SAMPLES).map((image) => bitmapUrl(image, shape))))
+  images.map((shard) => shard.map((some) => some.slice(0, MAX_SAMPLES).map((image) => bitmapUrl(image, shape))))
 
 function byClass({ images, labels }: ShownPictures['own'], classes: number): Uint8Array[][] {
   const size = images.length / labels.length

@@ -24,7 +24,7 @@ import { Samples, useSamples } from './Samples.tsx'
 import { type Deal, useDeal } from './use-deal.ts'
 
 /** With more classes than this, there is no room for images. */
-const MOST_PICTURED = 12
+const MAX_PICTURED = 12
 
 /** Only an evaluation changes what the workers can name. */
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
@@ -116,7 +116,7 @@ interface ShardTableProps {
 
 function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
   const numbered = shards.length <= MAX_NUMBERED
-  const pictured = numbered && classes.length <= MOST_PICTURED
+  const pictured = numbered && classes.length <= MAX_PICTURED
   const samples = useSamples(deal, pictured)
   const most = Math.max(1, ...shards.flat())
   const columns = shards.map((shard, rank): Column => {
@@ -182,7 +182,7 @@ function AlphaSlider({ alpha, onSlide }: { alpha: number; onSlide(alpha: number)
 }
 
 /** Most authors that are named of a worker. */
-const MOST_NAMED = 4
+const MAX_NAMED = 4
 /** After a change of the settings, texts are fetched only once these have stayed the same for this long. */
 const SETTLED_MS = 200
 
@@ -203,7 +203,7 @@ function TextShards({ deal, shards, authors }: Props) {
         {shards.map((shard, rank) => {
           const whose = deal.names[rank] ?? pageTexts.worker(rank)
           const own = [...shard.keys()].filter((author) => shard[author] > 0).sort((a, b) => shard[b] - shard[a])
-          const more = own.length - MOST_NAMED
+          const more = own.length - MAX_NAMED
           return (
             // biome-ignore lint/suspicious/noArrayIndexKey: the rank is what identifies a worker
             <li key={rank}>
@@ -217,7 +217,7 @@ function TextShards({ deal, shards, authors }: Props) {
               )}
               <p title={own.map((author) => passageTexts.cell(authors[author], shard[author])).join('\n')}>
                 {own
-                  .slice(0, MOST_NAMED)
+                  .slice(0, MAX_NAMED)
                   .map((author) => authors[author])
                   .join(', ')}
                 {more > 0 && <span className="dim"> {passageTexts.more(formatCount(more))}</span>}

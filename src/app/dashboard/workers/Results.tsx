@@ -22,8 +22,8 @@ import { workerTexts } from './texts.ts'
 const { results: words } = workerTexts
 
 /** Most cells and rows of the table. More would hold up the page at each evaluation. */
-const MOST_CELLS = 4_000
-const [LEAST_ROWS, MOST_ROWS] = [20, 200]
+const MAX_CELLS = 4_000
+const [MIN_ROWS, MAX_ROWS] = [20, 200]
 
 type Result = keyof typeof words.choices
 
@@ -61,7 +61,7 @@ export function Results() {
   const measure = measureOf(result, hasText)
   const columns = workerColumns(metrics, run, result, measure, own)
   const all = Math.max(...metrics.ranked().map(({ evaluations }) => evaluations.length))
-  const most = Math.min(MOST_ROWS, Math.max(LEAST_ROWS, Math.floor(MOST_CELLS / columns.length)))
+  const most = Math.min(MAX_ROWS, Math.max(MIN_ROWS, Math.floor(MAX_CELLS / columns.length)))
   const steps = evaluatedSteps(metrics.ranked(), most).reverse()
   const valuesOf = ({ at }: Column) => steps.map((step) => measure.factor * at(step))
   const values = columns.map(valuesOf)

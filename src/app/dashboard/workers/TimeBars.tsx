@@ -66,7 +66,7 @@ export function TimeBars() {
           <TimeBar key={row.rank} row={row} self={row.rank === own} parts={shown} longestMs={longestMs} />
         ))}
       </ul>
-      {run?.simulation && rows.length > 1 ? <p className="dim small">{words.sharedProcessor}</p> : <LimitNote />}
+      {run?.simulation && rows.length > 1 ? <p className="dim small">{words.sharedCpu}</p> : <LimitNote />}
     </Card>
   )
 }

@@ -29,7 +29,7 @@ export const workerTexts = {
   parts: { compute: 'compute', encode: 'encode', send: 'send', wait: 'wait', exchange: 'exchange' } satisfies Record<TimePart, string>,
   part: (name: string, ms: string, share: string) => `${name} ${ms} ms (${share})`,
   ms: (ms: string) => `${ms} ms`,
-  sharedProcessor: 'Simulated workers share a processor: while one waits, another one computes.',
+  sharedCpu: 'Simulated workers share a processor: while one waits, another one computes.',
   waits: 'Who waits for whom',
   waitsUnit: 'since the start',
   waitsHelp:

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { noTrouble } from '../../../cluster/index.ts'
+import { noFaults } from '../../../cluster/index.ts'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
 import { Actions } from '../actions.ts'
 import { useLab } from '../store.ts'
@@ -29,6 +29,6 @@ it('the worker of a pupil in a locked room is left without trouble', () => {
   const actions = new Actions({} as never, {} as never, { post: (command) => void posted.push(command) }, async () => null)
   useLab.setState({ room: { ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]), locked: true } })
   keepClass(actions)
-  actions.misbehave({ ...noTrouble, slowMs: 500 })
-  expect(posted.at(-1)).toEqual({ type: 'trouble', trouble: noTrouble })
+  actions.misbehave({ ...noFaults, slowMs: 500 })
+  expect(posted.at(-1)).toEqual({ type: 'faults', faults: noFaults })
 })

@@ -1,5 +1,5 @@
 import { create } from 'zustand'
-import { noTrouble, type ShownLesson, type Trouble } from '../../../cluster/index.ts'
+import { type Faults, noFaults, type ShownLesson } from '../../../cluster/index.ts'
 import type { ConfigIssue } from '../../../engine/index.ts'
 import { isCode, isSomebodysHome, mendedLink, readRoomPlace } from '../../../p2p/index.ts'
 import { isHost, isSteered, type ShownRoom } from '../../base/state.ts'
@@ -53,13 +53,13 @@ function codeIn(typed: string): string {
 interface ClassActions {
   setLocked(locked: boolean): void
   rename(name: string): void
-  misbehave(trouble: Trouble): void
+  misbehave(faults: Faults): void
 }
 
 /** Takes control of the class that this tab has opened, as soon as it is there, and gives up what pupils may not do when another tab takes control. */
 export function keepClass({ setLocked, rename, misbehave }: ClassActions): void {
-  useLab.subscribe(({ room, trouble }) => {
-    if (trouble !== noTrouble && isSteered(room)) misbehave(noTrouble)
+  useLab.subscribe(({ room, faults }) => {
+    if (faults !== noFaults && isSteered(room)) misbehave(noFaults)
   })
   const stop = useLab.subscribe(({ room }) => {
     if (room.phase !== 'open') return

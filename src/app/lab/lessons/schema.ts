@@ -29,12 +29,12 @@ function listOf<Item extends z.ZodType>(item: Item, most: number, what: string) 
 }
 
 /** Most characters of a configuration as JSON. A RunConfig with all fields takes about 500. */
-const MOST_CONFIG = 4_000
+const MAX_CONFIG = 4_000
 
 /** Part of a RunConfig. Its fields replace whole fields of the configurations before it: `algorithm`, for example, with all its hyperparameters. */
 const configPart = z
   .record(z.string(), z.unknown())
-  .refine((config) => lengthOf(config) <= MOST_CONFIG, { error: `allowed: at most ${MOST_CONFIG} characters`, abort: true })
+  .refine((config) => lengthOf(config) <= MAX_CONFIG, { error: `allowed: at most ${MAX_CONFIG} characters`, abort: true })
 
 function lengthOf(config: unknown): number {
   try {
@@ -156,7 +156,7 @@ export function minutesOf(lesson: Lesson): number {
 }
 
 /** Most issues in one error, because nobody reads more. */
-const MOST_ISSUES = 20
+const MAX_ISSUES = 20
 
 /** Thrown for an invalid lesson. The message has one line per issue. */
 export class LessonError extends Error {
@@ -170,7 +170,7 @@ export class LessonError extends Error {
 export function parseLesson(input: unknown): Lesson {
   const result = lessonSchema.safeParse(input, { reportInput: true })
   if (result.success) return result.data
-  throw new LessonError(result.error.issues.slice(0, MOST_ISSUES).map(describeIssue))
+  throw new LessonError(result.error.issues.slice(0, MAX_ISSUES).map(describeIssue))
 }
 
 /** The configurations of a step's trials, for `parseRunConfig`. The step begins with the first. */

@@ -25,7 +25,7 @@ import { tableTexts } from './table-texts.ts'
 const words = tableTexts.file
 
 /** Most owners that a tab simulates. */
-const MOST_OWNERS = 32
+const MAX_OWNERS = 32
 
 /** Stands for three equal parts, in place of the name of a column with owners, which is never blank. */
 export const IN_TURNS = ' '
@@ -74,7 +74,7 @@ let reading: AbortController | null = null
 /** Reads the files of a source in place of this tab's table. If that fails, the table stays, and `problem` says why. */
 export async function readSource(source: TableSource): Promise<boolean> {
   const { files, sheet } = source
-  if (files.length > MOST_OWNERS) return refuse(words.tooMany(files.length, MOST_OWNERS))
+  if (files.length > MAX_OWNERS) return refuse(words.tooMany(files.length, MAX_OWNERS))
   reading?.abort()
   reading = new AbortController()
   const { signal } = reading
@@ -123,7 +123,7 @@ export const removeTable = (): void => changeWithUndo(useOwnTable, { ...nothing,
 /** The columns by which a table can be divided, with the owners in each. */
 export const ownerColumns = (table: Table): { name: string; owners: string[] }[] =>
   outlineOf(table).columns.flatMap(({ name, categories: owners = [] }) =>
-    owners.length > 1 && owners.length <= MOST_OWNERS ? [{ name, owners }] : [],
+    owners.length > 1 && owners.length <= MAX_OWNERS ? [{ name, owners }] : [],
   )
 
 function tablesOf(source: TableSource, read: readonly Table[]): OwnTable {

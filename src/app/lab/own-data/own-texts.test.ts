@@ -5,7 +5,7 @@ import {
   addTextFiles,
   countPassages,
   joinedTexts,
-  MOST_CHARACTERS,
+  MAX_CHARACTERS,
   ownPassages,
   removeFile,
   removeTexts,
@@ -73,7 +73,7 @@ it('takes the texts of a folder, and names the other files in it', async () => {
 })
 
 it('refuses what is no text, and more text than a tab can have', async () => {
-  const long = 'x'.repeat(MOST_CHARACTERS)
+  const long = 'x'.repeat(MAX_CHARACTERS)
   expect(
     await addTextFiles([
       fileOf('photo.txt', Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0, 0, 0, 13)),

@@ -18,9 +18,9 @@ import { offerUndo, removeWithUndo } from '../page-actions.ts'
 import { ownTextTexts as words } from './write-texts.ts'
 
 /** Most characters that a tab may have: a long novel. */
-export const MOST_CHARACTERS = 1_000_000
+export const MAX_CHARACTERS = 1_000_000
 /** No character takes more bytes than this in a file. */
-const MOST_BYTES = 4
+const MAX_BYTES = 4
 
 /** Texts of this tab's own, which never leave it. */
 export interface OwnTexts {
@@ -56,7 +56,7 @@ export const countPassages = (own: OwnTexts): number => passagesIn(together(own)
 /** Takes other texts, unless they are too long together. Returns a sentence if they are, or else null. */
 function change(next: OwnTexts): string | null {
   const length = charactersIn(next)
-  if (length > MOST_CHARACTERS && length > charactersIn(useOwnTexts.getState())) return words.tooMuch(length, MOST_CHARACTERS)
+  if (length > MAX_CHARACTERS && length > charactersIn(useOwnTexts.getState())) return words.tooMuch(length, MAX_CHARACTERS)
   useOwnTexts.setState(next)
   return null
 }
@@ -84,7 +84,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   const read: AddedText[] = []
   const take = async (name: string, size: number, inFolder: boolean, open: () => Promise<Blob>) => {
     if (isOfSystem(name)) return
-    if (size > MOST_BYTES * MOST_CHARACTERS) tooLong.push(name)
+    if (size > MAX_BYTES * MAX_CHARACTERS) tooLong.push(name)
     else {
       const opened = await openText(await open(), inFolder ? name : undefined)
       if (typeof opened === 'string') leftOut.push({ file: name, why: opened })
@@ -111,7 +111,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   // Reading takes time, in which other texts may have come. From here on, nothing waits.
   const own = useOwnTexts.getState()
   const kept = [...own.files]
-  let room = MOST_CHARACTERS - charactersIn(own)
+  let room = MAX_CHARACTERS - charactersIn(own)
   for (const { name, text } of read) {
     if (kept.some((other) => other.text.trim() === text.trim())) leftOut.push({ file: name, why: 'there already' })
     else if (text.length > room) tooLong.push(name)
@@ -124,7 +124,7 @@ export async function addTextFiles(files: readonly File[]): Promise<string[]> {
   return [
     ...problems,
     ...[...leftOutTextLines(leftOut), ...guessedTextLines(guessed)].map(asSentence),
-    ...(tooLong.length > 0 ? [words.noRoom(named(tooLong), MOST_CHARACTERS)] : []),
+    ...(tooLong.length > 0 ? [words.noRoom(named(tooLong), MAX_CHARACTERS)] : []),
   ]
 }
 

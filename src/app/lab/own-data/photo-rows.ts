@@ -5,14 +5,14 @@ import { create } from 'zustand'
 import { messageOf, shapeOf } from '../../../engine/index.ts'
 import { startThread } from '../threads/job-thread.ts'
 
-export type PhotoNetworkState =
+export type BackboneState =
   | { phase: 'unasked' | 'ready' }
   /** `bytes` is 0 until a download begins */
   | { phase: 'loading'; got: number; bytes: number }
   | { phase: 'missing'; reason: string }
 
 interface Photos {
-  network: PhotoNetworkState
+  network: BackboneState
   /** number of pictures to learn from that have no row yet */
   waiting: number
 }

@@ -5,8 +5,8 @@ import { type RoomTables, RunRefused, type Tab } from '../../../cluster/index.ts
 import {
   agreeHere,
   type ColumnChoice,
-  FEWEST_FOR_MASKS,
   fitTables,
+  MIN_SECURE_AGGREGATION_WORKERS,
   messageOf,
   outlineOf,
   type Table,
@@ -78,7 +78,7 @@ export function keepNextTables({ coordinator, tables, room }: Tab): void {
 
 function simulatedTables(tabs: RoomTables['tabs'], choice: ColumnChoice | null): RoomTables {
   const fit = choice && fitTables(tabs, choice)
-  return { tabs, choice, fit, isMasked: (fit?.members.length ?? 0) >= FEWEST_FOR_MASKS && crypto.subtle !== undefined }
+  return { tabs, choice, fit, isMasked: (fit?.members.length ?? 0) >= MIN_SECURE_AGGREGATION_WORKERS && crypto.subtle !== undefined }
 }
 
 /**

@@ -8,7 +8,7 @@ import { mayBeTakenAlong } from '../room/home.ts'
 import { ownTextSettings } from '../run/first-settings.ts'
 import { type LabState, useLab } from '../store.ts'
 import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
-import { TabShelf } from './tab-shelf.ts'
+import { TabStore } from './tab-store.ts'
 import { ownTextTexts } from './write-texts.ts'
 
 /** People type faster than anybody needs to know how much. */
@@ -26,7 +26,7 @@ export function keepOwnTexts({ coordinator, models }: Tab): void {
     if (last) models.share(trainedIn(run.config, last.averaged))
   })
 
-  const shelf = new TabShelf<OwnTexts>('tabswarm-own-texts', ownTextTexts.yours)
+  const tabStore = new TabStore<OwnTexts>('tabswarm-own-texts', ownTextTexts.yours)
   let told: number | null = null
   const tell = atMostEvery(REPORT_EVERY_MS, () => {
     // Texts from earlier stay here, and wait until this tab collects again.
@@ -36,13 +36,13 @@ export function keepOwnTexts({ coordinator, models }: Tab): void {
   })
   const store = atMostEvery(REPORT_EVERY_MS, () => {
     const { typed, files } = useOwnTexts.getState()
-    void shelf.put(hasTexts({ typed, files }) ? { typed, files } : null)
+    void tabStore.put(hasTexts({ typed, files }) ? { typed, files } : null)
   })
   useOwnTexts.subscribe(() => {
     tell()
     store()
   })
-  shelf.get().then(
+  tabStore.get().then(
     (kept) => kept && useOwnTexts.setState((own) => joinedTexts(kept, own)),
     // The user hears of it when texts cannot be stored.
     () => {},

@@ -1,5 +1,5 @@
 import type { Comparison } from '../../../cluster/index.ts'
-import { FEWEST_OF_CATEGORY, MOST_CELLS, MOST_COLUMNS, MOST_ROWS } from '../../../engine/index.ts'
+import { MAX_CELLS, MAX_COLUMNS, MAX_ROWS, MIN_OF_CATEGORY } from '../../../engine/index.ts'
 import { formatCount, formatNumber, isolated } from '../../base/format.ts'
 
 const percent = (share: number) => `${Math.round(100 * share)} %`
@@ -24,7 +24,7 @@ export const tableTexts = {
     choose: 'Choose a CSV or Excel file',
     chooseOther: 'Choose another file',
     drop: 'or drop it here, or paste cells from a spreadsheet',
-    limits: `One row for each case, with a header. Up to ${formatCount(MOST_ROWS)} rows, ${formatCount(MOST_COLUMNS)} columns and ${formatCount(MOST_CELLS)} cells.`,
+    limits: `One row for each case, with a header. Up to ${formatCount(MAX_ROWS)} rows, ${formatCount(MAX_COLUMNS)} columns and ${formatCount(MAX_CELLS)} cells.`,
     pasted: 'Pasted cells',
     reading: 'Reading the table',
     tooMany: (count: number, most: number) => `These are ${count} files; allowed: ${most}, one for each simulated owner.`,
@@ -64,7 +64,7 @@ export const tableTexts = {
     gaps: (count: number) => `${formatCount(count)} missing`,
     misfits: 'These do not fit, and are left out:',
     showAll: (count: number) => `Show all ${formatCount(count)} columns`,
-    nothing: `Nothing here can be predicted: that takes a column of numbers, or of classes with at least ${FEWEST_OF_CATEGORY} rows each.`,
+    nothing: `Nothing here can be predicted: that takes a column of numbers, or of classes with at least ${MIN_OF_CATEGORY} rows each.`,
   },
 
   train: {

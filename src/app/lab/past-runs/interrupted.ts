@@ -3,7 +3,7 @@ import { isIdle, usableLocks } from '../../base/locks.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { useLab } from '../store.ts'
-import { openRunShelf, type StoredFile } from '../threads/run-shelf.ts'
+import { openCheckpointStore, type StoredFile } from '../threads/checkpoint-store.ts'
 import { listRuns, useKeptRuns } from './kept-runs.ts'
 
 /*
@@ -24,7 +24,7 @@ export const useInterrupted = create<{ interrupted: InterruptedRun | null }>()((
 const KEPT_MS = 30 * 24 * 3_600_000
 const QUIET_MS = 60_000
 /** Only this many interrupted runs can continue, because each may take hundreds of megabytes. */
-const MOST_KEPT = 3
+const MAX_KEPT = 3
 
 /** Looks for interrupted runs now, after a failure here, and when the user returns to this tab, because another one may have continued them. */
 export function watchInterrupted(): void {
@@ -36,8 +36,8 @@ export function watchInterrupted(): void {
 
 /** Offers the newest interrupted run, and deletes what is not needed to continue any. Rejects if the browser stores nothing. */
 export async function findInterrupted(): Promise<void> {
-  const shelf = await openRunShelf()
-  const files = await shelf.list()
+  const store = await openCheckpointStore()
+  const files = await store.list()
   const stored = [...new Set(files.map(({ run }) => run))]
   const hasLocks = (await usableLocks()) !== null
   const idle = await Promise.all(stored.map((run) => (hasLocks ? isIdle(run) : seemsIdle(files.find((file) => file.run === run)))))
@@ -52,8 +52,8 @@ export async function findInterrupted(): Promise<void> {
     const complete = files.filter((file) => file.run === id && file.complete)
     // The metrics are stored a moment after the workers, so they may lack the steps before the newest file.
     const file = complete.find(({ step }) => run && step <= run.figures.steps) ?? complete[0]
-    if (run && run.end !== 'finished' && file && !isOld(file.storedAtMs) && found.length < MOST_KEPT) found.push({ run, step: file.step })
-    else await shelf.forget(id)
+    if (run && run.end !== 'finished' && file && !isOld(file.storedAtMs) && found.length < MAX_KEPT) found.push({ run, step: file.step })
+    else await store.forget(id)
   }
   useInterrupted.setState({ interrupted: found[0] ?? null })
 }
@@ -68,7 +68,7 @@ function seemsIdle(newest: StoredFile | undefined): boolean {
 }
 
 /** Deletes what is stored of a run, so that it cannot continue. Rejects if the browser stores nothing. */
-export const forgetStored = async (run: string): Promise<void> => (await openRunShelf()).forget(run)
+export const forgetStored = async (run: string): Promise<void> => (await openCheckpointStore()).forget(run)
 
 /** Gives up the run that the page offers to continue, and offers the next one. */
 export async function discardInterrupted({ run }: InterruptedRun): Promise<void> {

@@ -13,11 +13,11 @@ import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-
 
 const LEFT_KEY = 'tabswarm-left-run'
 /** More would not fit. */
-const MOST_EVENTS = 50_000
+const MAX_EVENTS = 50_000
 
 /** Leaves a run that has ended to the next page, without its last predictions. */
 export function leaveRun(run: KeptRun, metrics: MetricsStore): void {
-  if (metrics.eventCount > MOST_EVENTS) return
+  if (metrics.eventCount > MAX_EVENTS) return
   const file = gzipSync(strToU8(metricLines(headerOf(run), metrics.events())), { level: 1 })
   browserStorage.setItem(LEFT_KEY, JSON.stringify({ run: { ...run, config: storedConfig(run.config) }, file: strFromU8(file, true) }))
 }

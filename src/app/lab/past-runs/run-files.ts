@@ -1,10 +1,10 @@
 import {
+  type Checkpoint,
+  CheckpointError,
   NotMetricsError,
-  readSavedRun,
-  type SavedRun,
-  SavedRunError,
+  readCheckpoint,
   type SimulatedWorkerState,
-  writeSavedRun,
+  writeCheckpoint,
 } from '../../../cluster/index.ts'
 import { countedIn, messageOf, readPastConfig } from '../../../engine/index.ts'
 import { draftOf } from '../../../form/index.ts'
@@ -19,7 +19,7 @@ import { insightOf, keepRun, listRuns, useKeptRuns } from './kept-runs.ts'
 import { watchReplay } from './replay.ts'
 import { pastRunTexts } from './texts.ts'
 
-export const isSavedRun = ({ name }: File) => /\.npz$/i.test(name)
+export const isCheckpoint = ({ name }: File) => /\.npz$/i.test(name)
 
 /** Downloads the run on screen, with its workers, settings and metrics, as a file from which it can continue. */
 export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void> {
@@ -27,7 +27,7 @@ export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void
   if (!run) return
   const packed = await packMetrics(headerOf(keptRunOf(run, metrics, room, Date.now())), metrics)
   const { id, config, simulation } = run
-  const pieces = await writeSavedRun({
+  const pieces = await writeCheckpoint({
     run: id,
     simulated: simulation !== null,
     config,
@@ -42,15 +42,15 @@ export async function downloadRun(workers: SimulatedWorkerState[]): Promise<void
  * Reads such a file, or the one that the command line saves in a run's folder, which contains only its latest metrics. Rejects with a message for the
  * user.
  */
-export async function readRunFile(file: File): Promise<{ saved: SavedRun; metrics: MetricsStore }> {
+export async function readRunFile(file: File): Promise<{ saved: Checkpoint; metrics: MetricsStore }> {
   try {
-    const saved = await readSavedRun(file)
+    const saved = await readCheckpoint(file)
     if (typeof saved.metrics !== 'number') return { saved, metrics: (await readMetrics(new Blob([saved.metrics]))).metrics }
     const metrics = new MetricsStore()
     for (const event of saved.events) metrics.add(event)
     return { saved, metrics }
   } catch (error) {
-    throw error instanceof SavedRunError ? new SavedRunError(`${file.name} ${error.message}`) : error
+    throw error instanceof CheckpointError ? new CheckpointError(`${file.name} ${error.message}`) : error
   }
 }
 

@@ -48,7 +48,7 @@ export const pastRunTexts = {
     notMetrics: (file: string) => `${file} is not a recorded run. Choose a metrics.jsonl file.`,
     notImported: (file: string, why: string) => `${file}: ${why}`,
   },
-  savedRun: {
+  checkpoint: {
     section: 'To continue later',
     save: 'Save run (.npz)',
     unsaveable: 'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',

@@ -1,5 +1,5 @@
 import { create } from 'zustand'
-import { fetchPhotoNetwork, trainedIn, writePage } from '../../../cluster/index.ts'
+import { fetchBackbone, trainedIn, writePage } from '../../../cluster/index.ts'
 import { type Insight, type LearningClients, messageOf, type TrainedModel } from '../../../engine/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -78,7 +78,7 @@ export async function savePage(name: string, trained: TrainedModel): Promise<voi
   try {
     const answer = await fetch(new URL('classifier.html', document.baseURI))
     if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
-    const network = trained.rowsFrom && (await fetchPhotoNetwork(datasetsUrl()))
+    const network = trained.rowsFrom && (await fetchBackbone(datasetsUrl()))
     download(`${name}.html`, new Blob([writePage(await answer.text(), trained, network)]))
   } catch (error) {
     addToLog('error', teachTexts.noPage(messageOf(error)))

@@ -29,8 +29,8 @@ const predictions = (rank: number, step: number, confusion = Uint32Array.of(3, 0
     averagedStrip: { classes: Uint8Array.of(1, 0), probabilities: Float32Array.of(0.125, 1) },
   }) satisfies KeptInsight
 const said = (insight: RecordedInsight, rank: number, step: number) => saidAt(insight, rank, step)?.step
-const recorded = (insights: KeptInsight[], mostBytes?: number) =>
-  insights.reduce((insight, next) => withInsight(insight, next, mostBytes), noInsight)
+const recorded = (insights: KeptInsight[], maxBytes?: number) =>
+  insights.reduce((insight, next) => withInsight(insight, next, maxBytes), noInsight)
 
 describe('what a training worker shows', () => {
   beforeEach(() => takeInsight('a', pictures(0)))

@@ -33,13 +33,13 @@ export function keepConnections(room: Room, iceServers: RTCIceServer[]): void {
     }))
     const failed = room.unreached()
     for (const { peer, reason } of failed) if (peer !== null) peers.push({ peer, reason, way: null, bytesPerSecond: 0 })
-    const { signalling, phase, tabs } = room.getState()
+    const { signaling, phase, tabs } = room.getState()
     const device = {
-      server: signalling,
+      server: signaling,
       reason: phase === 'joining' ? (failed.at(-1)?.reason ?? null) : null,
       others: new Set([...tabs.filter(({ self }) => !self).map(({ id }) => id), ...peers.map(({ peer }) => peer)]).size,
       online: navigator.onLine,
-      // If the signalling server also serves the pages, this tab has reached it already.
+      // If the signaling server also serves the pages, this tab has reached it already.
       localNetworkDenied: useLab.getState().meeting.through !== null && (await isLocalNetworkDenied(navigator.permissions)),
       onlyHere: invitationTo(new URL(location.href), useLab.getState().meeting.address) === null,
       hasRelay: iceServers.some(({ urls }) => /^turns?:/.test(String(urls))),
@@ -98,7 +98,7 @@ async function findOwnAddresses(iceServers: RTCIceServer[]): Promise<OwnAddresse
 
 /**
  * Names of Chrome's permission for pages from the internet to use servers in the local network or on the same computer. Chrome 142 had one for both;
- * newer versions have one for each. Since Chrome 147 it also applies to the signalling server.
+ * newer versions have one for each. Since Chrome 147 it also applies to the signaling server.
  */
 const NAMES = ['local-network-access', 'local-network', 'loopback-network']
 

@@ -55,12 +55,12 @@ export function roomView(room: RoomSnapshot, runs: CoordinatorState, place: Pick
   }
 }
 
-function phaseOf({ phase, signalling, dismissed }: RoomSnapshot): ShownRoom['phase'] {
+function phaseOf({ phase, signaling, dismissed }: RoomSnapshot): ShownRoom['phase'] {
   switch (phase) {
     case 'joining':
       return 'connecting'
     case 'joined':
-      return signalling === 'lost' ? 'offline' : 'open'
+      return signaling === 'lost' ? 'offline' : 'open'
     case 'left':
       return dismissed ? 'removed' : 'failed'
     default:

@@ -89,7 +89,7 @@ export const swarmTexts = {
     through: (host: string) =>
       `Tabs find each other through ${host === '0.peerjs.com' ? `the public PeerJS server, ${host}, which others run` : `the PeerServer at ${host}`}; after that, models go directly from tab to tab.`,
   },
-  trouble: {
+  faults: {
     title: 'Make this tab misbehave',
     help: 'See how the swarm copes with a slow or badly connected worker. Runs take longer, but the results stay the same.',
     slow: 'Each gradient takes',

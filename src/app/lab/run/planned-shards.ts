@@ -92,10 +92,10 @@ async function shardsOf(choice: PlannedPartition): Promise<PlannedShards> {
 }
 
 /** Most images of a class that are shown for a worker. */
-export const MOST_SAMPLES = 3
+export const MAX_SAMPLES = 3
 
 /** How many images are shown where a worker has this share of the largest number in the table: the more it has, the more. */
-export const samplesFor = (share: number) => (share > 0 ? Math.max(1, Math.round(MOST_SAMPLES * share)) : 0)
+export const samplesFor = (share: number) => (share > 0 ? Math.max(1, Math.round(MAX_SAMPLES * share)) : 0)
 
 /** Those images of each worker's shard that are shown, as `images[rank][class]`. */
 export async function sampledShards(choice: PlannedPartition): Promise<Uint8Array[][][]> {

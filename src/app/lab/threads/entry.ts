@@ -2,9 +2,9 @@ import { type MachineMemory, TrainingWorker, type WorkerAlive, type WorkerComman
 import { chooseBackend } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { browserName } from './browser-name.ts'
-import { browserShelf } from './browser-shelf.ts'
+import { openCheckpointStore } from './checkpoint-store.ts'
 import { fairShare, takeCores, threadsOf } from './cores.ts'
-import { openRunShelf } from './run-shelf.ts'
+import { browserStateStore } from './state-store.ts'
 
 const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.postMessage(event, { transfer }), {
   name: browserName(navigator.userAgent),
@@ -15,8 +15,8 @@ const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.po
   threadsIn: threadsOf(() => new Worker(new URL('./thread.ts', import.meta.url), { type: 'module' })),
   takeCores,
   fairShare,
-  openShelf: browserShelf,
-  openRunShelf,
+  openStateStore: browserStateStore,
+  openCheckpointStore,
 })
 self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.take(data)
 

@@ -4,20 +4,20 @@
  */
 
 import { expose, transfer } from 'comlink'
-import { aloneAndTogether, exchangeSecondsPerStep, fetchPhotoNetwork, findLimit } from '../../../cluster/index.ts'
+import { aloneAndTogether, exchangeSecondsPerStep, fetchBackbone, findLimit } from '../../../cluster/index.ts'
 import { dataSha256Of } from '../../../cluster/records/index.ts'
 import {
   browserDatasets,
+  type Canary,
+  type Embed,
   type ImageShape,
-  type Look,
   type ModelName,
   type OpfsProgress,
-  openPhotoNetwork,
+  openBackbone,
   prepareInOpfs,
   type ReadOptions,
   type RunConfig,
   readTable,
-  type Secret,
   type Table,
   type TrainedModel,
 } from '../../../engine/index.ts'
@@ -32,7 +32,7 @@ export interface WritingOrder extends WritingOptions {
   /** the most characters to write */
   most: number
   /** tells afterwards how much the model gives away of it */
-  secret?: Secret | null
+  secret?: Canary | null
 }
 
 export interface DevicePace {
@@ -47,7 +47,7 @@ export interface MeasureRequest {
   seconds: number
 }
 
-let look: Look
+let look: Embed
 
 const jobs = {
   findLimit,
@@ -77,7 +77,7 @@ const jobs = {
       if (now !== percent) told = tell(got, bytes)
       percent = now
     }
-    look = await openPhotoNetwork(await fetchPhotoNetwork(datasetsUrl, onBytes).finally(() => told))
+    look = await openBackbone(await fetchBackbone(datasetsUrl, onBytes).finally(() => told))
   },
 
   look: (picture: Uint8Array, shape: ImageShape) => look(picture, shape),

@@ -1,4 +1,4 @@
-import { fetchPhotoNetwork, type WorkerAlive, type WorkerCommand, type WorkerEvent } from '../../../cluster/index.ts'
+import { fetchBackbone, type WorkerAlive, type WorkerCommand, type WorkerEvent } from '../../../cluster/index.ts'
 import type { Environment } from '../../../library/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 
@@ -109,6 +109,6 @@ export const inThisPage: Environment = {
   get lab() {
     return new URL('.', location.href)
   },
-  loadPhotoNetwork: () => fetchPhotoNetwork(new URL('datasets/', location.href).href),
+  loadBackbone: () => fetchBackbone(new URL('datasets/', location.href).href),
   startWorker: (onEvent, onDeath) => new PageWorker({ onEvent, onDeath }),
 }

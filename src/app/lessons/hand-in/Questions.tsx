@@ -1,6 +1,6 @@
 import { Stack, Textarea } from '@mantine/core'
 import { type LessonPlace, stepAt } from '../../lab/lessons/place.ts'
-import { LONGEST_ANSWER, useAnswers } from './answers.ts'
+import { MAX_ANSWER_LENGTH, useAnswers } from './answers.ts'
 import { handInTexts } from './texts.ts'
 
 /** The questions of a lesson's step, with a field for each answer. */
@@ -16,7 +16,7 @@ export function Questions({ place }: { place: LessonPlace }) {
           label={<bdi>{question}</bdi>}
           autosize
           minRows={3}
-          maxLength={LONGEST_ANSWER}
+          maxLength={MAX_ANSWER_LENGTH}
           dir="auto"
           value={answerTo(question)}
           onChange={({ currentTarget }) => answer(question, currentTarget.value)}

@@ -1,6 +1,6 @@
 import '../../dashboard/past-runs/figure.css'
 import { useState } from 'react'
-import { countedByAll, drawFigure, figureOf, figureWidths, MOST_LINES, svgOf } from '../../../export/index.ts'
+import { countedByAll, drawFigure, figureOf, figureWidths, MAX_LINES, svgOf } from '../../../export/index.ts'
 import { axisNames } from '../../base/texts/index.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
@@ -14,7 +14,7 @@ const { curves: words } = handInTexts
 export function RowCurves({ rows, results }: { rows: readonly Row[]; results: Results }) {
   const [axis, setAxis] = useState<keyof typeof words.axes>('steps')
   const lines = linesOf(rows, results)
-  const drawn = lines.slice(0, MOST_LINES)
+  const drawn = lines.slice(0, MAX_LINES)
   const { figure, caption } = figureOf(drawn, axis)
   return (
     <Card

@@ -8,7 +8,7 @@ import { questionsOf } from '../../lab/lessons/schema.ts'
 import { enterStep } from '../../lab/lessons/visit.ts'
 import { useLab } from '../../lab/store.ts'
 import { forgetStudent, useAnswers, useStudent } from './answers.ts'
-import { type HandIn, LONGEST_NAME } from './file.ts'
+import { type HandIn, MAX_NAME_LENGTH } from './file.ts'
 import { reachedName, useHandedIn } from './handed-in.ts'
 import { handInPage } from './page.ts'
 import type { Results } from './results.ts'
@@ -66,7 +66,7 @@ export function SaveCard({ place, rows, results }: Props) {
         label={words.name}
         autoComplete="name"
         maw={360}
-        maxLength={LONGEST_NAME}
+        maxLength={MAX_NAME_LENGTH}
         value={student}
         onChange={({ currentTarget }) => rename(currentTarget.value)}
       />

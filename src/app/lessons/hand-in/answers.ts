@@ -11,7 +11,7 @@ import { handInTexts } from './texts.ts'
  */
 
 /** Most characters of an answer: about three pages. */
-export const LONGEST_ANSWER = 10_000
+export const MAX_ANSWER_LENGTH = 10_000
 const PREFIX = 'tabswarm-answer'
 const NAME_KEY = 'tabswarm-student'
 

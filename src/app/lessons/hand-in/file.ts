@@ -3,7 +3,7 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import { ConfigError, decodeText, messageOf, shown } from '../../../engine/index.ts'
 import { type Lesson, parseLesson } from '../../lab/lessons/schema.ts'
-import { LONGEST_ANSWER } from './answers.ts'
+import { MAX_ANSWER_LENGTH } from './answers.ts'
 import { type RowResult, readResult, resultSchema, toStore } from './results.ts'
 import { handInTexts } from './texts.ts'
 
@@ -14,18 +14,18 @@ import { handInTexts } from './texts.ts'
  */
 
 const SCHEMA = 'tabswarm/hand-in/1'
-export const LONGEST_NAME = 120
+export const MAX_NAME_LENGTH = 120
 /** Most bytes of a file. One with twenty long runs has 1 MB. */
-const MOST_BYTES = 20_000_000
+const MAX_BYTES = 20_000_000
 
 const handInSchema = z.object({
   schema: z.literal(SCHEMA),
-  student: z.string().max(LONGEST_NAME),
+  student: z.string().max(MAX_NAME_LENGTH),
   writtenAt: z.iso.datetime(),
   /** the whole lesson, as in a link to it */
   lesson: z.unknown(),
   runs: z.array(resultSchema).max(200),
-  answers: z.array(z.object({ question: z.string().max(500), answer: z.string().max(LONGEST_ANSWER) })).max(200),
+  answers: z.array(z.object({ question: z.string().max(500), answer: z.string().max(MAX_ANSWER_LENGTH) })).max(200),
 })
 
 export interface HandIn extends Omit<z.output<typeof handInSchema>, 'schema' | 'lesson' | 'runs'> {
@@ -65,7 +65,7 @@ const EXPECTED = handInTexts.check.expected
 
 /** Reads a file that may come from anybody. @throws HandInError */
 export async function readHandIn(file: File): Promise<HandedIn> {
-  if (file.size > MOST_BYTES) throw new HandInError(`got ${file.size} bytes; ${EXPECTED}, which has at most ${MOST_BYTES}`)
+  if (file.size > MAX_BYTES) throw new HandInError(`got ${file.size} bytes; ${EXPECTED}, which has at most ${MAX_BYTES}`)
   try {
     return { file: file.name, ...handInOf(decodeText(new Uint8Array(await file.arrayBuffer()))) }
   } catch (error) {

@@ -25,9 +25,9 @@ interface Problem {
 }
 
 /** Most bytes of what is in an archive. */
-const MOST_ARCHIVE_BYTES = 500_000_000
+const MAX_ARCHIVE_BYTES = 500_000_000
 /** An archive of a teacher with that of a course system, in which a student has packed a page. */
-const MOST_DEPTH = 2
+const MAX_DEPTH = 2
 
 const nothing: Omit<OpenedFiles, 'asked'> = { handsIn: false, checking: false, files: [], problems: [] }
 
@@ -90,8 +90,8 @@ async function* pagesIn(file: File, depth = 0): AsyncGenerator<File | Problem> {
     for await (const { path, size, read } of unpackZip('', file)) {
       if (isOfSystem(path)) continue
       bytes += size
-      if (bytes > MOST_ARCHIVE_BYTES) throw new Error(words.tooLarge(formatBytes(MOST_ARCHIVE_BYTES)))
-      if (isHandIn({ name: path }) || (isArchive({ name: path }) && depth < MOST_DEPTH))
+      if (bytes > MAX_ARCHIVE_BYTES) throw new Error(words.tooLarge(formatBytes(MAX_ARCHIVE_BYTES)))
+      if (isHandIn({ name: path }) || (isArchive({ name: path }) && depth < MAX_DEPTH))
         yield* pagesIn(new File([await read()], path), depth + 1)
       else yield { file: path, message: words.expected }
     }

@@ -1,4 +1,4 @@
-import { drawFigure, escapeText, type FigureAxisName, figureOf, figureWidths, MOST_LINES, svgOf } from '../../../export/index.ts'
+import { drawFigure, escapeText, type FigureAxisName, figureOf, figureWidths, MAX_LINES, svgOf } from '../../../export/index.ts'
 import { commandOf, repetitionOf } from '../../../form/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { formatBytes, formatCount, formatDuration } from '../../base/format.ts'
@@ -50,8 +50,8 @@ function runTable(rows: readonly Row[], results: Results): string {
 /** As many figures as their lines need to be told apart. */
 function figures(rows: readonly Row[], results: Results, axis: FigureAxisName): string[] {
   const lines = linesOf(rows, results)
-  return Array.from({ length: Math.ceil(lines.length / MOST_LINES) }, (_, i) => {
-    const drawn = figureOf(lines.slice(i * MOST_LINES, (i + 1) * MOST_LINES), axis)
+  return Array.from({ length: Math.ceil(lines.length / MAX_LINES) }, (_, i) => {
+    const drawn = figureOf(lines.slice(i * MAX_LINES, (i + 1) * MAX_LINES), axis)
     return figure(drawn.caption, svgOf(drawFigure(drawn.figure, figureWidths.page)), drawn.caption)
   })
 }

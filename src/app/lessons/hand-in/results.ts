@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { z } from 'zod'
-import { evaluationSchema, MOST_POINTS, scoresSchema } from '../../../cluster/index.ts'
+import { evaluationSchema, MAX_POINTS, scoresSchema } from '../../../cluster/index.ts'
 import { backendNames, hasClients, type RunConfig, readPastConfig, storedConfig } from '../../../engine/index.ts'
 import type { Method } from '../../../export/index.ts'
 import { metricsOf, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
@@ -44,7 +44,7 @@ export const resultSchema = z.object({
   /** number of images by worker and class; null for runs with too many workers to show */
   shards: z.array(z.array(count).max(1_000)).max(1_000).nullable(),
   /** the averaged model at each evaluation; `sentBytes` is of all workers together */
-  curve: z.array(evaluationSchema).max(MOST_POINTS),
+  curve: z.array(evaluationSchema).max(MAX_POINTS),
 })
 
 export interface RowResult extends Omit<z.output<typeof resultSchema>, 'config'> {

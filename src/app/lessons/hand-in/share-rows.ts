@@ -1,4 +1,4 @@
-import { MOST_RECORDING_BYTES, shareRecordings, type Tab } from '../../../cluster/index.ts'
+import { MAX_RECORDING_BYTES, shareRecordings, type Tab } from '../../../cluster/index.ts'
 import { isActive } from '../../base/state.ts'
 import type { LabActions } from '../../lab/actions.ts'
 import { placeOf } from '../../lab/lessons/place.ts'
@@ -20,7 +20,7 @@ import { runMissingRows, stopRows, useRowsUnderWay } from './run-rows.ts'
 /** The last recordings may arrive after the host has ended this. */
 const LATE_MS = 10_000
 /** Most bytes of a recording from another tab, once unpacked. */
-const MOST_UNPACKED = 20_000_000
+const MAX_UNPACKED = 20_000_000
 
 type Actions = Pick<LabActions, 'start' | 'stop' | 'decide'>
 
@@ -71,9 +71,9 @@ async function share(send: (file: Uint8Array) => void): Promise<void> {
   if (!run) return
   const header = headerOf(keptRunOf(run, metrics, room, Date.now()))
   const whole = await packMetrics(header, metrics)
-  if (whole.length <= MOST_RECORDING_BYTES) return send(whole)
+  if (whole.length <= MAX_RECORDING_BYTES) return send(whole)
   const file = await packMetrics(header, withLastSteps(metrics))
-  if (file.length <= MOST_RECORDING_BYTES) send(file)
+  if (file.length <= MAX_RECORDING_BYTES) send(file)
 }
 
 /** The metrics with only the last step of each worker, which says how far it came and what it has sent. Table and curves need no other. */
@@ -87,7 +87,7 @@ export function withLastSteps(metrics: MetricsStore): MetricsStore {
 /** Keeps a row that another tab has trained. Returns false for a file that no tab would send. */
 async function takeRecording(file: Uint8Array<ArrayBuffer>): Promise<boolean> {
   try {
-    const { header, metrics } = await readMetrics(new Blob([file]), {}, MOST_UNPACKED)
+    const { header, metrics } = await readMetrics(new Blob([file]), {}, MAX_UNPACKED)
     const { lesson } = useLab.getState()
     const row = lesson && rowsOf(lesson.lesson).find(({ key }) => key === keyOf(header.config))
     // Another tab of this browser may have stored it already. Only runs that are missing are taken from others.

@@ -10,7 +10,7 @@ import { useLearned } from './learning.ts'
 
 const words = tableTexts.findings
 
-const MOST_COLUMNS_SHOWN = 6
+const MAX_COLUMNS_SHOWN = 6
 
 /** How good the model is alone and together, and which columns it relies on. */
 export function Findings() {
@@ -42,7 +42,7 @@ export function Findings() {
       )}
       {known && (
         <Card title={words.columns} help={words.columnsHelp} gap={6}>
-          <Shares shares={known.columns.slice(0, MOST_COLUMNS_SHOWN)} whole={known.columns[0].share || 1} />
+          <Shares shares={known.columns.slice(0, MAX_COLUMNS_SHOWN)} whole={known.columns[0].share || 1} />
         </Card>
       )}
     </Stack>

@@ -26,7 +26,7 @@ const words = tableTexts.trial
 
 /** The fields of more columns are behind a button. */
 const FIRST_SHOWN = 8
-const MOST_CLASSES_SHOWN = 5
+const MAX_CLASSES_SHOWN = 5
 
 /** A form for one row, with the model's answer, and buttons that save the model. */
 export function TryRow({ trained }: { trained: TableModel }) {
@@ -99,7 +99,7 @@ function useAnswer(trained: TableModel, row: Table): RowAnswer | null {
 
 function Answer({ answer, trained: { classNames, layout } }: { answer: RowAnswer | null; trained: TableModel }) {
   const shares = answer && 'probabilities' in answer ? classNames.map((name, label) => ({ name, share: answer.probabilities[label] })) : []
-  const likeliest = shares.toSorted((a, b) => b.share - a.share).slice(0, MOST_CLASSES_SHOWN)
+  const likeliest = shares.toSorted((a, b) => b.share - a.share).slice(0, MAX_CLASSES_SHOWN)
   return (
     <>
       <p role="status" dir="auto">

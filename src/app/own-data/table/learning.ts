@@ -6,7 +6,7 @@ import { isTableModel, messageOf, sum, type TableModel } from '../../../engine/i
 import { isActive } from '../../base/state.ts'
 import { readSource, type TableSource, useOwnTable } from '../../lab/own-data/own-table.ts'
 import { keepNextTables, tablesIn } from '../../lab/own-data/room-tables.ts'
-import { TabShelf } from '../../lab/own-data/tab-shelf.ts'
+import { TabStore } from '../../lab/own-data/tab-store.ts'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { showScreen } from '../../lab/page-actions.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
@@ -52,29 +52,29 @@ export function keepTables(tab: Tab): void {
 }
 
 /** Larger files would take long to store, and fill the place that browsers give a page. */
-const MOST_KEPT_BYTES = 30_000_000
+const MAX_KEPT_BYTES = 30_000_000
 
-export const isKept = ({ files }: TableSource): boolean => sum(files.map(({ size }) => size)) <= MOST_KEPT_BYTES
+export const isKept = ({ files }: TableSource): boolean => sum(files.map(({ size }) => size)) <= MAX_KEPT_BYTES
 
 /** Files are stored as bytes, because Safari's private windows store no File. */
 type KeptSource = Omit<TableSource, 'files'> & { files: { name: string; bytes: ArrayBuffer }[] }
 
 async function keepSource(): Promise<void> {
-  const shelf = new TabShelf<KeptSource>('tabswarm-own-table', tableTexts.yours)
+  const tabStore = new TabStore<KeptSource>('tabswarm-own-table', tableTexts.yours)
   const wasOnScreen = (history.state as { screen?: ScreenName } | null)?.screen === 'table'
   if (wasOnScreen && !useLab.getState().lesson) showScreen('table')
   let storing = Promise.resolve()
   useOwnTable.subscribe(({ source }, before) => {
     if (source === before.source) return
     const store = async () => {
-      if (!source || !isKept(source)) return shelf.put(null)
+      if (!source || !isKept(source)) return tabStore.put(null)
       const files = await Promise.all(source.files.map(async (file) => ({ name: file.name, bytes: await file.arrayBuffer() })))
-      return shelf.put({ ...source, files })
+      return tabStore.put({ ...source, files })
     }
     // A file that has changed on the disk cannot be read again, and an older table must not come back in its place.
-    storing = storing.then(store).catch(() => shelf.put(null))
+    storing = storing.then(store).catch(() => tabStore.put(null))
   })
-  const kept = await shelf.get().catch(() => undefined)
+  const kept = await tabStore.get().catch(() => undefined)
   const { source, progress } = useOwnTable.getState()
   if (kept && !source && progress === null)
     await readSource({ ...kept, files: kept.files.map(({ name, bytes }) => new File([bytes], name)) })

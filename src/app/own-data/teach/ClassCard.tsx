@@ -20,7 +20,7 @@ import { useCamera } from './use-camera.ts'
 const TAKE_EVERY_MS = 150
 
 /** Most thumbnails of a class. A folder may have thousands of pictures, which would take seconds to draw. */
-const MOST_THUMBNAILS = 200
+const MAX_THUMBNAILS = 200
 
 interface Props {
   taught: TaughtClass
@@ -190,7 +190,7 @@ function ClassCamera({ taught: { key, name } }: { taught: TaughtClass }) {
 
 /** The pictures of a class, newest first. */
 function Thumbnails({ pictures, name }: { pictures: readonly OwnPicture[]; name: string }) {
-  const hidden = Math.max(0, pictures.length - MOST_THUMBNAILS)
+  const hidden = Math.max(0, pictures.length - MAX_THUMBNAILS)
   return (
     <>
       <ul className="thumbnails" aria-label={words.picturesOf(name)}>

@@ -1,5 +1,5 @@
 import { Progress } from '@mantine/core'
-import { asSentence, photoNetwork } from '../../../engine/index.ts'
+import { asSentence, backbone } from '../../../engine/index.ts'
 import { openPhotos, usePhotos } from '../../lab/own-data/photo-rows.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { useLab } from '../../lab/store.ts'
@@ -9,7 +9,7 @@ const { photos: words } = teachTexts
 /** Says how far this tab is with getting the photo network, or why it has none. Nothing once it is there. */
 export function PhotoNote() {
   const network = usePhotos((state) => state.network)
-  const onServer = useLab(({ datasets }) => datasets[photoNetwork.folder])
+  const onServer = useLab(({ datasets }) => datasets[backbone.folder])
   if (network.phase === 'loading' && network.bytes > 0)
     return <Coming text={words.loading(network.got, network.bytes)} fraction={network.got / network.bytes} />
   if (network.phase !== 'missing') return null
@@ -29,7 +29,7 @@ function Coming({ text, fraction }: { text: string; fraction: number }) {
   return (
     <div>
       <p className="dim">{text}</p>
-      <Progress size="sm" mt={4} value={100 * fraction} aria-label={photoNetwork.title} />
+      <Progress size="sm" mt={4} value={100 * fraction} aria-label={backbone.title} />
     </div>
   )
 }

@@ -232,7 +232,7 @@ function Answer({ title, classNames, probabilities, main = false }: AnswerProps)
 }
 
 /** Most characters of a file name. File systems allow 255 bytes, and a character may need three. */
-const LONGEST_FILE_NAME = 80
+const MAX_FILE_NAME_LENGTH = 80
 
 /** Buttons that save the common model as a file. */
 interface TakeAlongProps {
@@ -246,7 +246,7 @@ function TakeAlong({ trained, shown }: TakeAlongProps) {
     .join('-')
     .toLowerCase()
     .replace(/[^\p{L}\p{N}-]+/gu, '-')
-    .slice(0, LONGEST_FILE_NAME)
+    .slice(0, MAX_FILE_NAME_LENGTH)
   const save = (ending: string, content: BlobPart) => download(`${name}.${ending}`, new Blob([content]))
   return (
     <Group component="section" gap={8} mt={14} aria-label={words.take}>

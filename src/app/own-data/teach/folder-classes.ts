@@ -1,5 +1,5 @@
 import { nameProblem, type TaughtClass } from '../../../cluster/index.ts'
-import { alikeNames, type FolderOfClasses, findClasses, foldedName, LabError, type LeftOut, MOST_TAUGHT } from '../../../engine/index.ts'
+import { alikeNames, type FolderOfClasses, findClasses, foldedName, LabError, type LeftOut, MAX_TAUGHT } from '../../../engine/index.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import type { DroppedPictures } from './picture-files.ts'
 
@@ -38,7 +38,7 @@ export async function folderClasses(
     const problem = nameProblem(name)
     if (problem !== null) return `${name}: ${problem}`
   }
-  if (known.length + fresh.length > MOST_TAUGHT) return words.tooMany(known.length + fresh.length, MOST_TAUGHT)
+  if (known.length + fresh.length > MAX_TAUGHT) return words.tooMany(known.length + fresh.length, MAX_TAUGHT)
   const outside = folders.outside.map(
     (position): LeftOut => ({
       file: pictures[position].path,

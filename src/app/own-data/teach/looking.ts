@@ -1,5 +1,5 @@
 import type { About } from '../../../cluster/index.ts'
-import { photoNetwork } from '../../../engine/index.ts'
+import { backbone } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { friendsIn } from '../../lab/own-data/friends.ts'
 import { useOwnPictures } from '../../lab/own-data/own-pictures.ts'
@@ -28,7 +28,7 @@ export function keepLooking(): void {
   useOwnPictures.subscribe(look)
   usePhotos.subscribe(({ network }, before) => network.phase !== before.network.phase && network.phase === 'ready' && look())
   useLab.subscribe(({ room, screen, run, datasets }, before) => {
-    const hasCome = datasets[photoNetwork.folder]?.state === 'ready' && before.datasets[photoNetwork.folder]?.state !== 'ready'
+    const hasCome = datasets[backbone.folder]?.state === 'ready' && before.datasets[backbone.folder]?.state !== 'ready'
     if (hasCome && usePhotos.getState().network.phase === 'missing') usePhotos.setState({ network: { phase: 'unasked' } })
     if (hasCome || room !== before.room || screen !== before.screen || run?.phase !== before.run?.phase) void look()
   })

@@ -28,7 +28,7 @@ export interface DroppedPictures {
 const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
 
 /** Of more pictures, the versions for the photo network would take too much memory: 49 KB each. */
-const MOST_SHARPER = 1_000
+const MAX_SHARPER = 1_000
 
 type Shrink = (source: CanvasImageSource, width: number, height: number) => Uint8Array
 
@@ -52,7 +52,7 @@ export async function withoutZips(files: readonly File[]): Promise<File[]> {
  */
 export async function readPictures(files: readonly File[], onProgress?: (done: number) => void): Promise<DroppedPictures> {
   const read: DroppedPictures = { pictures: [], leftOut: [], beside: [], cutOff: [] }
-  const shrink: Shrink = (...source) => keptForm(...source, files.length > MOST_SHARPER ? largestPicture : undefined)
+  const shrink: Shrink = (...source) => keptForm(...source, files.length > MAX_SHARPER ? largestPicture : undefined)
   for (const [i, file] of files.entries()) {
     const path = pathOf(file)
     if (isOfSystem(path)) read.leftOut.push({ file: path, why: 'no image' })

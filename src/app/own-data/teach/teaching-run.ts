@@ -1,4 +1,4 @@
-import { FEWEST_PICTURES, type RunConfig, type RunConfigInput } from '../../../engine/index.ts'
+import { MIN_PICTURES, type RunConfig, type RunConfigInput } from '../../../engine/index.ts'
 import { friendsIn, type Person } from '../../lab/own-data/friends.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import type { LabState } from '../../lab/store.ts'
@@ -6,7 +6,7 @@ import type { LabState } from '../../lab/store.ts'
 /** Fewest pictures of a class from which a model learns it well. */
 const ENOUGH = 10
 /** Longest time that a room waits for its slowest tab to learn from large pictures. */
-const MOST_SECONDS = 60
+const MAX_SECONDS = 60
 
 /**
  * The settings of a run that teaches a model. With three tabs that had 24 pictures each, nearly all of one class, the model recognized 115 of 126 new
@@ -62,7 +62,7 @@ export interface TeachingAdvice {
 
 const total = (pictures: { count: number }[]) => pictures.reduce((sum, { count }) => sum + count, 0)
 
-const learns = ({ pictures, busy, sitsOut }: Person) => total(pictures) >= FEWEST_PICTURES && !busy && !sitsOut
+const learns = ({ pictures, busy, sitsOut }: Person) => total(pictures) >= MIN_PICTURES && !busy && !sitsOut
 
 /** Who would train: the tabs with enough pictures, and simulated friends. */
 const learners = (room: LabState['room']): Person[] => [...room.tabs, ...friendsIn(room)].filter(learns)
@@ -77,7 +77,7 @@ export function pictureSizeIn(room: LabState['room'], closely: boolean): { size:
     (slowest, { name, self, largePicturesSeconds: seconds }) => (seconds && seconds > slowest.seconds ? { name, self, seconds } : slowest),
     { name: '', self: false, seconds: 0 },
   )
-  return slowest.seconds > MOST_SECONDS
+  return slowest.seconds > MAX_SECONDS
     ? { size: 32, text: words.tooSlow(slowest.self ? null : slowest.name, slowest.seconds) }
     : { size: 64, text: words.closeSize(slowest.seconds) }
 }
@@ -104,11 +104,11 @@ export function adviceOn(room: LabState['room']): TeachingAdvice {
         : without.length === 0
           ? null
           : areBegun
-            ? words.tooFew(names, FEWEST_PICTURES)
+            ? words.tooFew(names, MIN_PICTURES)
             : words.without(names),
     hints: [
       ...few.map(({ name, count }) => words.few(name, count, ENOUGH)),
-      ...(tabs.length > 1 && own < FEWEST_PICTURES ? [words.watch(FEWEST_PICTURES)] : []),
+      ...(tabs.length > 1 && own < MIN_PICTURES ? [words.watch(MIN_PICTURES)] : []),
     ],
   }
 }

@@ -6,7 +6,7 @@ import { isActive, type ShownRoom, type ShownRun } from '../../base/state.ts'
 import { friendsIn } from '../../lab/own-data/friends.ts'
 import { addPictures, countsOf, ownPicturesFor, useOwnPictures } from '../../lab/own-data/own-pictures.ts'
 import { rows, usePhotos } from '../../lab/own-data/photo-rows.ts'
-import { TabShelf } from '../../lab/own-data/tab-shelf.ts'
+import { TabStore } from '../../lab/own-data/tab-store.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { leaveFront, showScreen } from '../../lab/page-actions.ts'
 import { ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
@@ -178,11 +178,11 @@ interface KeptPictures {
   models?: KeptModels
 }
 
-const shelf = new TabShelf<KeptPictures>('tabswarm-own-pictures', teachTexts.yours)
+const store = new TabStore<KeptPictures>('tabswarm-own-pictures', teachTexts.yours)
 
 /** Returns the pictures that this tab has stored. Rejects if the browser stores nothing. */
-const keptPictures = (): Promise<KeptPictures | undefined> => shelf.get()
+const keptPictures = (): Promise<KeptPictures | undefined> => store.get()
 
 /** Stores this tab's pictures and models in place of earlier ones. */
 const keepPictures = (kept: KeptPictures): Promise<void> =>
-  shelf.put(kept.pictures.length + kept.classes.length === 0 && !kept.models ? null : kept)
+  store.put(kept.pictures.length + kept.classes.length === 0 && !kept.models ? null : kept)

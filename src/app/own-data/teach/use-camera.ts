@@ -102,7 +102,7 @@ function cameraProblem(error: unknown): Problem {
 
 /**
  * Says how to use a camera on a page that came by plain http. With `--lan`, iPhones and iPads must use http, because they reject the lab's
- * certificate for signalling.
+ * certificate for signaling.
  */
 export function withoutHttps(device: Pick<Navigator, 'userAgent' | 'maxTouchPoints'>, invitation: Invitation | null): Problem {
   if (isAppleMobile(device)) return { message: teachTexts.noCameraOnIphone, httpsAddress: null }

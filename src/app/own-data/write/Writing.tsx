@@ -1,5 +1,5 @@
 import './writing.css'
-import { bitsPerCharacter, countedIn, type Exposure, isText, secretOf } from '../../../engine/index.ts'
+import { bitsPerCharacter, canaryOf, countedIn, type Exposure, isText } from '../../../engine/index.ts'
 import { formatBits } from '../../base/format.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/index.ts'
@@ -91,7 +91,7 @@ function Sample({ sample: { step, rank, own, averaged, exposure }, run, metrics 
     const loss = row < 0 ? Number.NaN : (evaluations?.at(row, column) ?? Number.NaN)
     return Number.isFinite(loss) && <span className="dim">{words.bits(formatBits(bitsPerCharacter(loss)))}</span>
   }
-  const code = secretOf(run.config.secret)?.code
+  const code = canaryOf(run.config.secret)?.code
   const likelier = (of: Exposure | null | undefined) => code && of && <p className="likelier">{words.likelier(code, of)}</p>
   const name = run.workers[rank]?.name ?? pageTexts.worker(rank)
   return (

@@ -1,5 +1,5 @@
 import { trainedIn } from '../../../cluster/index.ts'
-import { isText, messageOf, type RunConfig, secretOf, USUAL_TEMPERATURE } from '../../../engine/index.ts'
+import { canaryOf, DEFAULT_TEMPERATURE, isText, messageOf, type RunConfig } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { writingTexts } from '../../lab/own-data/write-texts.ts'
 import { addText, ownUnlessMean, type ShownModels, useInsight } from '../../lab/predictions/insight-store.ts'
@@ -11,7 +11,7 @@ import { write } from '../../lab/threads/job-thread.ts'
  * so there the model begins itself.
  */
 const beginningFor = ({ dataset, secret }: RunConfig) =>
-  secretOf(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
+  canaryOf(secret)?.beginning ?? (dataset === 'speeches' ? 'The people of this country ' : '')
 /** About two lines. */
 const CHARACTERS = 160
 /** The same for all samples and tabs: what changes between two samples is the model. */
@@ -50,8 +50,8 @@ export function keepTextSamples(writeText = write): void {
       const order = {
         trained: trainedIn(run.config, weights),
         beginning,
-        secret: secretOf(run.config.secret),
-        temperature: USUAL_TEMPERATURE,
+        secret: canaryOf(run.config.secret),
+        temperature: DEFAULT_TEMPERATURE,
         seed: SEED,
         most: CHARACTERS,
       }

@@ -1,6 +1,6 @@
 import { create } from 'zustand'
-import { isTextModel, LabError, messageOf, type TrainedModel, USUAL_TEMPERATURE } from '../../../engine/index.ts'
-import { MOST_CHARACTERS } from '../../base/words.ts'
+import { DEFAULT_TEMPERATURE, isTextModel, LabError, messageOf, type TrainedModel } from '../../../engine/index.ts'
+import { MAX_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
 import { takeInsight } from '../../lab/predictions/insight-store.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
@@ -25,7 +25,7 @@ export const [EVERYONE, OPENED] = ['everyone', 'opened']
 
 export const useWriting = create<Writing>()(() => ({
   beginning: null,
-  temperature: USUAL_TEMPERATURE,
+  temperature: DEFAULT_TEMPERATURE,
   text: null,
   isWriting: false,
   opened: null,
@@ -44,7 +44,7 @@ export async function startWriting(trained: TrainedModel, beginning: string): Pr
   const add = (word: string) => useWriting.setState(({ text }) => ({ text: { beginning, continued: (text?.continued ?? '') + word } }))
   const [seed] = crypto.getRandomValues(new Uint32Array(1))
   try {
-    await write({ trained, beginning, temperature, seed, most: MOST_CHARACTERS }, add, stopping.signal)
+    await write({ trained, beginning, temperature, seed, most: MAX_CHARACTERS }, add, stopping.signal)
   } catch (error) {
     addToLog('error', words.failed(messageOf(error)))
   }

@@ -1,8 +1,8 @@
 import type { PageModel } from '../../../cluster/index.ts'
 import { isTextModel } from '../../../engine/models/index.ts'
 import { isTableModel } from '../../../engine/tables/index.ts'
-import { continueText, USUAL_TEMPERATURE } from '../../../engine/trained/index.ts'
-import { inWords, MOST_CHARACTERS } from '../../base/words.ts'
+import { continueText, DEFAULT_TEMPERATURE } from '../../../engine/trained/index.ts'
+import { inWords, MAX_CHARACTERS } from '../../base/words.ts'
 import { writingTexts as words } from '../../lab/own-data/write-texts.ts'
 import { classifyPictures, find } from './pictures.ts'
 import { answerRows } from './rows.ts'
@@ -44,7 +44,7 @@ function continueTexts(trained: PageModel): void {
     find('#temperature').textContent = Number(temperature.value).toFixed(1)
   }
   temperature.oninput = showTemperature
-  temperature.value = String(USUAL_TEMPERATURE)
+  temperature.value = String(DEFAULT_TEMPERATURE)
   showTemperature()
 
   let stopping: AbortController | null = null
@@ -58,7 +58,7 @@ function continueTexts(trained: PageModel): void {
     const [seed] = crypto.getRandomValues(new Uint32Array(1))
     try {
       const characters = continueText(trained, text.value, { temperature: Number(temperature.value), seed })
-      for await (const word of inWords(characters, MOST_CHARACTERS, stopping.signal)) {
+      for await (const word of inWords(characters, MAX_CHARACTERS, stopping.signal)) {
         text.value += word
         text.scrollTop = text.scrollHeight
       }

@@ -1,5 +1,5 @@
 import type { PageModel } from '../../../cluster/index.ts'
-import { type Look, openPhotoNetwork, photoNetwork, pictureShapeOf, pictureSizes, shapeOf, sleep } from '../../../engine/index.ts'
+import { backbone, type Embed, openBackbone, pictureShapeOf, pictureSizes, shapeOf, sleep } from '../../../engine/index.ts'
 import { classify } from '../../../engine/trained/index.ts'
 import { type Line, PEN, pictureOf, pointsOf } from '../../base/pen.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
@@ -17,7 +17,7 @@ const message = find('#pictures [role=status]')
 const [paper, draw] = [find<SVGSVGElement>('.paper'), find<HTMLButtonElement>('#draw')]
 
 /** Where there are more classes, only the likeliest have a row, the first one on top. */
-const MOST_ROWS = 12
+const MAX_ROWS = 12
 /** From this probability on, the second answer is named as well. */
 const MAYBE = 0.25
 
@@ -26,7 +26,7 @@ export function addRows(
   classNames: readonly string[],
   answers: HTMLElement,
 ): (probabilities: ArrayLike<number>, likeliest: readonly number[]) => void {
-  const rows = classNames.slice(0, MOST_ROWS).map((name) => {
+  const rows = classNames.slice(0, MAX_ROWS).map((name) => {
     const [label, bar, percent] = [document.createElement('span'), document.createElement('progress'), document.createElement('span')]
     label.dir = 'auto'
     bar.value = 0
@@ -53,13 +53,13 @@ export function addRows(
 }
 
 /** Opens the photo network that is written into the page, and names its makers. */
-function openNetwork(base64: string): Promise<Look> {
-  const { credit, page, license } = photoNetwork
+function openNetwork(base64: string): Promise<Embed> {
+  const { credit, page, license } = backbone
   find('#network').textContent = `A published network looks at each picture first: ${credit}. ${page} ${license}`
   const letters = atob(base64)
   const packed = new Uint8Array(letters.length)
   for (let i = 0; i < letters.length; i++) packed[i] = letters.charCodeAt(i)
-  return openPhotoNetwork(packed)
+  return openBackbone(packed)
 }
 
 /** Classifies pictures from the camera, from files, dropped on the page, or drawn there. */

@@ -120,7 +120,7 @@ function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { spe
     <Card title={texts.what} help={texts.whatHelp} className="figures">
       <dl className="device-facts">
         <dt>{texts.card}</dt>
-        <dd>{adapter ?? texts.noCard}</dd>
+        <dd>{adapter ?? texts.noGpu}</dd>
         {peakGflops !== null && <dt>{texts.peakOf}</dt>}
         {peakGflops !== null && <dd>{rateText(peakGflops)} GFLOP/s</dd>}
         {memoryGBs !== null && <dt>{texts.memoryOf}</dt>}

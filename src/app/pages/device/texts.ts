@@ -46,7 +46,7 @@ export const texts = {
   memory: 'Of its memory speed',
   slowest: 'Slowest kernels',
   card: 'Graphics card',
-  noCard: 'none that WebGPU can use',
+  noGpu: 'none that WebGPU can use',
   peakOf: 'Peak',
   memoryOf: 'Memory',
   copy: 'Copy as a line of text',

@@ -3,7 +3,7 @@
  * in one of the library's modules, and starts from a blob.
  */
 
-import { fetchPhotoNetwork } from '../../../cluster/index.ts'
+import { fetchBackbone } from '../../../cluster/index.ts'
 import { messageOf } from '../../../engine/index.ts'
 import { libraryIn } from '../../../library/index.ts'
 
@@ -22,7 +22,7 @@ const lab = new URL('..', here)
 export const { simulate, join, loadModel } = libraryIn({
   cores: navigator.hardwareConcurrency || 1,
   lab,
-  loadPhotoNetwork: () => fetchPhotoNetwork(new URL('datasets/', lab).href),
+  loadBackbone: () => fetchBackbone(new URL('datasets/', lab).href),
 
   startWorker(onEvent, onBroken, datasetsUrl) {
     const starting = loadWorker().then((url) => {

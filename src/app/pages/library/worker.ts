@@ -18,7 +18,7 @@ else {
     takeCores,
     fairShare,
     // The library stores nothing in other people's sites.
-    openShelf: () => Promise.reject(new Error('nothing is stored')),
+    openStateStore: () => Promise.reject(new Error('nothing is stored')),
   })
   self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.take(data)
 }

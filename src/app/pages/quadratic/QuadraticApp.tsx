@@ -79,7 +79,7 @@ function useAddress(): [ExperimentText, (texts: ExperimentText) => void, ConfigI
 /** Most points of one line, so few that drawing does not delay the controls. */
 const MAX_ROWS = 200
 /** Replaces a distance of zero, which a logarithmic axis cannot show. */
-const SMALLEST = 1e-9
+const MIN_DISTANCE = 1e-9
 
 interface Props {
   k: number
@@ -121,7 +121,7 @@ function chartOf(shown: ShownCurve[]): { rows: ChartRow[]; lines: ChartLine[] } 
   const rows: ChartRow[] = []
   for (let step = 0; step <= steps; step += every) {
     const row: ChartRow = { x: step, step }
-    for (const { curve } of shown) if (step < curve.distances.length) row[curve.method] = Math.max(SMALLEST, curve.distances[step])
+    for (const { curve } of shown) if (step < curve.distances.length) row[curve.method] = Math.max(MIN_DISTANCE, curve.distances[step])
     rows.push(row)
   }
   const lines = shown.map(({ curve }) => {

@@ -8,7 +8,7 @@ export interface QuadraticAddress {
   problems: ConfigIssue[]
 }
 
-const LONGEST = 200
+const MAX_LENGTH = 200
 
 /** Reads an address, which anybody may have written. Never throws. */
 export function parseAddress(query: URLSearchParams): QuadraticAddress {
@@ -16,7 +16,7 @@ export function parseAddress(query: URLSearchParams): QuadraticAddress {
   const problems: ConfigIssue[] = []
   for (const [name, text] of query) {
     const field = experimentFields.find((known) => known === name)
-    if (field) texts[field] = text.slice(0, LONGEST)
+    if (field) texts[field] = text.slice(0, MAX_LENGTH)
     else problems.push({ field: name.slice(0, 60), message: 'not a field of this experiment; left out' })
   }
   // Removing an invalid field may make another one invalid: the range of k, for example, depends on the preset.

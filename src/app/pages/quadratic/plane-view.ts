@@ -16,7 +16,7 @@ export interface PlaneFrame {
 /** Factor by which the view is larger than what must be visible. */
 const MARGIN = 1.12
 /** Smallest extent of the near view. Anything smaller is noise of float32. */
-const SMALLEST = 1e-6
+const MIN_EXTENT = 1e-6
 const CONTOURS = 14
 
 /**
@@ -57,7 +57,7 @@ export const nearPart = <T>(values: T[]): T[] => values.slice(Math.floor(values.
 
 function nearBox(problem: QuadraticProblem, shown: ShownCurve[]): [Point, Point] {
   const [x, y] = optimum(problem)
-  let reach = SMALLEST
+  let reach = MIN_EXTENT
   for (const { curve } of shown) {
     if (curve.diverged) continue
     for (const distance of nearPart(curve.distances)) if (distance > reach) reach = distance

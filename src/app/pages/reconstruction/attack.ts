@@ -74,7 +74,7 @@ async function seenGradient(runner: ModelRunner, at: Vector, picture: number, pr
       case 'masks': {
         const gradients: Float32Array[] = []
         for (let worker = 0; worker < WORKERS; worker++) gradients.push(await gradientOf(picture + worker))
-        return await averageBehindMasks(gradients)
+        return await secureAverage(gradients)
       }
       default:
         protection satisfies never
@@ -86,7 +86,7 @@ async function seenGradient(runner: ModelRunner, at: Vector, picture: number, pr
 }
 
 /** Averages the gradients as in a run, through exchanges between workers, but over a network in memory. */
-async function averageBehindMasks(gradients: Float32Array[]): Promise<Float32Array> {
+async function secureAverage(gradients: Float32Array[]): Promise<Float32Array> {
   const members = gradients.map((_, rank) => `worker-${rank}`)
   const network = createMemoryNetwork(members)
   const exchanges = members.map(

@@ -60,7 +60,7 @@ export function SweepApp() {
 }
 
 /** Most lines in a chart. More would be impossible to tell apart. */
-const MOST_DRAWN = 12
+const MAX_DRAWN = 12
 
 const percent = (value: number) => `${value.toFixed(1)} %`
 const percentTick = (value: number) => `${value} %`
@@ -72,7 +72,7 @@ function Results({ summary }: { summary: SweepSummary }) {
   // Another file may not have the column by which the table was sorted.
   const { sortBy } = columns.find(({ key }) => key === order.column) ?? columns[0]
   const shown = sorted(curves, sortBy, order.descending)
-  const drawn = shown.slice(0, MOST_DRAWN)
+  const drawn = shown.slice(0, MAX_DRAWN)
   const unit = texts.firstRows(drawn.length, shown.length)
   const counted = countedByAll(drawn.map(({ method }) => method))
   return (

@@ -1,4 +1,4 @@
-import { noiseOf } from '../../../engine/index.ts'
+import { differentialPrivacyOf } from '../../../engine/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import type { Chart } from './chart.ts'
 import { sharedRows } from './rows.ts'
@@ -26,5 +26,5 @@ export const clients: Chart = {
   },
   lines: () => lines.map((line) => ({ ...line, rank: null, color: 'var(--accent)', width: line.faint ? 1 : 2 })),
   summary: 'clientsMedian',
-  whyEmpty: ({ config }) => (noiseOf(config) ? 'Not shown with noise: it would reveal something about the clients' : null),
+  whyEmpty: ({ config }) => (differentialPrivacyOf(config) ? 'Not shown with noise: it would reveal something about the clients' : null),
 }

@@ -1,4 +1,4 @@
-import { bitsPerCharacter, noiseOf } from '../../../engine/index.ts'
+import { bitsPerCharacter, differentialPrivacyOf } from '../../../engine/index.ts'
 import { formatBits, formatNumber, formatPlace } from '../../base/format.ts'
 import { type Chart, mean } from './chart.ts'
 import type { ChartLine } from './drawing/props.ts'
@@ -20,7 +20,8 @@ export const loss: Chart = {
   rows: (metrics, axis, smoothing) => stepRows(metrics, axis, smoothing, { columns: ['loss'] }),
   lines,
   summary: 'mean',
-  whyEmpty: ({ config }) => (noiseOf(config) ? 'Not shown with noise: the loss would reveal something about the pictures' : null),
+  whyEmpty: ({ config }) =>
+    differentialPrivacyOf(config) ? 'Not shown with noise: the loss would reveal something about the pictures' : null,
 }
 
 /** The same for text, in bits for each character. */
@@ -37,5 +38,6 @@ export const trainingBits: Chart = {
   rows: (metrics, axis, smoothing) => stepRows(metrics, axis, smoothing, { columns: ['loss'], factor: bitsPerCharacter(1) }),
   lines,
   summary: 'mean',
-  whyEmpty: ({ config }) => (noiseOf(config) ? 'Not shown with noise: the loss would reveal something about the texts' : null),
+  whyEmpty: ({ config }) =>
+    differentialPrivacyOf(config) ? 'Not shown with noise: the loss would reveal something about the texts' : null,
 }

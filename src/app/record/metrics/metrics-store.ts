@@ -41,9 +41,9 @@ const MAX_NOTES = 10_000
  * A page stores at most this many steps of a run, counted over all workers: about 40 MB. Beyond that, it keeps only every second, fourth and so on of
  * the old steps, the same ones for all workers. Evaluations are never removed.
  */
-export const MOST_STEPS = 200_000
+export const MAX_STEPS = 200_000
 /** The newest events are never thinned, because `lab run` fetches them from a page four times a second. */
-const NEWEST = MOST_STEPS / 4
+const NEWEST = MAX_STEPS / 4
 
 /** Kinds of events in `arrivals`. */
 const [STEP, EVALUATION, NOTE, FINISHED] = [0, 1, 2, 3]
@@ -276,7 +276,7 @@ export class MetricsStore {
     worker.heardAtMs = performance.now()
     this.stepCount++
     if (this.isLeft(event.step)) this.means.add(worker.steps, row)
-    if (++this.heldSteps > MOST_STEPS) this.thin()
+    if (++this.heldSteps > MAX_STEPS) this.thin()
   }
 
   /** Whether thinning leaves this step. The answer is the same for all workers, because their mean would jump otherwise. */
@@ -292,7 +292,7 @@ export class MetricsStore {
     const steps = Array.from({ length: arrivals.length }, (_, i) => (arrivals.at(i, 'kind') === STEP ? stepAt(i) : Number.NaN))
     this.wholeFrom = Math.max(this.wholeFrom, this.maxStep - Math.floor(NEWEST / this.workers.size))
     const old = steps.filter((step, i) => i < newest && step < this.wholeFrom)
-    while (old.filter((step) => step % this.stride === 0).length > MOST_STEPS / 4) this.stride *= 2
+    while (old.filter((step) => step % this.stride === 0).length > MAX_STEPS / 4) this.stride *= 2
 
     // The last step of a lost worker stays, because it shows how far the worker came.
     const isLast = (i: number) => arrivals.at(i, 'row') === this.worker(this.rankAt(i)).steps.length - 1

@@ -10,7 +10,7 @@ import { MAX_POINTS } from '../charts/rows.ts'
 import { ColumnTable } from './column-table.ts'
 import { largestTriangles } from './downsample.ts'
 import { latestByClass, latestResult } from './latest.ts'
-import { MetricsStore, MOST_STEPS } from './metrics-store.ts'
+import { MAX_STEPS, MetricsStore } from './metrics-store.ts'
 import { storeOf } from './store.fixture.ts'
 
 describe('ColumnTable', () => {
@@ -110,13 +110,13 @@ describe('MetricsStore', () => {
     }
     expect(lastSteps).toEqual([...ranks.map(() => steps), 1])
     expect(store.takenCount).toBe(1 + 4 * (steps + 4))
-    expect(store.eventCount).toBeLessThanOrEqual(MOST_STEPS + 17)
+    expect(store.eventCount).toBeLessThanOrEqual(MAX_STEPS + 17)
 
     const [one, ...others] = store.ranked()
     expect(others.pop()?.step).toBe(1)
     expect(one.evaluations.column('step')).toEqual(Float64Array.of(20_000, 40_000, 60_000, 80_000))
     for (const { steps } of others) expect(steps.column('step')).toEqual(one.steps.column('step'))
-    expect(one.steps.length).toBeGreaterThan(MOST_STEPS / 16)
+    expect(one.steps.length).toBeGreaterThan(MAX_STEPS / 16)
     expect(store.events().filter((event) => event.type === 'step' && event.rank === 2)).toHaveLength(one.steps.length)
     for (const row of loss.rows(store, 'steps', 'off')) expect(row).toMatchObject({ w0: 2, w1: 3, w2: 4, w3: 5, mean: 3.5 })
   })

@@ -6,7 +6,7 @@ import { chartTexts } from '../charts/texts.ts'
 import { methodOf } from './kept-run.ts'
 
 /** Most differences in the name of a run. More would not be a name anymore. */
-const MOST = 3
+const MAX_DIFFERENCES = 3
 
 /** Evaluation settings, which do not make a run a different one. */
 const ofLooking = new Set(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'testImages'])
@@ -49,7 +49,7 @@ export function differenceText(config: RunConfig, other: RunConfig): string {
     return ofLooking.has(path) || value === before ? [] : [valueText(path, value, [before])]
   })
   if (parts.length === 0) return config.algorithm.id === other.algorithm.id ? chartTexts.runs.same : methodOf(config.algorithm)
-  return parts.length > MOST ? `${parts.slice(0, MOST).join(', ')} …` : parts.join(', ')
+  return parts.length > MAX_DIFFERENCES ? `${parts.slice(0, MAX_DIFFERENCES).join(', ')} …` : parts.join(', ')
 }
 
 /** A value with its name, which algorithms and rules do not need. */

@@ -50,7 +50,7 @@ export interface EarlierRun {
 }
 
 /** Most runs that can be compared with the one on screen. */
-export const MOST_COMPARED = runLooks.length
+export const MAX_COMPARED = runLooks.length
 
 type Identified = Pick<ShownRun, 'id' | 'config'>
 

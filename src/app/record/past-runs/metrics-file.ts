@@ -7,10 +7,10 @@ import type { Watch } from './opening.ts'
 const SLICE = 500
 
 /** A compressed file may contain far more than its size suggests, so its events and lines are limited. */
-const MOST_EVENTS = 3_000_000
-const LONGEST_LINE = 200_000
-/** Most bytes of an unpacked file, which is more than `MOST_EVENTS` events need. */
-const MOST_BYTES = 1_500_000_000
+const MAX_EVENTS = 3_000_000
+const MAX_LINE_LENGTH = 200_000
+/** Most bytes of an unpacked file, which is more than `MAX_EVENTS` events need. */
+const MAX_BYTES = 1_500_000_000
 
 /**
  * Writes metrics.jsonl, compressed with gzip, with the events in the order in which they arrived. Long runs have hundreds of thousands, so this is
@@ -45,12 +45,12 @@ export interface MetricsFile {
  * Reads a metrics file, compressed or not, in any text encoding that editors use.
  * @throws MetricsFileError that names the invalid line; the signal's reason after an abort
  */
-export async function readMetrics(file: Blob, { onProgress, signal }: Watch = {}, mostBytes = MOST_BYTES): Promise<MetricsFile> {
+export async function readMetrics(file: Blob, { onProgress, signal }: Watch = {}, maxBytes = MAX_BYTES): Promise<MetricsFile> {
   const metrics = new MetricsStore()
   let header: MetricHeader | null = null
   let number = 0
   let cutOff = false
-  for await (const { lines, ended } of linesOf(await unpacked(file, mostBytes, onProgress)))
+  for await (const { lines, ended } of linesOf(await unpacked(file, maxBytes, onProgress)))
     for (const line of lines) {
       number++
       cutOff = header !== null && !ended && !isJson(line)
@@ -63,7 +63,7 @@ export async function readMetrics(file: Blob, { onProgress, signal }: Watch = {}
           )
         metrics.add(event)
       }
-      if (number > MOST_EVENTS) throw new MetricsFileError(`line ${number}: got more lines than ${MOST_EVENTS}, the most that can be shown`)
+      if (number > MAX_EVENTS) throw new MetricsFileError(`line ${number}: got more lines than ${MAX_EVENTS}, the most that can be shown`)
       if (number % SLICE === 0) {
         await yieldToMessages()
         signal?.throwIfAborted()
@@ -125,8 +125,8 @@ async function* linesOf(stream: ReadableStream<Uint8Array<ArrayBuffer>>): AsyncG
       const lines = (rest + value).split('\n')
       number += lines.length - 1
       rest = lines.pop() ?? ''
-      if (rest.length > LONGEST_LINE)
-        throw new NotMetricsError(`got a line of more than ${LONGEST_LINE} characters; expected metrics.jsonl`)
+      if (rest.length > MAX_LINE_LENGTH)
+        throw new NotMetricsError(`got a line of more than ${MAX_LINE_LENGTH} characters; expected metrics.jsonl`)
       yield { lines, ended: true }
     }
     if (rest !== '') yield { lines: [rest], ended: false }

@@ -63,10 +63,10 @@ export interface RecordedInsight {
 export const noInsight: RecordedInsight = { pictures: new Map(), evaluations: [], every: 1, count: 0 }
 
 /** Most bytes for the predictions of a run. The pictures are not counted. */
-const MOST_BYTES = 2_000_000
+const MAX_BYTES = 2_000_000
 
 /** Returns the insight with one more message from the training worker. */
-export function withInsight(before: RecordedInsight, insight: KeptInsight, mostBytes = MOST_BYTES): RecordedInsight {
+export function withInsight(before: RecordedInsight, insight: KeptInsight, maxBytes = MAX_BYTES): RecordedInsight {
   switch (insight.type) {
     case 'pictures': {
       // All workers have the same strip, so it is stored once.
@@ -74,7 +74,7 @@ export function withInsight(before: RecordedInsight, insight: KeptInsight, mostB
       return { ...before, pictures: new Map(before.pictures).set(insight.rank, { ...insight, strip }) }
     }
     case 'predictions':
-      return thinned(withPredictions(before, insight), mostBytes)
+      return thinned(withPredictions(before, insight), maxBytes)
     default:
       return insight satisfies never
   }
@@ -119,22 +119,22 @@ export function joinedInsight(a: RecordedInsight | null, b: RecordedInsight | nu
 }
 
 /** More samples of text than anybody reads. With more, every second one is dropped, but neither the first nor the last. */
-const MOST_TEXTS = 100
+const MAX_TEXTS = 100
 
 /** Returns the insight with one more sample of text, unless it has that already. */
 export function withText(before: RecordedInsight, sample: TextSample): RecordedInsight {
   const { texts = [] } = before
   if (texts.some(({ step, rank }) => step === sample.step && rank === sample.rank)) return before
   const all = [...texts, sample].sort((a, b) => a.step - b.step || a.rank - b.rank)
-  return { ...before, texts: all.length > MOST_TEXTS ? all.filter((_, i) => i === 0 || (all.length - 1 - i) % 2 === 0) : all }
+  return { ...before, texts: all.length > MAX_TEXTS ? all.filter((_, i) => i === 0 || (all.length - 1 - i) % 2 === 0) : all }
 }
 
 /** Drops every second evaluation until the rest is small enough. */
-function thinned(insight: RecordedInsight, mostBytes: number): RecordedInsight {
+function thinned(insight: RecordedInsight, maxBytes: number): RecordedInsight {
   const { evaluations, every } = insight
-  if (evaluations.length < 3 || predictionBytes(insight) <= mostBytes) return insight
+  if (evaluations.length < 3 || predictionBytes(insight) <= maxBytes) return insight
   const stay = evaluations.filter((_, i) => i % 2 === 0 || i === evaluations.length - 1)
-  return thinned({ ...insight, evaluations: stay, every: 2 * every }, mostBytes)
+  return thinned({ ...insight, evaluations: stay, every: 2 * every }, maxBytes)
 }
 
 /** A worker's latest predictions at `step`; undefined before its first evaluation. */

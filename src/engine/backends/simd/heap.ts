@@ -12,7 +12,7 @@ export type Kernels = Record<string, (...numbers: number[]) => number>
 
 const MIB = 2 ** 20
 /** the largest block of AssemblyScript's allocator, without the words that it needs itself */
-const LARGEST_BLOCK = 2 ** 30 - 2 ** 10
+const MAX_BLOCK_BYTES = 2 ** 30 - 2 ** 10
 
 /** An instance of the kernels' module with its linear memory, which holds everything that a backend computes. */
 export class Heap {
@@ -42,7 +42,7 @@ export class Heap {
   /** @throws LabError `backend` if the memory cannot grow that much */
   allocate(floats: number): number {
     try {
-      if (floats * 4 > LARGEST_BLOCK) throw new Error('more than a block can have')
+      if (floats * 4 > MAX_BLOCK_BYTES) throw new Error('more than a block can have')
       const address = this.kernels.allocate(floats * 4)
       this.taken++
       // Addresses above 2 GiB are returned as negative numbers.

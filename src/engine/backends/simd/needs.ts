@@ -3,7 +3,7 @@ import { compilePlan } from '../../plan/index.ts'
 import { EVALUATED_TOGETHER, learnedParts } from '../parts.ts'
 
 /** Largest memory that WebAssembly can have. Each thread has one of its own. */
-export const MOST_KERNEL_BYTES = 2 ** 32
+export const MAX_KERNEL_BYTES = 2 ** 32
 
 /** Returns the bytes that a thread needs to compute gradients and evaluations of a model, for any number of workers and beside their vectors. */
 export function plannedBytes(model: Model, batchSize: number): number {

@@ -26,17 +26,17 @@ export interface LayerHelper {
 }
 
 /** With less work, or with fewer channels, sending the values takes about as long as computing with them. */
-const LEAST_FLOPS = 5e7
-const FEWEST_CHANNELS = 16
+const MIN_FLOPS = 5e7
+const MIN_CHANNELS = 16
 /** What is sent is a copy, so larger batches would need too much memory: 1.7 GB more for ResNet20 with 1,024 images. */
-const MOST_IMAGES = 128
+const MAX_IMAGES = 128
 
 const isWorthSharing = (operation: Operation): operation is Convolution =>
   (operation.op === 'conv-filter-gradient' || (operation.op === 'conv' && !operation.addend)) &&
   operation.shape.kernel > 1 &&
-  operation.shape.batch <= MOST_IMAGES &&
-  operation.shape.channels >= FEWEST_CHANNELS &&
-  convFlops(operation.shape) >= LEAST_FLOPS
+  operation.shape.batch <= MAX_IMAGES &&
+  operation.shape.channels >= MIN_CHANNELS &&
+  convFlops(operation.shape) >= MIN_FLOPS
 
 /** Values in this thread's memory. */
 interface Stretch {

@@ -10,7 +10,7 @@ type Key = Exclude<KernelMemory, object> | number
 /** Vectors of four floats begin at multiples of this. */
 const ALIGNMENT = 16
 /** The most memory for several networks. This is about what a ResNet20 needs for a batch of 256. */
-const MOST_BYTES = 2 ** 29
+const MAX_BYTES = 2 ** 29
 
 /** The buffers of a plan. If it computes several networks at once, each buffer has a part for every network, one after the other. */
 export class BufferMemory {
@@ -55,7 +55,7 @@ export class BufferMemory {
     ]
     this.sizes = new Map(words.map(([key, count]) => [key, Math.max(ALIGNMENT, Math.ceil((count * 4) / ALIGNMENT) * ALIGNMENT)]))
     const sizes = [...this.sizes.values()]
-    const fitting = Math.min(maxStorageBufferBindingSize / Math.max(...sizes), MOST_BYTES / sizes.reduce((sum, size) => sum + size, 0))
+    const fitting = Math.min(maxStorageBufferBindingSize / Math.max(...sizes), MAX_BYTES / sizes.reduce((sum, size) => sum + size, 0))
     this.networks = Math.ceil(wanted / Math.ceil(wanted / Math.max(1, Math.floor(fitting))))
   }
 

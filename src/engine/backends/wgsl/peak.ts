@@ -9,7 +9,7 @@ const THREADS = 1 << 16
  * registers.
  */
 const ACCUMULATORS = [2, 3, 6]
-const FEWEST_ROUNDS = 64
+const MIN_ROUNDS = 64
 /** a dispatch of this length hides the cost of starting it */
 const LONG_ENOUGH_MS = 1
 const OUT_BYTES = 1024
@@ -29,9 +29,9 @@ export async function measurePeak({ commands, pipelines, stopwatch }: PeakParts,
   const uniforms = commands.buffer(UNIFORM_BYTES, GPUBufferUsage.UNIFORM)
   const results: number[] = []
   for (const accumulators of ACCUMULATORS) {
-    const { pipeline, layout } = await pipelines.get(multiplyAdds(accumulators, FEWEST_ROUNDS))
+    const { pipeline, layout } = await pipelines.get(multiplyAdds(accumulators, MIN_ROUNDS))
     const group = device.createBindGroup({ layout, entries: [uniforms, out].map((buffer, binding) => ({ binding, resource: { buffer } })) })
-    for (let [ms, rounds] = [0, FEWEST_ROUNDS]; ms < LONG_ENOUGH_MS; rounds *= 8) {
+    for (let [ms, rounds] = [0, MIN_ROUNDS]; ms < LONG_ENOUGH_MS; rounds *= 8) {
       const kernel = multiplyAdds(accumulators, rounds)
       device.queue.writeBuffer(uniforms, 0, integersOf(kernel))
       ms = await stopwatch.time(() => commands.dispatch(pipeline, group, gridOf(kernel)), seconds / ACCUMULATORS.length)

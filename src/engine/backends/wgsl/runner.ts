@@ -27,14 +27,14 @@ export interface WgslParts {
 const STEPS_AHEAD = 4
 
 /** The largest number of predictions to evaluate at a time. For text, more would need buffers that devices need not have. */
-const MOST_PREDICTIONS = 8_192
+const MAX_PREDICTIONS = 8_192
 
 /**
  * Computes loss and gradient of a model with compiled plans, one for each purpose and batch size.
  * @param together as in `Backend`
  */
 export function wgslRunner(model: Model, { name, commands, plans, vectors, ...parts }: WgslParts, together = 1): ModelRunner {
-  const evaluationBatch = Math.min(parts.evaluationBatch, MOST_PREDICTIONS / model.positions)
+  const evaluationBatch = Math.min(parts.evaluationBatch, MAX_PREDICTIONS / model.positions)
   plans.use(model)
   const state = model.stateSize > 0 ? new GpuVector(model.stateSize, vectors) : null
   state?.write(initialState(model))

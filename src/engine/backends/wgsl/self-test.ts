@@ -31,7 +31,7 @@ const roundings: Record<WgslName, Rounding> = {
 }
 /** relative error allowed in the gradient of each tensor */
 const TENSOR_TOLERANCE = 5e-2
-const MOST_IMAGES = 16
+const MAX_IMAGES = 16
 
 /** An input of a ReLU can be zero within rounding errors by chance, so the test is repeated with other images. */
 const TRIES = 3
@@ -44,7 +44,7 @@ const TRIES = 3
  */
 export async function selfTest(backend: WgslName, model: Model, runner: ModelRunner, batch: number): Promise<SelfTest> {
   const rounding = roundings[backend]
-  const different = divisorUpTo(normalizedTogether(model, batch), MOST_IMAGES)
+  const different = divisorUpTo(normalizedTogether(model, batch), MAX_IMAGES)
   const oracle = (await openOracle()).runner(model)
   try {
     for (let attempt = 0; ; attempt++) {

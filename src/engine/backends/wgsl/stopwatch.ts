@@ -4,7 +4,7 @@ import type { Commands } from './commands.ts'
 const FAR_ABOVE_EMPTY = 10
 const BATCHES = 3
 /** the largest number of repetitions in one submission */
-const MOST_REPETITIONS = 10_000
+const MAX_REPETITIONS = 10_000
 
 /** Measures the time of recorded commands by repeating them in one submission. */
 export class Stopwatch {
@@ -34,8 +34,8 @@ export class Stopwatch {
     const wanted = Math.max((seconds * 1000) / (BATCHES + 1), FAR_ABOVE_EMPTY * this.emptyMs)
     let count = 1
     let ms = await this.run(record, count)
-    while (ms < wanted && count < MOST_REPETITIONS) {
-      count = Math.min(MOST_REPETITIONS, Math.ceil(count * Math.min(10, (1.2 * wanted) / ms)))
+    while (ms < wanted && count < MAX_REPETITIONS) {
+      count = Math.min(MAX_REPETITIONS, Math.ceil(count * Math.min(10, (1.2 * wanted) / ms)))
       ms = await this.run(record, count)
     }
     for (let batch = 1; batch < BATCHES; batch++) ms = Math.min(ms, await this.run(record, count))

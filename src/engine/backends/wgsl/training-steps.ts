@@ -33,11 +33,11 @@ interface WaitingStep {
 }
 
 /** The largest amount of work in one submission. Systems reset a GPU that is busy with one for seconds, and slow ones need 0.2 s for this much. */
-const MOST_FLOPS = 20e9
+const MAX_FLOPS = 20e9
 /** After this many turns of the event loop without another step, all other workers wait for something else, perhaps for those that are here. */
 const QUIET_TURNS = 3
 /** Steps wait for this many results at most, because somebody else could use the device without end. */
-const MOST_RESULTS = 100
+const MAX_RESULTS = 100
 
 export class TrainingSteps {
   private waiting: WaitingStep[] = []
@@ -59,7 +59,7 @@ export class TrainingSteps {
   private async recordWhenQuiet(): Promise<void> {
     const mine = this.waiting
     let [turns, results, seen] = [0, 0, mine.length]
-    while (this.waiting === mine && turns < QUIET_TURNS && results < MOST_RESULTS) {
+    while (this.waiting === mine && turns < QUIET_TURNS && results < MAX_RESULTS) {
       const result = this.commands.nextResult()
       await (result ?? yieldToMessages())
       if (result) results++
@@ -111,7 +111,7 @@ export function recordNetworks(commands: Commands, { plan, placeOf, dispatches }
   const dispatch = ({ pipeline, group, grid, flops }: PlanOnDevice['dispatches'][number]) => {
     commands.dispatch(pipeline, group, grid, undefined, inputs.length)
     recorded += flops * inputs.length
-    if (recorded < MOST_FLOPS) return
+    if (recorded < MAX_FLOPS) return
     commands.submit()
     recorded = 0
   }

@@ -8,7 +8,7 @@ import { WORKGROUP } from './kernel.ts'
 /** size of the uniform block below in bytes */
 const BLOCK_BYTES = 32
 /** the largest number of a message's entries that are uploaded at once */
-const MOST_ENTRIES = (mostUploadBytes - BLOCK_BYTES) / 8
+const MAX_ENTRIES = (mostUploadBytes - BLOCK_BYTES) / 8
 
 // `start` is the first element, or the word in the uploads where positions begin. `values` is the word in the uploads where values begin, or the
 // stride, or the room for entries.
@@ -121,23 +121,23 @@ export class VectorKernels {
 
   /** Computes v[i] += a values[i]. */
   addAll(v: GPUBuffer, a: number, values: Float32Array): void {
-    for (let done = 0; done < values.length; done += MOST_ENTRIES) {
-      const part = values.subarray(done, done + MOST_ENTRIES)
+    for (let done = 0; done < values.length; done += MAX_ENTRIES) {
+      const part = values.subarray(done, done + MAX_ENTRIES)
       this.run('addUploaded', [v, this.commands.uploads], part.length, a, { start: done, values: part })
     }
   }
 
   /** Computes v[positions[i]] += a values[i]. All positions must be different. */
   addAt(v: GPUBuffer, a: number, positions: Uint32Array, values: Float32Array): void {
-    for (let done = 0; done < values.length; done += MOST_ENTRIES) {
-      const [at, part] = [positions.subarray(done, done + MOST_ENTRIES), values.subarray(done, done + MOST_ENTRIES)]
+    for (let done = 0; done < values.length; done += MAX_ENTRIES) {
+      const [at, part] = [positions.subarray(done, done + MAX_ENTRIES), values.subarray(done, done + MAX_ENTRIES)]
       this.run('scatterUploaded', [v, this.commands.uploads], part.length, a, { positions: at, values: part })
     }
   }
 
   zeroAt(v: GPUBuffer, positions: Uint32Array): void {
-    for (let done = 0; done < positions.length; done += MOST_ENTRIES) {
-      const at = positions.subarray(done, done + MOST_ENTRIES)
+    for (let done = 0; done < positions.length; done += MAX_ENTRIES) {
+      const at = positions.subarray(done, done + MAX_ENTRIES)
       this.run('zeroUploaded', [v, this.commands.uploads], at.length, 0, { positions: at })
     }
   }

@@ -105,7 +105,7 @@ const [BEGINNINGS, ENDINGS] = ['Ash Birch Clay Elm Fern Holm Marsh Oak Reed Ston
 )
 
 /** Share of a hospital's patients who have one of its usual diagnoses for certain. */
-const USUAL = 0.5
+const TYPICAL_SHARE = 0.5
 const [FIRST_DAY_MS, DAY_MS] = [Date.UTC(2024, 0, 1), 86_400_000]
 
 /** Returns the lines of the CSV file, which are the same for the same seed. Of the first three, the usual one shows the gain most clearly. */
@@ -120,7 +120,7 @@ export function hospitalLines(seed = 3): string[] {
 function patientOf({ name, usual, shifts, rarely }: Hospital, random: RandomSource): Record<string, string> {
   const draw = normal(random, 1)
   const oneOf = (some: readonly string[]) => some[random.integer(some.length)]
-  const diagnosis = oneOf(random.uniform() < USUAL ? usual : Object.keys(DIAGNOSES))
+  const diagnosis = oneOf(random.uniform() < TYPICAL_SHARE ? usual : Object.keys(DIAGNOSES))
   const effects = [DIAGNOSES[diagnosis]]
   const cells: Record<string, string> = {
     hospital: name,

@@ -50,14 +50,14 @@ export interface Meaning {
 const WORD: Meaning = { form: Form.word, value: Number.NaN }
 const EMPTY: Meaning = { form: Form.empty, value: Number.NaN }
 /** Longer texts are neither numbers nor dates. */
-const LONGEST_VALUE = 48
+const MAX_VALUE_LENGTH = 48
 
 /** @param cell without spaces around it */
 export function meaningOf(cell: Cell): Meaning {
   if (typeof cell === 'number') return { form: Form.number, value: cell }
   if (typeof cell !== 'string') return { form: Form.date, value: cell.days }
   if (cell === '') return EMPTY
-  if (cell.length > LONGEST_VALUE) return WORD
+  if (cell.length > MAX_VALUE_LENGTH) return WORD
   const plain = plainNumber(cell)
   if (plain) return plain
   const text = inLatin(cell)

@@ -10,12 +10,12 @@ import { type Column, keyOfName } from '../table.ts'
 import { type Cell, Form, isDate, isNumber, meaningOf, meansMissing, textOf, withMonthFirst } from './cells.ts'
 
 /** A column with more different words than this is text. */
-const MOST_WORDS = 1_000
+const MAX_WORDS = 1_000
 /** With more different numbers than this, a column measures something, and its words are remarks. With fewer, it may be 1, 2, 3+. */
 const FEW_VALUES = 12
 /** Fewer cells do not show whether words repeat. */
-const LEAST_FOR_TEXT = 8
-/** Stands for a word beyond the first MOST_WORDS. */
+const MIN_FOR_TEXT = 8
+/** Stands for a word beyond the first MAX_WORDS. */
 const UNLISTED = -1
 
 /** How a file writes what has two meanings; null if it does not show. */
@@ -107,7 +107,7 @@ export class CellsOfColumn {
   }
 
   private listed(word: string): number {
-    if (this.words.size >= MOST_WORDS && !this.isKept && !meansMissing(word)) return UNLISTED
+    if (this.words.size >= MAX_WORDS && !this.isKept && !meansMissing(word)) return UNLISTED
     // A part of a string keeps the whole string in memory, and a copy does not.
     this.words.set(structuredClone(word), this.words.size)
     return this.words.size - 1
@@ -204,7 +204,7 @@ export class CellsOfColumn {
     for (let row = 0; row < forms.length; row++) {
       if (forms[row] === Form.empty) continue
       const text = this.textAt(row, words)
-      if (text === undefined || (cells.size > MOST_WORDS && !this.isKept)) return { name, kind: 'text' }
+      if (text === undefined || (cells.size > MAX_WORDS && !this.isKept)) return { name, kind: 'text' }
       cells.set(text, (cells.get(text) ?? 0) + 1)
     }
     const groups = new Map<string, { name: string; spellings: string[]; cells: number }>()
@@ -215,7 +215,7 @@ export class CellsOfColumn {
       groups.set(keyOfName(text), group)
     }
     const singles = [...groups.values()].filter((group) => group.cells === 1).length
-    if (!this.isKept && filled >= LEAST_FOR_TEXT && 2 * singles > filled) return { name, kind: 'text' }
+    if (!this.isKept && filled >= MIN_FOR_TEXT && 2 * singles > filled) return { name, kind: 'text' }
 
     const sorted = [...groups.values()].sort((a, b) => byName(a.name, b.name))
     const codeOf = new Map(sorted.flatMap(({ spellings }, code) => spellings.map((text) => [text, code] as const)))

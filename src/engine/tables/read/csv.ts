@@ -3,7 +3,7 @@
 import { guessedEncoding, piecesIn } from '../../data/text-files.ts'
 import { shortened } from '../../errors.ts'
 import { TextError, textStream } from '../../text-bytes.ts'
-import { MOST_ROWS, type Table } from '../table.ts'
+import { MAX_ROWS, type Table } from '../table.ts'
 import { type FileRow, Form, meaningOf } from './cells.ts'
 import { Gatherer, type Wishes } from './gather.ts'
 
@@ -15,7 +15,7 @@ const START_LENGTH = 65_536
 const COUNTED_FROM_BYTES = 20_000_000
 const PIECE_BYTES = 2 ** 18
 /** A row with more characters has a quote that is never closed, or is no row. */
-const LONGEST_ROW = 2 ** 21
+const MAX_ROW_LENGTH = 2 ** 21
 
 type Parse = typeof import('csv-parse/browser/esm/sync').parse
 
@@ -74,7 +74,7 @@ async function linesIn(pieces: AsyncIterable<string>): Promise<number> {
         isFilled = false
       }
     }
-    if (lines > 1.1 * MOST_ROWS) break
+    if (lines > 1.1 * MAX_ROWS) break
   }
   return lines
 }
@@ -105,14 +105,14 @@ async function tableIn(pieces: AsyncIterable<string>, name: string, gathererFor:
     new TextError(
       rest.includes('"')
         ? `has a quote in row ${number + 1} that is never closed: ${shortened(rest)}. Close or delete it`
-        : `is no table: row ${number + 1} has more than ${LONGEST_ROW.toLocaleString('en-US')} characters`,
+        : `is no table: row ${number + 1} has more than ${MAX_ROW_LENGTH.toLocaleString('en-US')} characters`,
     )
   for await (const piece of pieces) {
     if (isBinary(piece)) throw new TextError('is no table, and no text at all. Choose a CSV file or an Excel file (.xlsx)')
     // Some databases fill texts up with NULs.
     rest += piece.replaceAll('\0', '')
     if (rest.length >= START_LENGTH && piece.includes('\n')) take(rest.lastIndexOf('\n') + 1)
-    if (rest.length > LONGEST_ROW) throw unfinished()
+    if (rest.length > MAX_ROW_LENGTH) throw unfinished()
   }
   // Programs from the time of DOS end a file with this character.
   rest = `${rest.endsWith('\x1a') ? rest.slice(0, -1) : rest}\n`

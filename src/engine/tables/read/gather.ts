@@ -1,10 +1,10 @@
 /* Makes a table of the rows of a file, as they come. It holds back the first rows to find the header, and the last ones to find sums and footnotes. */
 
-import { MOST_COLUMNS } from '../../data/layout.ts'
+import { MAX_COLUMNS } from '../../data/layout.ts'
 import { named } from '../../data/picture-folder.ts'
 import { shortened } from '../../errors.ts'
 import { TextError } from '../../text-bytes.ts'
-import { keyOfName, MOST_CELLS, MOST_ROWS, type Table } from '../table.ts'
+import { keyOfName, MAX_CELLS, MAX_ROWS, type Table } from '../table.ts'
 import { type Cell, type FileRow, isNumber, meaningOf, textOf } from './cells.ts'
 import { CellsOfColumn, habitsOf } from './columns.ts'
 import { beginningOf, FIRST_ROWS, filledIn, kindOf, namesOf } from './header.ts'
@@ -24,10 +24,10 @@ export interface Wishes {
 const count = (number: number) => number.toLocaleString('en-US')
 
 function refuseLarge(rows: number, columns: number): void {
-  if (rows > MOST_ROWS) throw new TextError(`has more than ${count(MOST_ROWS)} rows, which is the most that is allowed. Use a part of them`)
-  if (rows * columns > MOST_CELLS)
+  if (rows > MAX_ROWS) throw new TextError(`has more than ${count(MAX_ROWS)} rows, which is the most that is allowed. Use a part of them`)
+  if (rows * columns > MAX_CELLS)
     throw new TextError(
-      `has more than ${count(MOST_CELLS)} cells, which is the most that is allowed: ${count(Math.floor(MOST_CELLS / columns))} rows of its ${count(columns)} columns. Use fewer rows or columns`,
+      `has more than ${count(MAX_CELLS)} cells, which is the most that is allowed: ${count(Math.floor(MAX_CELLS / columns))} rows of its ${count(columns)} columns. Use fewer rows or columns`,
     )
 }
 
@@ -67,8 +67,8 @@ export class Gatherer {
   ) {}
 
   add(row: FileRow): void {
-    if (row.cells.length > MOST_COLUMNS && row.cells.slice(MOST_COLUMNS).some((cell) => cell !== ''))
-      throw new TextError(`has ${count(row.cells.length)} columns; at most ${count(MOST_COLUMNS)} are allowed. Delete some`)
+    if (row.cells.length > MAX_COLUMNS && row.cells.slice(MAX_COLUMNS).some((cell) => cell !== ''))
+      throw new TextError(`has ${count(row.cells.length)} columns; at most ${count(MAX_COLUMNS)} are allowed. Delete some`)
     this.held.push(row)
     if (this.held.length < FIRST_ROWS) return
     const columns = this.columns ?? this.begin()
@@ -107,7 +107,7 @@ export class Gatherer {
     if (this.separator !== null) width = header === null ? lengths[lengths.length >> 1] : this.widthBelowHeader(rows)
     if (header === null) this.notes.push('Found no names of columns, so they are called by their numbers.')
 
-    const { names, doubles } = namesOf(this.header, Math.min(width, MOST_COLUMNS))
+    const { names, doubles } = namesOf(this.header, Math.min(width, MAX_COLUMNS))
     if (doubles.length > 0)
       this.notes.push(`Some columns have the same name, so the later ones are called ${named(doubles.map(shortened))}.`)
     refuseLarge(this.lines - first - LAST_ROWS, names.length)

@@ -1,13 +1,13 @@
 /* Finds where a table begins among the first rows of a file, which may have a title above the names of its columns, or no names at all. */
 
-import { LONGEST_CLASS_NAME } from '../../class-names.ts'
+import { MAX_CLASS_NAME_LENGTH } from '../../class-names.ts'
 import { keyOfName } from '../table.ts'
 import { type Cell, type FileRow, Form, meaningOf, meansMissing, textOf } from './cells.ts'
 
 /** So many rows show where a table begins. */
 export const FIRST_ROWS = 120
 /** The header is among so many rows. */
-const MOST_ABOVE = 40
+const MAX_ABOVE = 40
 
 export interface Beginning {
   /** the position of the header among the rows, or null if there is none */
@@ -41,7 +41,7 @@ export function beginningOf(rows: readonly FileRow[]): Beginning {
 
   let header: number | null = null
   let dataRows = 0
-  for (let row = 0; row < Math.min(rows.length, MOST_ABOVE) && dataRows < 3; row++) {
+  for (let row = 0; row < Math.min(rows.length, MAX_ABOVE) && dataRows < 3; row++) {
     const words = inRow(row, 'word')
     if (words === 0 && inRow(row, 'value') > 0 && filled[row] >= usual) dataRows++
     // Below a row of data, one word is rather a slip than a name.
@@ -88,7 +88,7 @@ export function namesOf(header: readonly Cell[], width: number): { names: string
     let name = wanted
     for (let n = 2; taken.has(keyOfName(name)) || (name !== text && reserved.has(keyOfName(name))); n++)
       // Others see only the beginning of a long name, so the number must stand there.
-      name = `${wanted.slice(0, LONGEST_CLASS_NAME - 7)} (${n})`
+      name = `${wanted.slice(0, MAX_CLASS_NAME_LENGTH - 7)} (${n})`
     if (text && name !== text) doubles.push(name)
     taken.add(keyOfName(name))
     return name

@@ -36,7 +36,7 @@ const LEGEND_LINE = 15
 const LETTER = 6.2
 /** Most workers in a legend. The others are drawn without a name. */
 const MAX_NAMED = 16
-const LONGEST_NAME = 60
+const MAX_NAME_LENGTH = 60
 
 /** Draws charts, two side by side, below a heading if there is one. */
 export function drawnFile(pictures: readonly ChartPicture[], heading?: string): DrawnFile {
@@ -105,7 +105,7 @@ function legendOf({ rows, lines, earlier }: ChartPicture) {
   const entries = [...shown, ...earlier.map(({ name, look }) => ({ ...look, name: `${look.letter}: ${name}`, rank: null, width: 1.75 }))]
   let [x, line] = [0, 0]
   const drawn = entries.map(({ name, rank, color, width, dash }, i) => {
-    const short = name.length > LONGEST_NAME ? `${name.slice(0, LONGEST_NAME)}…` : name
+    const short = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name
     const space = 26 + short.length * LETTER + 12
     if (x > 0 && x + space > WIDTH) {
       x = 0

@@ -14,11 +14,11 @@ export const MARK_SCALE = 0.72
 export const RAW_OPACITY = 0.18
 /** Opacity of the band between the worst and the best seed. It is low because bands overlap. */
 export const BAND_OPACITY = 0.12
-const MOST_RAW_WORKERS = 8
+const MAX_RAW_WORKERS = 8
 
 /** The smoothed lines that also show their measured values. With many workers, only the lines over all of them do, to keep the chart readable. */
 export function rawLinesOf(lines: readonly ChartLine[]): ChartLine[] {
-  const many = lines.filter(({ rank }) => rank !== null).length > MOST_RAW_WORKERS
+  const many = lines.filter(({ rank }) => rank !== null).length > MAX_RAW_WORKERS
   return lines.filter(({ rank }) => rank === null || !many)
 }
 

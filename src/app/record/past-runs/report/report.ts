@@ -1,5 +1,5 @@
 import { metricLines, spectralGapOf, summarize } from '../../../../cluster/index.ts'
-import { hasClients, hiddenByNoise, isChanging, isText, partnersOf, payloadKinds, type RunConfig } from '../../../../engine/index.ts'
+import { hasClients, isChanging, isText, partnersOf, payloadKinds, privacyUnitOf, type RunConfig } from '../../../../engine/index.ts'
 import { escapeText } from '../../../../export/index.ts'
 import { classNamesOf } from '../../../base/datasets.ts'
 import { fileNameOf } from '../../../base/download.ts'
@@ -85,7 +85,7 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     [names.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
     [names.sentByAll, [formatBytes(sentBytes.payload + sentBytes.framing), ...kinds].join(', ')],
     [names.rcc, relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost)],
-    [names.epsilon(hiddenByNoise(config)), epsilon === null ? null : formatNumber(epsilon)],
+    [names.epsilon(privacyUnitOf(config)), epsilon === null ? null : formatNumber(epsilon)],
     [many ? names.rounds : names.steps, formatCount(steps)],
     [names.seconds, formatDuration(wallSeconds)],
     [names.rate, imagesPerSecond === null ? null : formatNumber(imagesPerSecond)],

@@ -4,10 +4,10 @@
 import { addTo, copyTo } from './lanes'
 import {
   multiply,
-  multiplyAsItIs,
   multiplyRows,
   multiplyTransposed,
   multiplyTransposedLines,
+  multiplyUnpacked,
   multiplyWindows,
   pack,
   packedSize,
@@ -18,7 +18,7 @@ import { paddedSize, padImage } from './padded'
 /** number of output pixels that are computed at once */
 const PIXELS: i32 = 64
 /** number of floats between rows that are read column by column, so that they do not compete for the same cache lines */
-const APART: i32 = 16
+const ROW_PADDING: i32 = 16
 /**
  * A dense layer with more weights than this does not fit into a core's cache. With few rows, reading them takes longer than multiplying, so they are
  * read once, and not packed before. (The same number is in parts.ts, where such models get more rows.)
@@ -34,7 +34,7 @@ export function convScratch(height: i32, width: i32, channels: i32, outChannels:
   const inputs = kernel * kernel * channels
   return (
     max(packedSize(inputs, outChannels), packedSize(outChannels, inputs)) +
-    max(PIXELS * (inputs + outChannels + 2 * APART), paddedSize(height, width, channels, border))
+    max(PIXELS * (inputs + outChannels + 2 * ROW_PADDING), paddedSize(height, width, channels, border))
   )
 }
 
@@ -63,7 +63,7 @@ export function conv(
     for (let first = 0; first < inputs; first += INPUTS) {
       const many = min(INPUTS, inputs - first)
       const weights = weight + ((<usize>(first * outChannels)) << 2)
-      multiplyAsItIs(x + ((<usize>first) << 2), inputs, weights, y, count, many, outChannels, first ? y : bias, first ? outChannels : 0)
+      multiplyUnpacked(x + ((<usize>first) << 2), inputs, weights, y, count, many, outChannels, first ? y : bias, first ? outChannels : 0)
     }
     return
   }
@@ -157,8 +157,8 @@ export function convFilterGradient(
 ): void {
   if (kernel === 1 && stride === 1 && border === 0) {
     const count = batch * outHeight * outWidth
-    const row = channels + APART
-    const dRow = outChannels + APART
+    const row = channels + ROW_PADDING
+    const dRow = outChannels + ROW_PADDING
     const dRows = scratch + ((<usize>(PIXELS * row)) << 2)
     for (let first = 0; first < count; first += PIXELS) {
       const many = min(PIXELS, count - first)
@@ -203,13 +203,13 @@ export function rowSum(matrix: usize, rows: i32, columns: i32, sums: usize): voi
   }
 }
 
-/** Copies rows and leaves APART floats between them. */
+/** Copies rows and leaves ROW_PADDING floats between them. */
 function spread(rows: usize, count: i32, columns: i32, to: usize): void {
   const row = (<usize>columns) << 2
   for (let i = 0; i < count; i++) {
     copyTo(to, rows, columns)
     rows += row
-    to += row + ((<usize>APART) << 2)
+    to += row + ((<usize>ROW_PADDING) << 2)
   }
 }
 

@@ -85,7 +85,7 @@ export function multiply(
 }
 
 /** Does the same as `multiply`, but b [k, n] is not packed. */
-export function multiplyAsItIs(a: usize, lda: i32, b: usize, c: usize, m: i32, k: i32, n: i32, added: usize, ldAdded: i32): void {
+export function multiplyUnpacked(a: usize, lda: i32, b: usize, c: usize, m: i32, k: i32, n: i32, added: usize, ldAdded: i32): void {
   for (let j = 0; j < n; j += 16) {
     const at = (<usize>j) << 2
     columns(a, lda, 1, 1, 0, b + at, n, c + at, n, m, k, n - j, added ? added + at : 0, ldAdded)

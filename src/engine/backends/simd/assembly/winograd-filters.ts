@@ -1,5 +1,5 @@
 import { packedSize } from './matmul'
-import { APART } from './winograd-tiles'
+import { MATRIX_PADDING } from './winograd-tiles'
 
 // Transforms filters into Winograd's domain, and their gradients back from it (see winograd.ts).
 
@@ -39,7 +39,7 @@ function combine(g0: v128, g1: v128, g2: v128, to: usize, step: usize): void {
 
 /** Transforms weight [3, 3, channels, outChannels] into 36 packed matrices [channels, outChannels]. */
 export function transformFilters(weight: usize, channels: i32, outChannels: i32, to: usize): void {
-  const matrix = (<usize>(packedSize(channels, outChannels) + APART)) << 2
+  const matrix = (<usize>(packedSize(channels, outChannels) + MATRIX_PADDING)) << 2
   const tap = (channels * outChannels) << 2
   // If the last column does not fill its panel, there must be zeros behind it.
   if (outChannels & 15) memory.fill(to, 0, 36 * matrix)
@@ -53,7 +53,7 @@ export function transformFilters(weight: usize, channels: i32, outChannels: i32,
 
 /** Transforms weight [3, 3, outChannels, channels], perhaps rotated by 180 degrees, into 36 packed matrices [channels, outChannels]. */
 export function transposeFilters(weight: usize, channels: i32, outChannels: i32, rotated: bool, to: usize): void {
-  const matrix = (<usize>(packedSize(channels, outChannels) + APART)) << 2
+  const matrix = (<usize>(packedSize(channels, outChannels) + MATRIX_PADDING)) << 2
   const tap = (channels * outChannels) << 2
   const start = rotated ? weight + <usize>(8 * tap) : weight
   const next = rotated ? -tap : tap
@@ -73,9 +73,9 @@ export function transposeFilters(weight: usize, channels: i32, outChannels: i32,
     }
 }
 
-/** Computes G' sums G, which turns 36 matrices of `size` floats, with APART floats between them, into nine. */
+/** Computes G' sums G, which turns 36 matrices of `size` floats, with MATRIX_PADDING floats between them, into nine. */
 export function transformFilterGradient(sums: usize, size: i32, gradient: usize): void {
-  const apart = (<usize>(size + APART)) << 2
+  const apart = (<usize>(size + MATRIX_PADDING)) << 2
   const tap = (<usize>size) << 2
   for (let at: usize = 0; at < tap; at += 16) {
     for (let column = 0; column < 6; column++)

@@ -6,7 +6,7 @@ import { multiplyAdd } from './lanes'
 /** number of tiles that are computed at once */
 export const TILES: i32 = 32
 /** number of floats between the 36 transformed matrices, so that they do not compete for the same cache lines */
-export const APART: i32 = 16
+export const MATRIX_PADDING: i32 = 16
 
 /** A tile of four channels whose columns are already combined, but not its rows: 6 x 6 vectors. */
 const between: usize = memory.data(576, 16)
@@ -34,7 +34,7 @@ export function transformInput(padded: usize, tile: i32, width: i32, channels: i
   const across = width >> 2
   const pixel = (<usize>channels) << 2
   const row = <usize>(width + 2) * pixel
-  const apart = (<usize>(TILES * channels + APART)) << 2
+  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
   let from = padded + <usize>((tile / across) * 4) * row + <usize>((tile % across) * 4) * pixel
   for (let c = 0; c < channels; c += 4) {
     combineInput(from, row, pixel, between, ROW, 16)
@@ -98,7 +98,7 @@ export function transformOutput(
 ): void {
   const pixel = (<usize>channels) << 2
   const row = <usize>width * pixel
-  const apart = (<usize>(TILES * channels + APART)) << 2
+  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
   let at = <usize>cornerOf(tile, height, width) * pixel
   for (let c = 0; c < channels; c += 4) {
     combineOutput(from, 6 * apart, apart, 6, 0, 0, 0, between, ROW, 16)
@@ -163,7 +163,7 @@ function combineOutput(
 export function transformOutputGradient(dy: usize, tile: i32, height: i32, width: i32, channels: i32, to: usize): void {
   const pixel = (<usize>channels) << 2
   const row = <usize>width * pixel
-  const apart = (<usize>(TILES * channels + APART)) << 2
+  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
   let from = dy + <usize>cornerOf(tile, height, width) * pixel
   for (let c = 0; c < channels; c += 4) {
     combineOutputGradient(from, row, pixel, 4, between, ROW, 16)
@@ -214,7 +214,7 @@ export function transformInputGradient(from: usize, tile: i32, height: i32, widt
   const at = tile % perImage
   const pixel = (<usize>channels) << 2
   const row = <usize>(width + 2) * pixel
-  const apart = (<usize>(TILES * channels + APART)) << 2
+  const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
   let to = dx + <usize>((tile / perImage) * (height + 2) + (at / across) * 4) * row + <usize>((at % across) * 4) * pixel
   for (let c = 0; c < channels; c += 4) {
     combineInputGradient(from, 6 * apart, apart, false, between, ROW, 16)

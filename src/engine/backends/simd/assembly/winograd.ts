@@ -6,20 +6,28 @@
 import { multiply, multiplyTransposed, packedSize } from './matmul'
 import { paddedSize, padImage } from './padded'
 import { transformFilterGradient, transformFilters, transposeFilters } from './winograd-filters'
-import { APART, TILES, tilesOf, transformInput, transformInputGradient, transformOutput, transformOutputGradient } from './winograd-tiles'
+import {
+  MATRIX_PADDING,
+  TILES,
+  tilesOf,
+  transformInput,
+  transformInputGradient,
+  transformOutput,
+  transformOutputGradient,
+} from './winograd-tiles'
 
 /** number of values in a transformed tile */
 const POINTS: i32 = 36
 
 /** Returns the number of floats in the transformed tiles of a block. */
 function blockSize(channels: i32): i32 {
-  return POINTS * (TILES * channels + APART)
+  return POINTS * (TILES * channels + MATRIX_PADDING)
 }
 
 /** Returns the number of floats of scratch for `winogradConv` and, with the numbers of channels exchanged, for `winogradInputGradient`. */
 export function winogradConvScratch(height: i32, width: i32, channels: i32, outChannels: i32): i32 {
   return (
-    POINTS * (packedSize(channels, outChannels) + APART) +
+    POINTS * (packedSize(channels, outChannels) + MATRIX_PADDING) +
     blockSize(channels) +
     blockSize(outChannels) +
     paddedSize(height, width, channels, 1)
@@ -28,7 +36,12 @@ export function winogradConvScratch(height: i32, width: i32, channels: i32, outC
 
 /** Returns the number of floats of scratch for `winogradFilterGradient`. */
 export function winogradFilterScratch(height: i32, width: i32, channels: i32, outChannels: i32): i32 {
-  return POINTS * (channels * outChannels + APART) + blockSize(channels) + blockSize(outChannels) + paddedSize(height, width, channels, 1)
+  return (
+    POINTS * (channels * outChannels + MATRIX_PADDING) +
+    blockSize(channels) +
+    blockSize(outChannels) +
+    paddedSize(height, width, channels, 1)
+  )
 }
 
 /**
@@ -52,7 +65,7 @@ export function winogradConv(
   scratch: usize,
 ): void {
   const filters = scratch
-  const panel = packedSize(channels, outChannels) + APART
+  const panel = packedSize(channels, outChannels) + MATRIX_PADDING
   const tiles = filters + ((<usize>(POINTS * panel)) << 2)
   const products = tiles + ((<usize>blockSize(channels)) << 2)
   const padded = products + ((<usize>blockSize(outChannels)) << 2)
@@ -65,8 +78,8 @@ export function winogradConv(
     const many = min(TILES, count - first)
     transformInputs(x, border, padded, first, many, height, width, channels, tiles)
     for (let i = 0; i < POINTS; i++) {
-      const from = tiles + ((<usize>(i * (TILES * channels + APART))) << 2)
-      const to = products + ((<usize>(i * (TILES * outChannels + APART))) << 2)
+      const from = tiles + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
+      const to = products + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
       multiply(from, channels, filters + ((<usize>(i * panel)) << 2), to, outChannels, many, channels, outChannels)
     }
     for (let t = 0; t < many; t++)
@@ -91,7 +104,7 @@ export function winogradInputGradient(
   scratch: usize,
 ): void {
   const filters = scratch
-  const panel = packedSize(outChannels, channels) + APART
+  const panel = packedSize(outChannels, channels) + MATRIX_PADDING
   const tiles = filters + ((<usize>(POINTS * panel)) << 2)
   const products = tiles + ((<usize>blockSize(outChannels)) << 2)
   const size = (<usize>(batch * (height + 2) * (width + 2) * channels)) << 2
@@ -105,8 +118,8 @@ export function winogradInputGradient(
     for (let t = 0; t < many; t++)
       transformOutputGradient(dy, first + t, height, width, outChannels, tiles + ((<usize>(t * outChannels)) << 2))
     for (let i = 0; i < POINTS; i++) {
-      const from = tiles + ((<usize>(i * (TILES * outChannels + APART))) << 2)
-      const to = products + ((<usize>(i * (TILES * channels + APART))) << 2)
+      const from = tiles + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
+      const to = products + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
       multiply(from, outChannels, filters + ((<usize>(i * panel)) << 2), to, channels, many, outChannels, channels)
     }
     for (let t = 0; t < many; t++) transformInputGradient(products + ((<usize>(t * channels)) << 2), first + t, height, width, channels, dx)
@@ -128,7 +141,7 @@ export function winogradFilterGradient(
 ): void {
   const sums = scratch
   const size = channels * outChannels
-  const tiles = sums + ((<usize>(POINTS * (size + APART))) << 2)
+  const tiles = sums + ((<usize>(POINTS * (size + MATRIX_PADDING))) << 2)
   const dTiles = tiles + ((<usize>blockSize(channels)) << 2)
   const padded = dTiles + ((<usize>blockSize(outChannels)) << 2)
   memory.fill(padded, 0, (<usize>paddedSize(height, width, channels, 1)) << 2)
@@ -140,9 +153,9 @@ export function winogradFilterGradient(
     for (let t = 0; t < many; t++)
       transformOutputGradient(dy, first + t, height, width, outChannels, dTiles + ((<usize>(t * outChannels)) << 2))
     for (let i = 0; i < POINTS; i++) {
-      const a = tiles + ((<usize>(i * (TILES * channels + APART))) << 2)
-      const b = dTiles + ((<usize>(i * (TILES * outChannels + APART))) << 2)
-      const to = sums + ((<usize>(i * (size + APART))) << 2)
+      const a = tiles + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
+      const b = dTiles + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
+      const to = sums + ((<usize>(i * (size + MATRIX_PADDING))) << 2)
       multiplyTransposed(a, channels, b, outChannels, to, outChannels, channels, many, outChannels, first > 0)
     }
   }

@@ -19,26 +19,26 @@ interface KernelTile {
 /** Computes y = x * weight [+ bias] [+ addend]. */
 export function conv({ shape, x, weight, bias, addend, y }: OperationOf<'conv'>, wanted: ConvTile): Kernel {
   const { channels, outChannels, kernel, stride, pad, outWidth } = shape
-  const reduced = wanted.loaded === 1 ? 1 : widthFor(channels)
-  const made = widthFor(outChannels, weight.offset, bias?.offset ?? 0)
-  const tile = tileFor(outWidth, outChannels, made, wanted, 1)
+  const reductionLanes = wanted.loaded === 1 ? 1 : widthFor(channels)
+  const outputLanes = widthFor(outChannels, weight.offset, bias?.offset ?? 0)
+  const tile = tileFor(outWidth, outChannels, outputLanes, wanted, 1)
   const columns = (tile.pixels - 1) * stride + kernel
   const guarded = (q: number) => tile.ragged || q < pad || q >= columns - pad
-  const groups = tile.channels / made
+  const groups = tile.channels / outputLanes
   // Weights and bias are both in the parameter vector.
-  const start = (c: number) => (bias ? `load_w(g.bias + block * ${groups} + ${c})` : `${typeOf(made)}()`)
+  const start = (c: number) => (bias ? `load_w(g.bias + block * ${groups} + ${c})` : `${typeOf(outputLanes)}()`)
   return {
     name: 'conv',
     buffers: {
-      x: { at: x, as: typeOf(reduced) },
-      w: { at: 'parameters', as: typeOf(made) },
-      ...(addend && { addend: { at: addend, as: typeOf(made) } }),
-      y: { at: y, as: typeOf(made), writes: true },
+      x: { at: x, as: typeOf(reductionLanes) },
+      w: { at: 'parameters', as: typeOf(outputLanes) },
+      ...(addend && { addend: { at: addend, as: typeOf(outputLanes) } }),
+      y: { at: y, as: typeOf(outputLanes), writes: true },
     },
-    integers: { ...integersFor(shape, weight.offset, Math.ceil(outWidth / tile.pixels)), bias: (bias?.offset ?? 0) / made },
+    integers: { ...integersFor(shape, weight.offset, Math.ceil(outWidth / tile.pixels)), bias: (bias?.offset ?? 0) / outputLanes },
     flops: convFlops(shape),
     threads: shape.batch * shape.outHeight * Math.ceil(outWidth / tile.pixels) * (outChannels / tile.channels),
-    loops: [kernel, channels / reduced],
+    loops: [kernel, channels / reductionLanes],
     body: `
 ${placeOf(tile, 'g.outChannels', 'oy', 'g.outHeight')}
 let left = strip * ${tile.pixels * stride} - ${pad};
@@ -48,27 +48,27 @@ for (var ky = 0; ky < ${kernel}; ky++) {
   let iy = oy * ${stride} + ky - ${pad};
   if (iy < 0 || iy >= g.height) { continue; }
   let line = (n * g.height + iy) * g.width;
-  for (var c = 0; c < g.channels / ${reduced}; c++) {
-${columnLoads(columns, guarded, 'x', `g.channels / ${reduced}`)}
+  for (var c = 0; c < g.channels / ${reductionLanes}; c++) {
+${columnLoads(columns, guarded, 'x', `g.channels / ${reductionLanes}`)}
 ${lines(
   kernel,
   (kx) => `{
-    let at = (g.weight + ((ky * ${kernel} + ${kx}) * g.channels + c * ${reduced}) * g.outChannels) / ${made} + block * ${groups};
+    let at = (g.weight + ((ky * ${kernel} + ${kx}) * g.channels + c * ${reductionLanes}) * g.outChannels) / ${outputLanes} + block * ${groups};
 ${lines(
-  reduced,
+  reductionLanes,
   (k) => `    {
-${lines(groups, (c) => `let w${c} = load_w(at + ${k} * (g.outChannels / ${made}) + ${c});`)}
-${lines(tile.pixels, (p) => lines(groups, (c) => `a${p}_${c} = a${p}_${c} + ${component(`v${p * stride + kx}`, reduced, k)} * w${c};`))}
+${lines(groups, (c) => `let w${c} = load_w(at + ${k} * (g.outChannels / ${outputLanes}) + ${c});`)}
+${lines(tile.pixels, (p) => lines(groups, (c) => `a${p}_${c} = a${p}_${c} + ${component(`v${p * stride + kx}`, reductionLanes, k)} * w${c};`))}
     }`,
 )}
   }`,
 )}
   }
 }
-let to = ((n * g.outHeight + oy) * g.outWidth + strip * ${tile.pixels}) * (g.outChannels / ${made}) + block * ${groups};
+let to = ((n * g.outHeight + oy) * g.outWidth + strip * ${tile.pixels}) * (g.outChannels / ${outputLanes}) + block * ${groups};
 ${stores(tile, 'g.outWidth', (p) =>
   lines(groups, (c) => {
-    const at = `to + ${p} * (g.outChannels / ${made}) + ${c}`
+    const at = `to + ${p} * (g.outChannels / ${outputLanes}) + ${c}`
     return `store_y(${at}, a${p}_${c}${addend ? ` + load_addend(${at})` : ''});`
   }),
 )}`,
@@ -78,9 +78,9 @@ ${stores(tile, 'g.outWidth', (p) =>
 /** Computes dx = dy * weight, transposed [+ addend]. */
 export function convInputGradient({ shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>, wanted: ConvTile): Kernel {
   const { width, channels, outChannels, kernel, stride, pad } = shape
-  const reduced = wanted.loaded === 1 ? 1 : widthFor(outChannels, weight.offset)
-  const made = widthFor(channels)
-  const tile = tileFor(width, channels, made, wanted, stride)
+  const reductionLanes = wanted.loaded === 1 ? 1 : widthFor(outChannels, weight.offset)
+  const outputLanes = widthFor(channels)
+  const tile = tileFor(width, channels, outputLanes, wanted, stride)
   // Pixel p of the strip takes tap kx from output column (p + pad - kx) / stride, counted from the strip's first one, if that is a whole number.
   const first = Math.ceil((pad - kernel + 1) / stride)
   const last = Math.floor((tile.pixels - 1 + pad) / stride)
@@ -89,23 +89,23 @@ export function convInputGradient({ shape, dy, weight, addend, dx }: OperationOf
   const inside = (q: number) => (q + first) * stride < tile.pixels + 2 * pad - kernel + 1
   const guarded = (q: number) => tile.ragged || q + first < 0 || !inside(q)
   const store = (p: number) =>
-    lines(tile.channels / made, (c) => {
-      const value = made === 4 ? `vec4f(${[0, 1, 2, 3].map((k) => `a${p}_${c * 4 + k}`).join(', ')})` : `a${p}_${c}`
-      const at = `to + ${p} * (g.channels / ${made}) + ${c}`
+    lines(tile.channels / outputLanes, (c) => {
+      const value = outputLanes === 4 ? `vec4f(${[0, 1, 2, 3].map((k) => `a${p}_${c * 4 + k}`).join(', ')})` : `a${p}_${c}`
+      const at = `to + ${p} * (g.channels / ${outputLanes}) + ${c}`
       return `store_dx(${at}, ${value}${addend ? ` + load_addend(${at})` : ''});`
     })
   return {
     name: 'conv input gradient',
     buffers: {
-      dy: { at: dy, as: typeOf(reduced) },
-      w: { at: 'parameters', as: typeOf(reduced) },
-      ...(addend && { addend: { at: addend, as: typeOf(made) } }),
-      dx: { at: dx, as: typeOf(made), writes: true },
+      dy: { at: dy, as: typeOf(reductionLanes) },
+      w: { at: 'parameters', as: typeOf(reductionLanes) },
+      ...(addend && { addend: { at: addend, as: typeOf(outputLanes) } }),
+      dx: { at: dx, as: typeOf(outputLanes), writes: true },
     },
     integers: integersFor(shape, weight.offset, Math.ceil(width / tile.pixels)),
     flops: convFlops(shape),
     threads: shape.batch * shape.height * Math.ceil(width / tile.pixels) * (channels / tile.channels),
-    loops: [kernel / stride, outChannels / reduced],
+    loops: [kernel / stride, outChannels / reductionLanes],
     body: `
 ${placeOf(tile, 'g.channels', 'iy', 'g.height')}
 let left = strip * ${tile.pixels / stride} + ${first};
@@ -116,20 +116,20 @@ for (var ky = 0; ky < ${kernel}; ky++) {
   let oy = t / ${stride};
   if (t < 0 || oy * ${stride} != t || oy >= g.outHeight) { continue; }
   let line = (n * g.outHeight + oy) * g.outWidth;
-  for (var c = 0; c < g.outChannels / ${reduced}; c++) {
-${columnLoads(columns, guarded, 'dy', `g.outChannels / ${reduced}`)}
+  for (var c = 0; c < g.outChannels / ${reductionLanes}; c++) {
+${columnLoads(columns, guarded, 'dy', `g.outChannels / ${reductionLanes}`)}
 ${lines(
   kernel,
   (kx) => `{
-    let at = (g.weight + ((ky * ${kernel} + ${kx}) * g.channels + block * ${tile.channels}) * g.outChannels) / ${reduced} + c;
+    let at = (g.weight + ((ky * ${kernel} + ${kx}) * g.channels + block * ${tile.channels}) * g.outChannels) / ${reductionLanes} + c;
 ${lines(
   tile.channels,
   (ci) => `    {
-let w0 = load_w(at + ${ci} * (g.outChannels / ${reduced}));
+let w0 = load_w(at + ${ci} * (g.outChannels / ${reductionLanes}));
 ${lines(tile.pixels, (p) => {
   const q = columnOf(p, kx)
   if (q === null) return ''
-  return `a${p}_${ci} = a${p}_${ci} + ${reduced === 4 ? `dot(v${q}, w0)` : `v${q} * w0`};`
+  return `a${p}_${ci} = a${p}_${ci} + ${reductionLanes === 4 ? `dot(v${q}, w0)` : `v${q} * w0`};`
 })}
     }`,
 )}
@@ -137,7 +137,7 @@ ${lines(tile.pixels, (p) => {
 )}
   }
 }
-let to = ((n * g.height + iy) * g.width + strip * ${tile.pixels}) * (g.channels / ${made}) + block * ${tile.channels / made};
+let to = ((n * g.height + iy) * g.width + strip * ${tile.pixels}) * (g.channels / ${outputLanes}) + block * ${tile.channels / outputLanes};
 ${stores(tile, 'g.width', store)}`,
   }
 }
@@ -147,11 +147,11 @@ function integersFor(shape: ConvShape, weight: number, strips: number): Record<s
   return { height, width, channels, outHeight, outWidth, outChannels, weight, strips }
 }
 
-function tileFor(width: number, channels: number, made: 1 | 4, wanted: ConvTile, multiple: number): KernelTile {
+function tileFor(width: number, channels: number, outputLanes: 1 | 4, wanted: ConvTile, multiple: number): KernelTile {
   const fitting = Math.min(wanted.pixels, width)
   const even = divisorUpTo(width, fitting, multiple)
   const pixels = even * 2 >= fitting ? even : Math.ceil(fitting / multiple) * multiple
-  return { pixels, channels: divisorUpTo(channels, wanted.channels, made), ragged: width % pixels !== 0 }
+  return { pixels, channels: divisorUpTo(channels, wanted.channels, outputLanes), ragged: width % pixels !== 0 }
 }
 
 /** Computes the `block` of channels, the `strip` of a row, the row (whose name is `y`) and the image `n` of invocation i. */

@@ -10,12 +10,12 @@ import type { Slices } from './workgroups/slices.ts'
  */
 export function convFilterGradient(operation: OperationOf<'conv-filter-gradient'>, wanted: FilterTile): Kernel[] {
   const { weight } = operation
-  const { common, slices, made, sums, placeOf, accumulate } = layOf(operation, wanted)
+  const { common, slices, outputLanes, sums, placeOf, accumulate } = layOf(operation, wanted)
   const { buffers, integers } = common
   const straight = slices === 1
   const partial: Kernel = {
     ...common,
-    buffers: { ...buffers, out: { at: straight ? 'gradient' : 'partial', as: typeOf(made), writes: true } },
+    buffers: { ...buffers, out: { at: straight ? 'gradient' : 'partial', as: typeOf(outputLanes), writes: true } },
     integers: { ...integers, size: weight.size, offset: straight ? weight.offset : 0 },
     partial: straight ? 0 : slices * weight.size,
     body: `${accumulate('0', 1)}
@@ -35,9 +35,9 @@ const LANES = PARTS * TEAMS
  */
 export function sharedFilterGradient(operation: OperationOf<'conv-filter-gradient'>, wanted: FilterTile, all: Slices): Kernel {
   const { weight, bias } = operation
-  const { common, slices, made, sums, biasSums, placeOf, accumulate } = layOf(operation, wanted, PARTS)
+  const { common, slices, outputLanes, sums, biasSums, placeOf, accumulate } = layOf(operation, wanted, PARTS)
   const { buffers, integers, threads, loops } = common
-  const as = typeOf(made)
+  const as = typeOf(outputLanes)
   const own = all.reserve(weight, slices)
   const ofBias = bias && biasSums > 0 ? all.reserve(bias, slices) : null
   /** Adds up name0, name1, ... over the threads of a slice, one sum for each thread at a time. `store` gets the number of the sum that is in `total`. */
@@ -61,7 +61,7 @@ if (i < g.items && part + ${first} < ${count}) {
       size: own.stride,
       offset: own.at,
       items: threads,
-      ...(ofBias && { biases: ofBias.at / made, biasStride: ofBias.stride / made }),
+      ...(ofBias && { biases: ofBias.at / outputLanes, biasStride: ofBias.stride / outputLanes }),
     },
     threads: Math.ceil(threads / TEAMS) * LANES,
     workgroup: { size: LANES, shared: { kept: arrayOf(as, PARTS, PARTS, TEAMS) } },
@@ -80,10 +80,10 @@ ${exchange('bias', biasSums, (number) => `if (inBlock == 0) { store_out(g.biases
 function layOf({ shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient'>, wanted: FilterTile, parts = 1) {
   const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } = shape
   const inWidth = widthFor(channels)
-  const made = widthFor(outChannels, weight.offset)
+  const outputLanes = widthFor(outChannels, weight.offset)
   const block = divisorUpTo(channels, kernel === 1 ? wanted.denseChannels : wanted.channels, inWidth)
-  const co = divisorUpTo(outChannels, wanted.outChannels, made)
-  const groups = co / made
+  const co = divisorUpTo(outChannels, wanted.outChannels, outputLanes)
+  const groups = co / outputLanes
   const pixels = Math.min(wanted.pixels, outWidth)
   const ragged = outWidth % pixels !== 0
   const columns = (pixels - 1) * stride + kernel
@@ -99,19 +99,19 @@ function layOf({ shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient
   return {
     common: {
       name: 'conv filter gradient',
-      buffers: { x: { at: x, as: typeOf(inWidth) }, dy: { at: dy, as: typeOf(made) } },
+      buffers: { x: { at: x, as: typeOf(inWidth) }, dy: { at: dy, as: typeOf(outputLanes) } },
       integers: { height, width, channels, outHeight, outWidth, outChannels, rows, rowsPerSlice },
       flops: convFlops(shape),
       threads: tiles * slices,
       loops: [rowsPerSlice, outWidth / pixels],
     },
     slices,
-    made,
+    outputLanes,
     sums,
     biasSums,
     /** Returns where the sum with this number goes, relative to the thread's first one. */
     placeOf: (sum: string) =>
-      `(${sum} / ${groups * block} * g.channels + ${sum} / ${groups} % ${block}) * (g.outChannels / ${made}) + ${sum} % ${groups}`,
+      `(${sum} / ${groups * block} * g.channels + ${sum} / ${groups} % ${block}) * (g.outChannels / ${outputLanes}) + ${sum} % ${groups}`,
     /** Sums every `step`-th row in the slice of item i, from `first` on. */
     accumulate: (first: string, step: number) => `
 let outBlocks = g.outChannels / ${co};
@@ -120,9 +120,9 @@ let outBlock = i % outBlocks;
 let inBlock = (i / outBlocks) % inBlocks;
 let ky = (i / outBlocks / inBlocks) % ${kernel};
 let slice = i / outBlocks / inBlocks / ${kernel};
-let to = (g.offset + slice * g.size + (ky * ${kernel} * g.channels + inBlock * ${block}) * g.outChannels) / ${made} + outBlock * ${groups};
-${lines(sums, (s) => `var sum${s} = ${typeOf(made)}();`)}
-${lines(biasSums, (c) => `var bias${c} = ${typeOf(made)}();`)}
+let to = (g.offset + slice * g.size + (ky * ${kernel} * g.channels + inBlock * ${block}) * g.outChannels) / ${outputLanes} + outBlock * ${groups};
+${lines(sums, (s) => `var sum${s} = ${typeOf(outputLanes)}();`)}
+${lines(biasSums, (c) => `var bias${c} = ${typeOf(outputLanes)}();`)}
 for (var r = slice * g.rowsPerSlice + ${first}; r < min((slice + 1) * g.rowsPerSlice, g.rows); r += ${step}) {
   let n = r / g.outHeight;
   let iy = (r % g.outHeight) * ${stride} + ky - ${pad};
@@ -142,7 +142,7 @@ ${lines(pixels, (p) => {
   const at = ragged ? `min(ox + ${p}, g.outWidth - 1)` : `(ox + ${p})`
   const factor = ragged ? `select(0.0, 1.0, ox + ${p} < g.outWidth) * ` : ''
   return `{
-${lines(groups, (c) => `let d${c} = ${factor}load_dy((r * g.outWidth + ${at}) * (g.outChannels / ${made}) + outBlock * ${groups} + ${c});`)}
+${lines(groups, (c) => `let d${c} = ${factor}load_dy((r * g.outWidth + ${at}) * (g.outChannels / ${outputLanes}) + outBlock * ${groups} + ${c});`)}
 ${lines(biasSums, (c) => `bias${c} = bias${c} + d${c};`)}
 ${lines(sums, (s) => {
   const [kx, k, c] = [Math.floor(s / groups / block), Math.floor(s / groups) % block, s % groups]

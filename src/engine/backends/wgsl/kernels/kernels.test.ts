@@ -8,9 +8,9 @@ import { hardwareTiles, softwareTiles } from '../tiles.ts'
 import { kernelsOf } from './index.ts'
 
 /** Limits that every WebGPU device supports, https://www.w3.org/TR/webgpu/#limits */
-const MOST_STORAGE_BUFFERS = 8
-const MOST_LANES = 256
-const MOST_SHARED_BYTES = 16_384
+const MAX_STORAGE_BUFFERS = 8
+const MAX_LANES = 256
+const MAX_SHARED_BYTES = 16_384
 /** bytes from one uniform block of a plan to the next */
 const BLOCK_BYTES = 256
 
@@ -73,12 +73,12 @@ describe.each(cases)('the dispatches of %s for images of %j', (name, imageShape)
 
   it('keep to the limits of every device', () => {
     for (const { kernel } of dispatches) {
-      expect(Object.keys(kernel.buffers).length, kernel.name).toBeLessThanOrEqual(MOST_STORAGE_BUFFERS)
+      expect(Object.keys(kernel.buffers).length, kernel.name).toBeLessThanOrEqual(MAX_STORAGE_BUFFERS)
       expect(integersOf(kernel).byteLength, kernel.name).toBeLessThanOrEqual(BLOCK_BYTES)
       if (!kernel.workgroup) continue
-      expect(kernel.workgroup.size, kernel.name).toBeLessThanOrEqual(MOST_LANES)
+      expect(kernel.workgroup.size, kernel.name).toBeLessThanOrEqual(MAX_LANES)
       expect(kernel.threads % kernel.workgroup.size, kernel.name).toBe(0)
-      expect(sharedBytes(kernel.workgroup.shared), kernel.name).toBeLessThanOrEqual(MOST_SHARED_BYTES)
+      expect(sharedBytes(kernel.workgroup.shared), kernel.name).toBeLessThanOrEqual(MAX_SHARED_BYTES)
     }
   })
 

@@ -10,10 +10,10 @@ import { type ConvolvedImage, convolveImage, type ImageConv } from './image-conv
 import { addRows, ROWS, total } from './reduce.ts'
 import type { Slices } from './slices.ts'
 
-const MOST_LANES = 256
-const FEWEST_LANES = 64
+const MAX_LANES = 256
+const MIN_LANES = 64
 /** number of vectors of each input that a lane keeps in registers */
-const MOST_HELD = 16
+const MAX_HELD = 16
 
 /** How a workgroup divides one group of one image: each lane has the same channels of evenly spaced positions. */
 interface Lanes {
@@ -39,9 +39,9 @@ function lanesFor({ positions, channels }: Norm['shape'], groups: number, conv: 
     return source && { width, vectors, ...source, source }
   }
   const all = positions * vectors
-  const lanes = Math.max(FEWEST_LANES, divisorUpTo(all, MOST_LANES, FEWEST_LANES))
+  const lanes = Math.max(MIN_LANES, divisorUpTo(all, MAX_LANES, MIN_LANES))
   const held = Math.ceil(all / lanes)
-  return held <= MOST_HELD ? { width, vectors, lanes, held, first: `lane / ${vectors}`, apart: lanes / vectors } : null
+  return held <= MAX_HELD ? { width, vectors, lanes, held, first: `lane / ${vectors}`, apart: lanes / vectors } : null
 }
 
 /** Returns the common parts of both directions: where a lane's vectors are, and the scale of its channels. */

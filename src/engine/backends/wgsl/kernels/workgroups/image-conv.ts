@@ -8,10 +8,10 @@ import { arrayOf, type Kernel, lines } from '../../kernel.ts'
 
 /** number of neighboring pixels in a column that a lane computes; the rows that they are in are a band */
 const PIXELS = 8
-const FEWEST_LANES = 64
-const MOST_LANES = 256
+const MIN_LANES = 64
+const MAX_LANES = 256
 /** Shared memory for pixels and weights. Every device has 16,384 bytes, and the normalization needs the rest. */
-const MOST_BYTES = 12_000
+const MAX_BYTES = 12_000
 
 /** What a workgroup convolves: one image, for which it computes a few vectors of four channels. */
 export interface ImageConv {
@@ -38,14 +38,14 @@ export function convolveImage({ shape, input, weight, direction }: ImageConv, ve
   const even = shape.height === outside.height * shape.stride && shape.width === outside.width * shape.stride
   // Kernels of 1x1 and 3x3 that keep or halve the size of the image.
   if (!even || kernel !== 2 * pad + 1 || pad > 1 || shape.stride > 2) return null
-  if (to.height % PIXELS !== 0 || lanes % FEWEST_LANES !== 0 || lanes > MOST_LANES) return null
+  if (to.height % PIXELS !== 0 || lanes % MIN_LANES !== 0 || lanes > MAX_LANES) return null
 
   // A 1x1 kernel never sees the pixels that its stride skips, so they are not loaded.
   const skip = direction === 1 && kernel === 1 ? shape.stride : 1
   const [stride, height, width] = [shape.stride / skip, from.height / skip, from.width / skip]
   const wide = width + 2
   const bytesOfChannel = 4 * height * wide + 16 * kernel * kernel * vectors
-  const depth = [4, 2, 1].find((depth) => from.channels % depth === 0 && depth * bytesOfChannel <= MOST_BYTES)
+  const depth = [4, 2, 1].find((depth) => from.channels % depth === 0 && depth * bytesOfChannel <= MAX_BYTES)
   if (!depth) return null
   const as = depth === 1 ? 'f32' : (`vec${depth}f` as 'vec2f' | 'vec4f')
   const chunks = from.channels / depth

@@ -9,9 +9,9 @@ import type { Slices } from './slices.ts'
 const PER_ROW = ROWS
 const LANES = PER_ROW * PER_ROW
 /** number of vectors of a row that a lane keeps in registers */
-const MOST_HELD = 8
+const MAX_HELD = 8
 /** A workgroup takes several rounds of rows if enough workgroups remain, because each leaves a slice of the gradients of scale and bias. */
-const MOST_ROUNDS = 8
+const MAX_ROUNDS = 8
 const ENOUGH_WORKGROUPS = 96
 
 type LayerNormOperation = OperationOf<'layer-norm'> | OperationOf<'layer-norm-gradient'>
@@ -19,7 +19,7 @@ type LayerNormOperation = OperationOf<'layer-norm'> | OperationOf<'layer-norm-gr
 /** Returns null if the lanes cannot share the columns evenly. */
 function layOf({ rows, columns, scale, bias }: LayerNormOperation, most: number) {
   const held = columns / 4 / PER_ROW
-  if (widthFor(columns, scale.offset, bias.offset) === 1 || !Number.isInteger(held) || held > MOST_HELD) return null
+  if (widthFor(columns, scale.offset, bias.offset) === 1 || !Number.isInteger(held) || held > MAX_HELD) return null
   const rounds = Math.max(1, Math.min(most, Math.floor(rows / PER_ROW / ENOUGH_WORKGROUPS)))
   const groups = Math.ceil(rows / PER_ROW / rounds)
   return {
@@ -80,7 +80,7 @@ ${each((k) => `store_y(first + ${column(k)}, x${k} * inverse * load_parameters(g
 /** Computes dx [+ addend] by rows, as for software (../layer-norm.ts), and at the same time slices of the gradients of scale and bias. */
 export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>, slices: Slices): Kernel[] | null {
   const { columns, scale, bias, x, statistics, dy, addend, dx } = operation
-  const lay = layOf(operation, MOST_ROUNDS)
+  const lay = layOf(operation, MAX_ROUNDS)
   if (!lay) return null
   const { rounds, groups, threads, integers, each, column, overRow } = lay
   const [ofScale, ofBias] = [slices.reserve(scale, groups), slices.reserve(bias, groups)]

@@ -1,0 +1,105 @@
+/* Turns a worker's pictures into rows for a run that starts from the photo network. That takes far longer than the training, so no picture is looked at twice. */
+
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex } from '@noble/hashes/utils.js'
+import {
+  backbone,
+  type Embed,
+  type ImageShape,
+  imageBytes,
+  LabError,
+  openBackbone,
+  type RunConfig,
+  yieldToMessages,
+} from '../../engine/index.ts'
+
+/** Resolves with the packed photo network, from wherever this program has it. @throws LabError `model` */
+export type LoadBackbone = () => Promise<Uint8Array>
+
+/** Opens the photo network once or several times, to look at as many pictures at once. */
+export type OpenEmbedders = () => Promise<{ embedders: Embed[]; end(): void }>
+
+/** Opens the photo network in this thread. */
+export const embedHere =
+  (load: LoadBackbone): OpenEmbedders =>
+  async () => ({ embedders: [await openBackbone(await load())], end() {} })
+
+/** Resolves with the rows of pictures that lie one after the other. */
+export type RowsOf = (pictures: Uint8Array, shape: ImageShape, onProgress?: (fraction: number) => void) => Promise<Uint8Array>
+
+/** Rows by the hash of their picture, for the next run of this thread. An hour of looking fills about 20 MB. */
+const known = new Map<string, Uint8Array>()
+/** Simulated workers share their test images, and so their rows. */
+const shared = new WeakMap<Uint8Array, Uint8Array>()
+
+/**
+ * Does work that may need rows. The network is opened only if a picture is new, and closed after the work.
+ * @throws the signal's reason
+ */
+export async function withRows<Result>(
+  { openEmbedders, signal }: { openEmbedders?: OpenEmbedders; signal?: AbortSignal },
+  work: (rowsOf: RowsOf) => Promise<Result>,
+): Promise<Result> {
+  let opening: ReturnType<OpenEmbedders> | undefined
+  const rowsOf: RowsOf = async (pictures, shape, onProgress) => {
+    const before = shared.get(pictures)
+    if (before) return before
+    const size = imageBytes(shape)
+    const all = Array.from({ length: pictures.length / size }, (_, i) => pictures.subarray(i * size, (i + 1) * size))
+    const keys = all.map((picture) => bytesToHex(sha256(picture)))
+    const fresh = new Map(keys.flatMap((key, i) => (known.has(key) ? [] : [[key, all[i]] as const])))
+    if (fresh.size > 0) {
+      if (!openEmbedders) throw new LabError('model', 'startFrom: got photos, but there is no photo network here; allowed: scratch')
+      onProgress?.(0)
+      opening ??= openEmbedders()
+      const waiting = fresh.entries()
+      let done = 0
+      const lookAtNext = async (embed: Embed) => {
+        for (const [key, picture] of waiting) {
+          await yieldToMessages()
+          signal?.throwIfAborted()
+          known.set(key, await embed(picture, shape))
+          onProgress?.(++done / fresh.size)
+        }
+      }
+      await Promise.all((await opening).embedders.map(lookAtNext))
+    }
+    const rows = new Uint8Array(keys.length * backbone.width)
+    for (const [i, key] of keys.entries()) rows.set(known.get(key) as Uint8Array, i * backbone.width)
+    shared.set(pictures, rows)
+    return rows
+  }
+  try {
+    return await work(rowsOf)
+  } finally {
+    // A network that could not be opened has already failed the work.
+    ;(await opening?.catch(() => null))?.end()
+  }
+}
+
+/** Reports the progress of all calls together, which have `total` pictures. Those that come a second time count once. */
+export function withProgress(rowsOf: RowsOf, total: number, onProgress: (fraction: number) => void): RowsOf {
+  const counted = new WeakSet<Uint8Array>()
+  let done = 0
+  return (pictures, shape) => {
+    const before = done
+    if (!counted.has(pictures)) done += pictures.length / imageBytes(shape)
+    counted.add(pictures)
+    const count = done - before
+    return rowsOf(pictures, shape, (part) => onProgress(Math.min(1, (before + part * count) / total)))
+  }
+}
+
+/** Time for a picture on one core; see docs/guides/own-images.md. */
+const SECONDS_EACH = 0.08
+
+/** Says how long it takes to look at so many pictures, on so many cores. */
+export function embeddingLine(pictures: number, cores: number): string {
+  const seconds = (pictures * SECONDS_EACH) / cores
+  const time = seconds < 90 ? `${Math.max(2, Math.round(seconds))} seconds` : `${Math.round(seconds / 60)} minutes`
+  return `the photo network first looks at ${pictures.toLocaleString('en-US')} pictures, which takes about ${time} on ${cores === 1 ? 'one core' : `${cores} cores`}`
+}
+
+/** Number of pictures that all workers of a run on a shared data set look at together. */
+export const imagesToEmbed = ({ trainImages, testImages, heldOutImages }: RunConfig): number =>
+  trainImages + (heldOutImages > 0 ? 0 : testImages)

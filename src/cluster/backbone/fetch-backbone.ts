@@ -1,0 +1,95 @@
+/*
+ * How a tab gets the photo network: from its browser's storage, else from the lab's server, else from its makers' page on Hugging Face. Wherever it
+ * comes from, the packed file is the same.
+ */
+
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex } from '@noble/hashes/utils.js'
+import { type IDBPDatabase, openDB } from 'idb'
+import { backbone, LabError, messageOf, packBackbone, sleep } from '../../engine/index.ts'
+
+const { packed, published } = backbone
+
+/** The answer of a lab's server that lacks the network. Its pages do not go elsewhere, because the server gets it for all of them. */
+export const NOT_YET = 202
+
+/** Another page can block a database for good. */
+const STORAGE_WAIT_MS = 10_000
+const STALL_TIMEOUT_MS = 30_000
+
+type OnBytes = (got: number, total: number) => void
+
+/**
+ * Resolves with the packed photo network. The tabs of a browser download it only once.
+ * @param datasetsUrl absolute address of the folder of data sets on the server
+ * @throws LabError `model`
+ */
+export async function fetchBackbone(datasetsUrl: string, onBytes?: OnBytes): Promise<Uint8Array> {
+  const get = async () => {
+    const kept = await inStorage((files) => files.get('files', packed.sha256))
+    if (kept instanceof Uint8Array && kept.length === packed.bytes) return kept
+    const file = await download(new URL(packed.path, datasetsUrl.replace(/\/*$/, '/')).href, onBytes)
+    await inStorage((files) => files.put('files', file, packed.sha256))
+    return file
+  }
+  let hasLock = false
+  const alone = () => {
+    hasLock = true
+    return get()
+  }
+  // Pages that came by http have no locks, and browsers that block site data refuse them.
+  if (!globalThis.navigator?.locks) return get()
+  return navigator.locks.request('tabswarm photo network', alone).catch((error) => (hasLock ? Promise.reject(error) : get()))
+}
+
+/** Resolves with undefined where nothing can be stored. The network is then downloaded each time. */
+function inStorage(use: (files: IDBPDatabase) => Promise<unknown>): Promise<unknown> {
+  if (typeof indexedDB === 'undefined') return Promise.resolve()
+  const attempt = async () => {
+    const files = await openDB('tabswarm-photo-network', 1, { upgrade: (fresh) => void fresh.createObjectStore('files') })
+    return use(files).finally(() => files.close())
+  }
+  return Promise.race([attempt().catch(() => {}), sleep(STORAGE_WAIT_MS)])
+}
+
+async function download(url: string, onBytes?: OnBytes): Promise<Uint8Array> {
+  const own = await bytesAt(url, packed, onBytes)
+  if (own) return own
+  const original = await bytesAt(published.url, published, onBytes)
+  if (!original) throw new LabError('model', `the photo network is neither at ${url} nor at ${published.url}`)
+  return packBackbone(original)
+}
+
+/** Resolves with null if there is no such file. */
+async function bytesAt(url: string, expected: { bytes: number; sha256: string }, onBytes?: OnBytes): Promise<Uint8Array | null> {
+  const stall = new AbortController()
+  const watch = () => setTimeout(() => stall.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)), STALL_TIMEOUT_MS)
+  let timer = watch()
+  try {
+    const response = await fetch(url, { cache: 'no-store', referrerPolicy: 'no-referrer', signal: stall.signal })
+    if (response.status === NOT_YET) throw new LabError('model', `the server has no photo network yet. ${await response.text()}`)
+    // Some hosts answer requests for missing files with a web page, or refuse them.
+    if ([403, 404].includes(response.status) || response.headers.get('Content-Type')?.startsWith('text/html')) return null
+    if (!response.ok || !response.body) throw new Error(`HTTP ${response.status}`)
+    const [file, hash, reader] = [new Uint8Array(expected.bytes), sha256.create(), response.body.getReader()]
+    let got = 0
+    for (let { value } = await reader.read(); value; { value } = await reader.read()) {
+      clearTimeout(timer)
+      timer = watch()
+      if (got + value.length > file.length) throw new Error(`it has more than the expected ${file.length} bytes`)
+      file.set(value, got)
+      hash.update(value)
+      got += value.length
+      onBytes?.(got, file.length)
+    }
+    const found = bytesToHex(hash.digest())
+    if (found !== expected.sha256) throw new Error(`the sha256 of its ${got} bytes is ${found}, expected ${expected.sha256}`)
+    return file
+  } catch (cause) {
+    if (cause instanceof LabError) throw cause
+    throw new LabError('model', `the photo network could not be loaded from ${new URL(url).host} (${messageOf(cause)})`, { cause })
+  } finally {
+    clearTimeout(timer)
+    stall.abort()
+  }
+}

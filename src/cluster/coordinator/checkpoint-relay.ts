@@ -1,0 +1,125 @@
+/*
+ * Saving a run that trains in many tabs brings the state of every worker to the host, which writes them into one file. Opening such a file brings
+ * each state to the tab that continues it. On its way, a state is a saved run with one worker.
+ */
+
+import { parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
+import { readCheckpoint, writeCheckpoint } from '../checkpoint/index.ts'
+import { type Run, RunRefused } from '../run.ts'
+import type { SimulatedWorkerState } from '../simulation.ts'
+import type { RunCoordinator } from './coordinator.ts'
+
+/** Long enough for the slowest round and for a large model over a slow link. */
+const TIMEOUT_MS = 180_000
+
+export class CheckpointRelay {
+  /** On the host: workers that have arrived for the current save. */
+  private readonly arrived = new Map<PeerId, SimulatedWorkerState>()
+  /** Called when a worker arrives; null while the host waits for none. */
+  private onArrival: (() => void) | null = null
+
+  constructor(
+    private readonly room: Room,
+    private readonly coordinator: RunCoordinator,
+    /** Passes a state to this page's own worker, which waits for it. */
+    private readonly restore: (worker: SimulatedWorkerState) => void,
+  ) {
+    room.onData('worker', (from, message) => this.receive(from, message))
+  }
+
+  /** On the host, as in Run. */
+  async save(write: Parameters<Run['save']>[0]): Promise<void> {
+    const { run, until, roster } = this.coordinator.getState()
+    if (!this.room.isHost) throw new RunRefused('Only the host of the room can save its run.')
+    if (!run || !roster || (run.phase !== 'running' && run.phase !== 'paused'))
+      throw new RunRefused('There is no run under way that could be saved.')
+    if (roster.members.length !== run.config.workers || run.workers.some(({ lost }) => lost))
+      throw new RunRefused('A run can be saved only with the workers that it began with: some have come or gone since.')
+    if (until === null) await this.coordinator.pause()
+    try {
+      await this.waitFor((phase) => phase === 'paused')
+      this.arrived.clear()
+      this.coordinator.setSaving(true)
+      await this.waitFor(() => roster.members.every((id) => this.arrived.has(id)))
+      await write(roster.members.flatMap((id) => this.arrived.get(id) ?? []))
+    } finally {
+      this.arrived.clear()
+      this.coordinator.setSaving(false)
+      if (until === null) await this.coordinator.resume().catch(() => {})
+    }
+  }
+
+  /** On the host: starts a run in which every tab continues one of the workers. @throws RunRefused */
+  async open(config: RunConfigInput, workers: readonly SimulatedWorkerState[]): Promise<void> {
+    this.coordinator.restore(config, workers.length)
+    const { roster } = this.coordinator.getState()
+    for (const [rank, id] of roster?.members.entries() ?? [])
+      if (id === this.room.selfId) this.restore(workers[rank])
+      else await this.send(id, workers[rank])
+  }
+
+  private receive(from: PeerId, message: ArrayBuffer): void {
+    const fromHost = from === this.room.getState().hostId && this.coordinator.getState().run?.phase === 'preparing'
+    if (this.room.isHost ? this.onArrival : fromHost) void this.read(from, message)
+  }
+
+  private async read(from: PeerId, message: ArrayBuffer): Promise<void> {
+    try {
+      const { run, workers } = await readCheckpoint(new Blob([message]))
+      if (run !== this.coordinator.getState().run?.id) return
+      if (this.room.isHost) this.take(from, workers[0])
+      else this.restore(workers[0])
+    } catch {
+      this.room.accuse(from, 'it sent a worker that makes no sense')
+    }
+  }
+
+  /** Called with the state of this page's own worker. */
+  async takeOwn([worker]: SimulatedWorkerState[]): Promise<void> {
+    const { hostId, selfId } = this.room.getState()
+    if (hostId === selfId) this.take(selfId, worker)
+    else if (hostId) await this.send(hostId, worker)
+  }
+
+  private take(from: PeerId, worker: SimulatedWorkerState): void {
+    this.arrived.set(from, worker)
+    this.onArrival?.()
+  }
+
+  private async send(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
+    const { run } = this.coordinator.getState()
+    // All tabs know the configuration already.
+    const config = parseRunConfig({ workers: 1 })
+    const pieces = await writeCheckpoint({ run: run?.id ?? '', simulated: false, config, workers: [worker], events: [], metrics: 0 })
+    const message = await new Blob(pieces).arrayBuffer()
+    if (message.byteLength > MAX_MESSAGE_BYTES)
+      throw new RunRefused(`A worker takes ${message.byteLength} bytes here; at most ${MAX_MESSAGE_BYTES} can go from tab to tab.`)
+    this.room.sendData(to, 'worker', message)
+  }
+
+  /** Resolves when the condition holds. Rejects when another run or roster makes that impossible, or after a timeout. */
+  private waitFor(condition: (phase: 'running' | 'paused') => boolean): Promise<void> {
+    const { run, roster } = this.coordinator.getState()
+    return new Promise((resolve, reject) => {
+      const end = (settle: () => void) => {
+        clearTimeout(timer)
+        unsubscribe()
+        this.onArrival = null
+        settle()
+      }
+      const refuse = (why: string) => end(() => reject(new RunRefused(why)))
+      const check = () => {
+        const { run: now, roster: rosterNow } = this.coordinator.getState()
+        const isSame = now?.id === run?.id && rosterNow?.number === roster?.number
+        if (!isSame || (now?.phase !== 'running' && now?.phase !== 'paused'))
+          refuse('The run has changed while it was being saved. Save it again.')
+        else if (condition(now.phase)) end(resolve)
+      }
+      const timer = setTimeout(() => refuse('Not all tabs have sent their worker in time: the run was not saved.'), TIMEOUT_MS)
+      const unsubscribe = this.coordinator.subscribe(check)
+      this.onArrival = check
+      check()
+    })
+  }
+}

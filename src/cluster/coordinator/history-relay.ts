@@ -1,0 +1,179 @@
+/*
+ * A tab that joins a run late has missed what was measured before. It asks the host, or if it is the host itself, the former host. The answer comes
+ * in small parts, so that nobody's training has to wait.
+ */
+
+import { inOrder, type MetricEvent } from '../../engine/index.ts'
+import { inParts, type PeerId, type Room } from '../../p2p/index.ts'
+import { readEvents } from './metrics-relay.ts'
+import { planOf, type RunMessage } from './plan.ts'
+
+/** Training continues in the meantime, so each flush sends only one small part to each of a few tabs. */
+const PART = { maxItems: 250, maxBytes: 50_000 }
+const READERS_AT_ONCE = 4
+/** After this time without a part, a tab asks again, because the host may have changed. */
+const PATIENCE_MS = 5_000
+const MAX_ASKS = 6
+/** Largest number of events accepted. It leaves room for several answers of which only the last one was complete. */
+const MAX_EVENTS = 30_000
+/** Significant digits of numbers that are not whole: more than any chart shows. */
+const DIGITS = 5
+
+type HistoryPart = Extract<RunMessage, { type: 'history' }>
+
+export class HistoryRelay {
+  private history = new RunHistory()
+  /** Set if this page has missed the beginning of the run. `events` are those that it has received so far. */
+  private wanted: { run: string; from: PeerId | null; heardAtMs: number; asks: number; events: MetricEvent[] } | null = null
+  /** Parts that have yet to be sent to each tab that has asked. */
+  private readonly parts = new Map<PeerId, HistoryPart[]>()
+
+  constructor(
+    private readonly room: Room,
+    private readonly onHistory: (events: MetricEvent[]) => void,
+  ) {}
+
+  /** Called when another run begins. `missed` is true if it began without this page. */
+  begin(run: string | undefined, missed: boolean): void {
+    this.history = new RunHistory()
+    this.parts.clear()
+    this.wanted = run && missed ? { run, from: null, heardAtMs: Number.NEGATIVE_INFINITY, asks: 0, events: [] } : null
+  }
+
+  add(events: MetricEvent[]): void {
+    for (const event of events) this.history.add(event)
+  }
+
+  /** Must be called a few times per second. */
+  flush(): void {
+    this.ask()
+    for (const [id, parts] of [...this.parts].slice(0, READERS_AT_ONCE)) {
+      const part = parts.shift()
+      if (part) this.room.send(id, part)
+      if (parts.length === 0) this.parts.delete(id)
+    }
+  }
+
+  private ask(): void {
+    const wanted = this.wanted
+    if (!wanted || performance.now() - wanted.heardAtMs < PATIENCE_MS) return
+    const { hostId, formerHostId, selfId } = this.room.getState()
+    const from = hostId === selfId ? formerHostId : hostId
+    if (from === null || wanted.asks === MAX_ASKS) return
+    // A host with many newcomers continues where it was, so the events so far remain valid.
+    const events = from === wanted.from ? wanted.events : []
+    this.wanted = { ...wanted, from, heardAtMs: performance.now(), asks: wanted.asks + 1, events }
+    this.room.send(from, { type: 'askHistory', run: wanted.run } satisfies RunMessage)
+  }
+
+  /** Called when another tab has missed the beginning of the run. */
+  answer(to: PeerId, run: string): void {
+    if (!this.parts.has(to) && planOf(this.room.getState()).run?.run === run) this.parts.set(to, partsOf(run, this.history.events()))
+  }
+
+  /** Handles a part. Returns false for one that no tab would send. */
+  receive(from: PeerId, { run, fields, rows, last }: HistoryPart): boolean {
+    const wanted = this.wanted
+    const status = planOf(this.room.getState()).run
+    // A part of an earlier answer may arrive late.
+    if (!status || !wanted || wanted.from !== from || wanted.run !== run) return true
+    const sent = rows.map((row) => Object.fromEntries(fields.map((field, i) => [field, row[i]])))
+    const events = readEvents(status, sent)
+    if (!events || wanted.events.length > MAX_EVENTS) return false
+    wanted.events.push(...events)
+    wanted.heardAtMs = performance.now()
+    if (!last) return true
+    this.wanted = null
+    const since = this.history.events()
+    this.history = new RunHistory()
+    this.add(inOrder([...wanted.events, ...since]))
+    this.onHistory(wanted.events)
+    return true
+  }
+}
+
+/** Returns the events as tables, which contain the names of the fields only once. */
+export function partsOf(run: string, events: MetricEvent[]): HistoryPart[] {
+  const parts: HistoryPart[] = []
+  for (const type of new Set(events.map((event) => event.type))) {
+    const ofType = events.filter((event) => event.type === type)
+    const fields = Object.keys(ofType[0])
+    const rows = ofType.map((event) => fields.map((field) => rounded(event[field as keyof MetricEvent])))
+    for (const some of inParts(rows, PART)) parts.push({ type: 'history', run, fields, rows: some, last: false })
+  }
+  return [...parts, { type: 'history', run, fields: [], rows: [], last: true }]
+}
+
+const rounded = (value: unknown): unknown =>
+  JSON.parse(
+    JSON.stringify(value, (_, part) => (typeof part === 'number' && !Number.isInteger(part) ? Number(part.toPrecision(DIGITS)) : part)),
+  )
+
+/**
+ * Largest numbers of events kept for tabs that join later, for any length of run and number of workers. Together they take at most 2 MB, or 0.6 MB
+ * when sent. That is enough for charts with over 600 steps of each worker if there are three, and 50 if there are 40.
+ */
+const MAX_STEPS = 2_000
+const MAX_EVALUATIONS = 1_000
+const MAX_OTHERS = 500
+
+/** All measurements of a run since it began. More and more steps are left out as the run grows. */
+export class RunHistory {
+  private readonly steps = new Sample(MAX_STEPS)
+  private readonly evaluations = new Sample(MAX_EVALUATIONS)
+  private others: MetricEvent[] = []
+
+  add(event: MetricEvent): void {
+    if (event.type === 'step') this.steps.add(event)
+    else if (event.type === 'evaluation') this.evaluations.add(event)
+    else if (this.others.length < MAX_OTHERS) this.others.push(event)
+  }
+
+  /** Events of the same type and worker are in order. */
+  events(): MetricEvent[] {
+    return [...this.steps.events(), ...this.evaluations.events(), ...this.others]
+  }
+}
+
+type StepOf = Extract<MetricEvent, { type: 'step' | 'evaluation' }>
+
+/**
+ * Events of some steps at about equal distances. Each of these steps has the events of all workers, because a mean over changing workers would jump.
+ */
+class Sample {
+  private byStep = new Map<number, StepOf[]>()
+  private count = 0
+  /** The first step that is far enough from the last one kept. */
+  private next = 0
+  private distance = 0
+
+  constructor(readonly limit: number) {}
+
+  add(event: StepOf): void {
+    let same = this.byStep.get(event.step)
+    if (!same) {
+      // The first worker to reach a step decides whether it is kept.
+      if (event.step < this.next) return
+      same = []
+      this.byStep.set(event.step, same)
+      this.next = event.step + Math.max(1, this.distance)
+    }
+    if (same.some(({ rank }) => rank === event.rank)) return
+    same.push(event)
+    if (++this.count > this.limit) this.thin()
+  }
+
+  events(): MetricEvent[] {
+    return [...this.byStep.values()].flat()
+  }
+
+  /** Keeps every second step, beginning with the first. */
+  private thin(): void {
+    this.byStep = new Map([...this.byStep].filter((_, i) => i % 2 === 0))
+    this.count = this.events().length
+    const steps = [...this.byStep.keys()]
+    const last = steps[steps.length - 1]
+    this.distance = steps.length > 1 ? Math.floor((last - steps[0]) / (steps.length - 1)) : 0
+    this.next = Math.max(this.next, last + this.distance)
+  }
+}

@@ -1,9 +1,0 @@
-export {
-  type OpenedRun,
-  openSavedRun,
-  readSavedRun,
-  type SavedRun,
-  SavedRunError,
-  savedRunPieces,
-  writeSavedRun,
-} from './saved-run.ts'

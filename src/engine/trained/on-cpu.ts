@@ -1,0 +1,42 @@
+import type { Backend, ModelRunner } from '../backends/types.ts'
+import type { Model } from '../models/index.ts'
+import type { Vector } from '../vector.ts'
+import { modelOf, type TrainedModel } from './trained-model.ts'
+
+let opened: Promise<Backend> | null = null
+const open = async () => {
+  const { openSimd } = await import('../backends/simd/backend.ts')
+  return openSimd({ name: 'simd', reason: 'to use a trained model', adapter: null, hardware: false, selfTest: null })
+}
+const inUse = new Set<Model>()
+
+/** A trained model in the memory of a runner. */
+export interface OpenModel {
+  runner: ModelRunner
+  /** its parameters */
+  at: Vector
+  dispose(): void
+}
+
+/** Opens a trained model on the processor. Works in a page, a worker and Node. */
+export async function openOnCpu(trained: TrainedModel): Promise<OpenModel> {
+  opened ??= open()
+  const backend = await opened
+  const model = modelOf(trained)
+  // Compiled plans are freed with their last runner. This runner stays open, because the next use usually comes soon.
+  if (!inUse.has(model)) backend.runner(model)
+  inUse.add(model)
+
+  const runner = backend.runner(model)
+  const at = runner.space.zeros()
+  at.write(trained.weights.subarray(0, model.size))
+  runner.state?.write(trained.weights.subarray(model.size))
+  return {
+    runner,
+    at,
+    dispose() {
+      at.dispose()
+      runner.dispose()
+    },
+  }
+}

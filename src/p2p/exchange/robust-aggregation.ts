@@ -1,0 +1,168 @@
+/* One worker that sends nonsense can spoil a mean. These replacements for the mean bear that, as long as most workers are honest. */
+
+import type { Message } from '../../engine/index.ts'
+import { addMessage, mean } from './combine.ts'
+
+/**
+ * Replacements for the plain mean, with which a minority of workers cannot move the result far, whatever they send. They use only + - * / and square
+ * roots, in rank order, so the bits are the same everywhere.
+ *  - `clipping`: vectors further away than the median distance are pulled in to that distance (He, Karimireddy, Jaggi 2022). Distances are measured
+ *    from this worker's own vector in gossip, and from the median vector in an average, where all workers must get the same result.
+ *  - `trimmed-mean`: the mean of each coordinate without its largest and smallest values, as many of each as can be false (Yin et al. 2018).
+ *  - `median`: the median of each coordinate (Yin et al. 2018).
+ *  - `krum`: the vector that is nearest to the others, and `multi-krum`: the mean of those that are nearest, without as many as can be false
+ *    (Blanchard et al. 2017).
+ *  - `geometric-median`: the point with the smallest sum of distances to all vectors (Pillutla, Kakade, Harchaoui 2022).
+ */
+type Rule = 'clipping' | 'trimmed-mean' | 'median' | 'krum' | 'multi-krum' | 'geometric-median'
+
+export interface RobustAggregator {
+  rule: Rule
+  /** How many of the combined vectors can be false. Trimmed mean, Krum and multi-Krum need to know it. */
+  expectedFalse(combined: number): number
+}
+
+/** Used in gossip. Mixes this worker's own vector with those of its neighbors, which have these weights in W. */
+export function mixRobustly(
+  own: Float32Array,
+  others: readonly Float32Array[],
+  weights: readonly number[],
+  defence: RobustAggregator,
+): Float32Array {
+  return defence.rule === 'clipping'
+    ? clip(own, others, weights)
+    : centerOf([own, ...others], defence.rule, defence.expectedFalse(others.length + 1))
+}
+
+/**
+ * Used in an average over all workers. The result is sparse, with the union of the positions, if all messages are sparse. Otherwise it has the form
+ * that `combine` would give it.
+ */
+export function averageRobustly(messages: readonly Message[], size: number, defence: RobustAggregator): Message {
+  const plain = mean(messages, size)
+  const vectors = messages.map((message) => valuesLike(plain, message))
+  const center = centerOf(vectors, defence.rule === 'clipping' ? 'median' : defence.rule, defence.expectedFalse(vectors.length))
+  const share = 1 / messages.length
+  const values =
+    defence.rule === 'clipping'
+      ? clip(
+          center,
+          vectors,
+          messages.map(() => share),
+        )
+      : center
+  return { ...plain, values } as Message
+}
+
+function centerOf(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clipping'>, expectedFalse: number): Float32Array {
+  switch (rule) {
+    case 'trimmed-mean':
+      return middleMean(vectors, expectedFalse)
+    case 'median':
+      return median(vectors)
+    case 'krum':
+      return nearest(vectors, 1, expectedFalse)
+    case 'multi-krum':
+      return nearest(vectors, vectors.length - expectedFalse, expectedFalse)
+    case 'geometric-median':
+      return geometricMedian(vectors)
+    default:
+      return rule satisfies never
+  }
+}
+
+/**
+ * Returns the mean of the `most` vectors with the smallest sums of squared distances to their nearest neighbors, as many as are left without the
+ * attackers, the vector itself and one more.
+ */
+function nearest(vectors: readonly Float32Array[], most: number, expectedFalse: number): Float32Array {
+  const others = Math.max(1, vectors.length - expectedFalse - 2)
+  const distances = vectors.map(() => new Array<number>(vectors.length).fill(0))
+  for (let i = 1; i < vectors.length; i++) for (let j = 0; j < i; j++) distances[i][j] = distances[j][i] = distance(vectors[i], vectors[j])
+  const scores = distances.map((row, i) =>
+    row
+      .filter((_, j) => j !== i)
+      .sort((a, b) => a - b)
+      .slice(0, others)
+      .reduce((sum, far) => sum + far * far, 0),
+  )
+  const chosen = [...vectors.keys()].sort((i, j) => scores[i] - scores[j] || i - j).slice(0, Math.max(1, most))
+  // Adding in rank order gives the same bits wherever the vectors have the same ranks.
+  return weightedMean(
+    vectors,
+    vectors.map((_, i) => (chosen.includes(i) ? 1 : 0)),
+  )
+}
+
+/** Weiszfeld's algorithm needs only a few steps to come close. */
+const WEISZFELD_STEPS = 8
+/** Share of the mean distance below which a vector's weight no longer grows. */
+const MIN_DISTANCE = 1e-3
+
+function geometricMedian(vectors: readonly Float32Array[]): Float32Array {
+  let center = median(vectors)
+  for (let step = 0; step < WEISZFELD_STEPS; step++) {
+    const distances = vectors.map((vector) => distance(vector, center))
+    const least = (MIN_DISTANCE * distances.reduce((a, b) => a + b, 0)) / vectors.length
+    if (least === 0) return center
+    center = weightedMean(
+      vectors,
+      distances.map((far) => 1 / Math.max(far, least)),
+    )
+  }
+  return center
+}
+
+function weightedMean(vectors: readonly Float32Array[], weights: readonly number[]): Float32Array {
+  const total = weights.reduce((a, b) => a + b, 0)
+  return Float32Array.from(vectors[0], (_, k) => vectors.reduce((sum, vector, j) => sum + weights[j] * vector[k], 0) / total)
+}
+
+/** Returns center + sum_j weights[j] clip(v_j - center), where `clip` shortens differences that are longer than the median one. */
+function clip(center: Float32Array, vectors: readonly Float32Array[], weights: readonly number[]): Float32Array {
+  const distances = vectors.map((vector) => distance(vector, center))
+  const radius = distances.toSorted((a, b) => a - b)[(distances.length - 1) >> 1]
+  const clipped = center.slice()
+  vectors.forEach((vector, j) => {
+    const weight = weights[j] * (distances[j] <= radius ? 1 : radius / distances[j])
+    for (let k = 0; k < clipped.length; k++) clipped[k] += weight * (vector[k] - center[k])
+  })
+  return clipped
+}
+
+function distance(a: Float32Array, b: Float32Array): number {
+  let sum = 0
+  for (let k = 0; k < a.length; k++) sum += (a[k] - b[k]) * (a[k] - b[k])
+  return Math.sqrt(sum)
+}
+
+/** Returns the middle value of each coordinate, or the mean of the middle two. */
+const median = (vectors: readonly Float32Array[]) => middleMean(vectors, (vectors.length - 1) >> 1)
+
+/** Returns the mean of each coordinate without its `trimmed` largest and smallest values. */
+function middleMean(vectors: readonly Float32Array[], trimmed: number): Float32Array {
+  const count = vectors.length
+  const left = count - 2 * trimmed
+  const result = new Float32Array(vectors[0].length)
+  const sorted = new Float32Array(count)
+  for (let k = 0; k < result.length; k++) {
+    for (let j = 0; j < count; j++) {
+      const value = vectors[j][k]
+      let at = j
+      for (; at > 0 && sorted[at - 1] > value; at--) sorted[at] = sorted[at - 1]
+      sorted[at] = value
+    }
+    let sum = 0
+    for (let j = trimmed; j < count - trimmed; j++) sum += sorted[j]
+    result[k] = sum / left
+  }
+  return result
+}
+
+/** Returns the message's values at the positions that `plain`, the mean of all messages, has. */
+function valuesLike(plain: Message, message: Message): Float32Array {
+  if (plain.kind === 'blocks' && message.kind === 'blocks') return message.values
+  const whole = new Float32Array(message.size)
+  addMessage(whole, message, 1)
+  return plain.kind === 'sparse' ? Float32Array.from(plain.indices, (index) => whole[index]) : whole
+}

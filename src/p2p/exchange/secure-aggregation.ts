@@ -1,0 +1,125 @@
+/*
+ * Averages in which nobody sees what a single worker sent (Bonawitz et al. 2017, Practical secure aggregation). Each two partners agree on a key,
+ * from which both compute the same random numbers, the mask. The lower rank adds the mask to what it sends; the higher one subtracts it. So one
+ * worker's part looks like noise, and in the sum of all parts the masks cancel out.
+ *
+ * To make them cancel exactly, values are sent as whole numbers (whole-numbers.ts).
+ */
+
+import type { Message } from '../../engine/index.ts'
+import type { FrameArray } from '../wire/frame.ts'
+import type { Aggregation } from './average.ts'
+import { ExchangeError } from './exchange-errors.ts'
+import { gatherPartners } from './gather.ts'
+import { denseArray, expectLike, othersIn, type Round, toEach, valuesOf } from './round.ts'
+import { averageInShares } from './shares.ts'
+import { addTo, asFloats, meanOf, UNIT, WORDS, wordsOf } from './whole-numbers.ts'
+
+/** Larger values are reduced to this one, because the sum over 128 workers must stay below 2^31. */
+const MAX_MAGNITUDE = 2 ** 24
+/** Length of an uncompressed point of the curve P-256. */
+const PUBLIC_KEY_BYTES = 65
+
+/** The secret shared with each partner in a roster, by the partner's rank. */
+type Secrets = ReadonlyMap<number, CryptoKey>
+
+/** One worker's part in these averages. Keys are new in every roster, and masks in every round. */
+export class SecureAggregation {
+  private agreed: { roster: number; secrets: Secrets } | null = null
+
+  /**
+   * Returns the mean of each array over all workers, or over the ranks given. The arrays must be dense, or have the same blocks on all workers. With
+   * `server`, all parts are sent to rank 0. Otherwise the mean is computed in shares (shares.ts), because no worker can use a single part anyway.
+   */
+  async average(round: Round, arrays: readonly FrameArray[], aggregation: Aggregation, of?: readonly number[]): Promise<Message[]> {
+    // With two workers, each could subtract its own part from the sum and see the other's.
+    if (round.size === 2) throw new ExchangeError('too-few-to-hide', 'secure sums need at least 3 workers, and only 2 are left')
+    const takesPart = !of || of.includes(round.rank)
+    const parts = arrays.map(({ kind, message }) => ({ kind, words: partOf(valuesIn(message), takesPart) }))
+    await this.hide(
+      round,
+      parts.map(({ words }) => words),
+    )
+    const count = of?.length ?? round.size
+    const sent = parts.map(({ kind, words }) => denseArray(kind, asFloats(words)))
+    const means = await (aggregation === 'server'
+      ? averageAtServer(round, sent, count)
+      : averageInShares(round, sent, WORDS, meanOf(count)))
+    return arrays.map(({ message }, a) => ({ ...message, values: means[a] }) as Message)
+  }
+
+  /** Adds this worker's masks for the round. */
+  private async hide(round: Round, parts: readonly Uint32Array[]): Promise<void> {
+    const { roster, number, rank } = round
+    if (this.agreed?.roster !== roster) this.agreed = { roster, secrets: await agree(round) }
+    const zeros = new Uint8Array(parts.reduce((sum, part) => sum + part.byteLength, 0))
+    for (const [partner, secret] of this.agreed.secrets) {
+      // `view` is the roster, in the words of earlier releases, which must compute the same mask.
+      const mask = await randomBytes(secret, `mask of round ${number} in view ${roster}`, zeros)
+      let offset = 0
+      for (const part of parts) {
+        addTo(part, new Uint32Array(mask, offset, part.length), rank < partner ? 1 : -1)
+        offset += part.byteLength
+      }
+    }
+  }
+}
+
+/**
+ * Agrees on a secret with each partner. Public keys are sent over the partners' own channels, whose ends have proved who they are (room/session.ts),
+ * and never through the host, which could read along if it replaced them. The graph of partners is connected, so with more than eight workers not
+ * every two need a common secret.
+ */
+async function agree(round: Round): Promise<Secrets> {
+  const { subtle } = globalThis.crypto
+  if (!subtle)
+    throw new ExchangeError('no-cryptography', 'secure sums need a page opened with https, or on localhost: browsers encrypt only there')
+  const curve = { name: 'ECDH', namedCurve: 'P-256' }
+  const own = await subtle.generateKey(curve, false, ['deriveBits'])
+  const publicKey = denseArray('evaluation', Float32Array.from(new Uint8Array(await subtle.exportKey('raw', own.publicKey))))
+  const partners = gatherPartners(round.rank, round.size).sort((a, b) => a - b)
+  const expect = [{ kind: 'evaluation', size: PUBLIC_KEY_BYTES, form: 'float32' }] as const
+  const arrived = await round.exchange({ send: toEach(partners, [publicKey]), from: partners, expect })
+  const secrets = await Promise.all(
+    [...arrived].map(async ([partner, [array]]) => {
+      const theirs = await subtle.importKey('raw', Uint8Array.from(valuesOf(array)), curve, false, [])
+      const shared = await subtle.deriveBits({ name: 'ECDH', public: theirs }, own.privateKey, 256)
+      return [partner, await subtle.importKey('raw', shared, 'HKDF', false, ['deriveKey'])] as const
+    }),
+  )
+  return new Map(secrets)
+}
+
+/** Returns as many bytes as there are zeros. They are the same for both owners of the secret, and differ for each purpose. */
+async function randomBytes(secret: CryptoKey, purpose: string, zeros: Uint8Array<ArrayBuffer>): Promise<ArrayBuffer> {
+  const { subtle } = globalThis.crypto
+  const derivation = { name: 'HKDF', hash: 'SHA-256', salt: new Uint8Array(), info: new TextEncoder().encode(purpose) }
+  const key = await subtle.deriveKey(derivation, secret, { name: 'AES-CTR', length: 128 }, false, ['encrypt'])
+  return subtle.encrypt({ name: 'AES-CTR', counter: new Uint8Array(16), length: 64 }, key, zeros)
+}
+
+async function averageAtServer(round: Round, own: FrameArray[], count: number): Promise<Float32Array[]> {
+  const others = othersIn(round)
+  if (round.rank === 0) {
+    const arrived = await round.exchange({ send: new Map(), from: others, expect: expectLike(own) })
+    const means = own.map((array, a) => meanOf(count)([array, ...[...arrived.values()].map((part) => part[a])]))
+    const answer = own.map(({ kind }, a) => denseArray(kind, means[a]))
+    await round.exchange({ send: toEach(others, answer), from: [], expect: [] })
+    return means
+  }
+  await round.exchange({ send: toEach([0], own), from: [], expect: [] })
+  const expect = expectLike(own).map((array) => ({ ...array, size: array.size / WORDS }))
+  const arrived = await round.exchange({ send: new Map(), from: [0], expect })
+  return (arrived.get(0) ?? []).map((array) => valuesOf(array).slice())
+}
+
+function valuesIn(message: Message): Float32Array {
+  if (message.kind === 'dense' || message.kind === 'blocks') return message.values
+  throw new TypeError(`expected values at positions that all workers share, got a ${message.kind} message`)
+}
+
+/** Returns the values as words, or zeros for a worker that does not take part. */
+const partOf = (values: Float32Array, takesPart: boolean): Uint32Array =>
+  wordsOf(
+    Float64Array.from(values, (value) => (takesPart ? Math.round(Math.max(-MAX_MAGNITUDE, Math.min(MAX_MAGNITUDE, value)) * UNIT) : 0)),
+  )
