@@ -63,7 +63,7 @@ export default defineConfig({
           exclude: leftOut,
           testTimeout: TEST_TIMEOUT_MS,
           hookTimeout: TEST_TIMEOUT_MS,
-          // One page after the other: they share the processor with the software WebGPU adapter.
+          // One page after the other: they share the CPU with the software WebGPU adapter.
           fileParallelism: false,
           browser: {
             enabled: true,

@@ -7,7 +7,7 @@ test('the page about this device measures each engine, says what limits it, and 
   await page.getByRole('button', { name: 'Measure' }).click()
   const row = page.getByRole('region', { name: 'Images a second' }).getByRole('row', { name: /^cnn / })
   await expect(row.getByRole('cell')).toHaveText([/^[\d,.]+$/, /^[\d,.]+$/], { timeout: 120_000 })
-  await expect(page.getByRole('status')).toHaveText(/^This device learns from [\d,.]+ pictures a second with cnn, /, { timeout: 120_000 })
+  await expect(page.getByRole('status')).toHaveText(/^This device learns from [\d,.]+ images a second with cnn, /, { timeout: 120_000 })
   await expect(page.getByRole('region', { name: 'What limits it' }).getByRole('row', { name: /^cnn \d+ % .* conv/ })).toBeVisible()
 
   expect(await violations(page)).toEqual([])

@@ -17,7 +17,7 @@ test('files of Fashion-MNIST that are dropped on the page, one after the other, 
   await page.getByRole('button', { name: 'Log', exact: true }).click()
   await expect(page.getByText('Fashion-MNIST is ready in this browser')).toBeVisible({ timeout: 60_000 })
 
-  await expect(page.getByRole('region', { name: 'Pictures by class and worker' }).getByText('Ankle boot')).toBeVisible()
+  await expect(page.getByRole('region', { name: 'Images by class and worker' }).getByText('Ankle boot')).toBeVisible()
   await tab.start({ ...quickRun, dataset: 'fashion-mnist', workers: 2 }, { simulated: true })
   await tab.waitForPhase('finished')
   await expect(page.getByRole('region', { name: 'Test accuracy by class and worker' }).getByText('Ankle boot')).toBeAttached()

@@ -207,7 +207,7 @@ export const faults: Fault[] = [
   { name: '1 % of messages lost', steps: 20, strike: loses(0.01) },
   { name: '10 % of messages lost', steps: 20, strike: loses(0.1) },
   {
-    name: 'graphics device lost',
+    name: 'GPU lost',
     config: { backend: 'wgsl' },
     restMs: 60_000,
     async strike(swarm) {

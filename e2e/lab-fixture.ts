@@ -20,7 +20,7 @@ interface LabFixtures {
   server: LabServer
   /**
    * Opens `count` tabs of one room, one after the other, and waits until each sees all others. Only the first `watched` tabs draw. The others
-   * act like hidden tabs, which leaves the processor to the tests.
+   * act like hidden tabs, which leaves the CPU to the tests.
    */
   openTabs(count: number, query?: string, watched?: number): Promise<Tab[]>
 }
@@ -57,7 +57,7 @@ export class Tab {
     return this.page.evaluate((name) => window.lab[name](), name)
   }
 
-  /** Makes each step of this tab take longer, and so the whole run. That gives a test time to act, and leaves the processor to the pages. */
+  /** Makes each step of this tab take longer, and so the whole run. That gives a test time to act, and leaves the CPU to the pages. */
   slowDown(slowMs: number): Promise<void> {
     return this.page.evaluate((slowMs) => window.lab.misbehave({ slowMs, lossRate: 0 }), slowMs)
   }
@@ -65,7 +65,7 @@ export class Tab {
   /** Downloads the current run, so that it can continue later. */
   async saveRun(file: string): Promise<void> {
     await this.page.getByRole('button', { name: 'Export' }).click()
-    const [saved] = await Promise.all([this.page.waitForEvent('download'), this.page.getByText('Save run').click()])
+    const [saved] = await Promise.all([this.page.waitForEvent('download'), this.page.getByText('Save checkpoint').click()])
     await saved.saveAs(file)
   }
 

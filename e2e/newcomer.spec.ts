@@ -55,7 +55,7 @@ test('a newcomer opens the page, which is under 1 MB, brings a second tab, sees 
   expect(averaged.at(-1)).toBeGreaterThan(averaged[0])
   const shown = `${(100 * averaged[averaged.length - 1]).toFixed(1)} %`
   await expect(page.getByRole('group', { name: /^Test accuracy at step 80: .*avg\. model/ })).toHaveAccessibleName(new RegExp(shown))
-  const conclusion = `The averaged model names ${Math.round(100 * averaged[averaged.length - 1])} % of new pictures right`
+  const conclusion = `The averaged model names ${Math.round(100 * averaged[averaged.length - 1])} % of new images right`
   await expect(second.page.getByRole('status').filter({ hasText: conclusion })).toBeVisible()
 
   await context.grantPermissions(['clipboard-read', 'clipboard-write'])
@@ -220,7 +220,7 @@ test('the form loses no setting and says what is wrong beside each field; its ru
   expect(lines[0]).toMatchObject({ type: 'header', schema: 'tabswarm/metrics/1', config: { alpha: 0.3, steps: 80 } })
   expect(lines.filter((line) => line.type === 'step')).toHaveLength(80)
 
-  const method = page.getByRole('tab', { name: 'Method' })
+  const method = page.getByRole('tab', { name: 'Update rule' })
   const rule = page.getByRole('textbox', { name: 'What each worker does' })
   await method.click()
   await page.getByRole('button', { name: 'Change this rule' }).click()

@@ -90,7 +90,7 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
     [first, second].map(async ({ page }) => {
       await page.getByRole('tab', { name: 'Predictions' }).click()
       await expect(page.getByLabel('Whose predictions')).toHaveCount(0)
-      return page.getByRole('heading', { name: /^Pictures of / }).textContent()
+      return page.getByRole('heading', { name: /^Images of / }).textContent()
     }),
   )
   expect(own[0]).not.toBe(own[1])
@@ -102,7 +102,7 @@ test('a rule that is typed in one tab trains in all, and its link brings it to s
   const [, second, third] = tabs
   const { page } = second
   await page.bringToFront()
-  await page.getByRole('tab', { name: 'Method' }).click()
+  await page.getByRole('tab', { name: 'Update rule' }).click()
   await page.getByRole('button', { name: 'Change this rule' }).click()
   const editor = page.getByRole('tabpanel').getByRole('textbox', { name: 'What each worker does' })
   await expect(editor).toBeFocused()
@@ -126,7 +126,7 @@ test('a rule that is typed in one tab trains in all, and its link brings it to s
 
   const visitor = await browser.newPage()
   await visitor.goto(link)
-  await visitor.getByRole('tab', { name: 'Method' }).click()
+  await visitor.getByRole('tab', { name: 'Update rule' }).click()
   await expect(visitor.getByRole('tabpanel').getByRole('textbox', { name: 'What each worker does' })).toHaveValue(rule)
   await visitor.close()
 })
@@ -135,7 +135,7 @@ const exchanges: Record<string, RunConfigInput> = {
   'sparse all-gather': { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.02 } },
   'averages behind masks': { algorithm: { id: 'pr-sgd-m', localSteps: 2 }, privacy: { id: 'masks' } },
   'sums of many clients': { algorithm: { id: 'scaffold' }, clients: 40, clientsPerRound: 9, localEpochs: 2 },
-  'direct links over lopsided shards': { links: 'direct', algorithm: { id: 'd-sum', localSteps: 3 }, partition: 'dirichlet', alpha: 0.05 },
+  'direct links over skewed shards': { links: 'direct', algorithm: { id: 'd-sum', localSteps: 3 }, partition: 'dirichlet', alpha: 0.05 },
 }
 
 test('tabs and Node agree to the last bit for each kind of exchange, and the ledger of every link with the browser’s own statistics @core', async () => {
@@ -171,7 +171,7 @@ test('noise is truly random in tabs, so two runs differ, but all tabs of a run s
   }
   expect(hashes[0]).not.toBe(hashes[1])
   await tabs[0].page.getByRole('tab', { name: 'Charts' }).click()
-  await expect(tabs[0].page.getByText('Privacy loss per picture (ε)')).toBeVisible()
+  await expect(tabs[0].page.getByText('Privacy loss per image (ε)')).toBeVisible()
 })
 
 const engines: Record<string, RunConfigInput> = {

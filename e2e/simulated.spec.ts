@@ -71,13 +71,13 @@ test('one tab shows how data would be dealt, and trains a simulated cluster that
 
   const [offline] = await Promise.all([
     page.waitForEvent('download'),
-    page.getByRole('button', { name: 'Try it on your own pictures' }).click(),
+    page.getByRole('button', { name: 'Try it on your own images' }).click(),
   ])
   const [, model] = (await readFile(await offline.path(), 'utf8')).match(/id="model">(.*)<\/script>/) ?? []
   const weights = Buffer.from(JSON.parse(model).weights, 'base64')
   expect(createHash('sha256').update(weights).digest('hex')).toBe(expected.parametersSha256)
 
-  // The saved run has the same result, and also the metrics from before it was saved.
+  // The checkpoint has the same result, and also the metrics from before it was saved.
   const { parametersSha256, accuracy, sentBytes } = expected
   expect(await tab.finishRun(file)).toMatchObject({ parametersSha256, accuracy, sentBytes })
   expect((await tab.metrics()).filter((event) => event.type === 'step')).toHaveLength(4 * 300)
@@ -91,7 +91,7 @@ test('one tab shows how data would be dealt, and trains a simulated cluster that
   await expect(page.getByRole('region', { name: 'Recording' })).toContainText('chain, 4 workers')
 
   // Another algorithm in the form shows its own equations, and those of the run are one click away.
-  await page.getByRole('tab', { name: 'Method' }).click()
+  await page.getByRole('tab', { name: 'Update rule' }).click()
   await expect(page.getByRole('region', { name: 'D-SUM', exact: true })).toBeVisible()
   await page.getByRole('combobox', { name: 'Algorithm' }).click()
   await page.keyboard.type('scaffold')
@@ -101,7 +101,7 @@ test('one tab shows how data would be dealt, and trains a simulated cluster that
   await expect(page.getByRole('region', { name: 'D-SUM', exact: true })).toBeVisible()
 })
 
-const shardCells = (page: Page) => page.getByRole('region', { name: 'Pictures by class and worker' }).getByRole('cell')
+const shardCells = (page: Page) => page.getByRole('region', { name: 'Images by class and worker' }).getByRole('cell')
 
 /** Moves the slider for the data, which redraws the shards of the next run. Returns their sizes by class. */
 async function dealsData(page: Page): Promise<string[]> {
@@ -109,7 +109,7 @@ async function dealsData(page: Page): Promise<string[]> {
   const largest = async () => Math.max(...(await shardCells(page).allTextContents()).map(Number))
   await slider.press('End')
   await expect(page).toHaveURL(/alpha=100/)
-  await expect.poll(largest, 'nearly even: 150 pictures of ten classes each').toBeLessThan(23)
+  await expect.poll(largest, 'nearly even: 150 images of ten classes each').toBeLessThan(23)
   const { x = 0, y = 0, height = 0 } = (await slider.boundingBox()) ?? {}
   await page.mouse.move(x + 4, y + height / 2)
   await page.mouse.down()
@@ -117,7 +117,7 @@ async function dealsData(page: Page): Promise<string[]> {
   await page.mouse.up()
   await expect(slider, 'it can be dragged in one go').not.toHaveAttribute('aria-valuetext', /^0\.0/)
   await slider.press('Home')
-  await expect.poll(largest, 'lopsided: all 60 of a class with one worker').toBe(60)
+  await expect.poll(largest, 'skewed: all 60 of a class with one worker').toBe(60)
   return shardCells(page).allTextContents()
 }
 
@@ -144,7 +144,7 @@ async function continuesAfterReload({ page }: Tab, step: number): Promise<void> 
 
 async function seesPredictions(page: Page): Promise<void> {
   await page.getByRole('tab', { name: 'Predictions' }).click()
-  const strip = page.getByRole('region', { name: 'Test pictures' })
+  const strip = page.getByRole('region', { name: 'Test images' })
   await expect(strip.getByRole('listitem')).toHaveCount(12)
   await expect(strip.getByText('%')).toHaveCount(24)
   const colors = await strip
@@ -153,7 +153,7 @@ async function seesPredictions(page: Page): Promise<void> {
     .evaluate((canvas: HTMLCanvasElement) => new Set(canvas.getContext('2d')?.getImageData(0, 0, 32, 32).data).size)
   expect(colors).toBeGreaterThan(20)
   await page.getByLabel('Whose predictions').selectOption('Worker 2')
-  await expect(page.getByRole('region', { name: 'Pictures of Worker 2' }).getByRole('img')).toHaveCount(24)
+  await expect(page.getByRole('region', { name: 'Images of Worker 2' }).getByRole('img')).toHaveCount(24)
 
   const confusion = page.getByRole('region', { name: 'Confusion matrix' })
   await confusion.getByText('avg. model').click()
@@ -163,7 +163,7 @@ async function seesPredictions(page: Page): Promise<void> {
   await cells.first().focus()
   await page.keyboard.press('ArrowDown')
   await page.keyboard.press('ArrowRight')
-  await expect(confusion.getByText(/pictures of class square are recognized: \d+\.\d %/)).toBeVisible()
+  await expect(confusion.getByText(/images of class square are recognized: \d+\.\d %/)).toBeVisible()
 }
 
 async function seesWhereTheTimeGoes(page: Page): Promise<void> {

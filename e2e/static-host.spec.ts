@@ -71,7 +71,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
   const missing = new Set<string>()
   context.on('response', (response) => response.status() >= 400 && missing.add(new URL(response.url()).pathname))
   await context.addInitScript(recordIceServers)
-  // A hub without the photo network, so that models learn from pixels.
+  // A hub without the backbone, so that models learn from pixels.
   await context.route(backbone.published.url, (route) => route.fulfill({ status: 404, headers: { 'Access-Control-Allow-Origin': '*' } }))
   try {
     const tab = new Tab(await context.newPage())
@@ -125,7 +125,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     const [, ...used] = await second.page.evaluate(() => (globalThis as unknown as { iceServers: unknown[] }).iceServers)
     expect(used.length).toBeGreaterThan(0)
     for (const iceServers of used) expect(iceServers).toEqual([{ urls: ice }])
-    // A static host cannot prepare data sets, and its pages may ask the hub for the photo network. Everything else must be found.
+    // A static host cannot prepare data sets, and its pages may ask the hub for the backbone. Everything else must be found.
     expect([...missing]).toEqual([
       '/tabswarm/api/datasets',
       `/tabswarm/datasets/${backbone.packed.path}`,

@@ -27,9 +27,9 @@ test('tabs train on WebGPU, and the dashboard shows the adapter and the self-tes
 
 for (const { device, broken, reason } of [
   { device: 'computes nonsense', broken: true, reason: 'fails the self-test of wgsl' },
-  { device: 'is slower than the processor', broken: false, reason: 'times as fast here as the graphics device' },
+  { device: 'is slower than the CPU', broken: false, reason: 'times as fast here as the GPU' },
 ])
-  test(`a graphics device that ${device} is left alone, and the tab says why`, async ({ openTabs }) => {
+  test(`a GPU that ${device} is left alone, and the tab says why`, async ({ openTabs }) => {
     const [tab] = await openTabs(1)
     const [worker] = tab.page.workers()
     await worker.evaluate((broken) => {

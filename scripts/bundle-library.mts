@@ -15,9 +15,9 @@ const replaced: [RegExp, string][] = [
   [/\/cifar10-model-url\.ts$/, `export const modelUrl = new URL('../library/${STARTING_MODEL}', self.name.split(' ').at(-1)).href`],
 ]
 
-/** The page only uses models, on the processor. */
+/** The page only uses models, on the CPU. */
 const replacedInPage: typeof replaced = [
-  [/\/wgsl\/(backend|profile|estimate)\.ts$/, throwing('only the training worker uses the graphics card')],
+  [/\/wgsl\/(backend|profile|estimate)\.ts$/, throwing('only the training worker uses the GPU')],
   [/-fused\.wasm\?url/, "export default ''"],
 ]
 

@@ -1,4 +1,4 @@
-// What scripts that measure or try the lab share: flags, the served lab, workers without a browser, waiting, processor time and tables.
+// What scripts that measure or try the lab share: flags, the served lab, workers without a browser, waiting, CPU time and tables.
 
 import { writeFile } from 'node:fs/promises'
 import { cpus, loadavg } from 'node:os'
@@ -69,7 +69,7 @@ export async function openLab() {
 export const machine = (version?: string) =>
   `load ${loadavg()[0].toFixed(1)} on ${cpus().length} cores (${cpus()[0].model}), ${version ? `Chromium ${version}` : `Node ${process.versions.node}`}`
 
-/** Lets workers without a browser join a room, in the same way as `lab worker`. They compute on the processor, on so many cores together. */
+/** Lets workers without a browser join a room, in the same way as `lab worker`. They compute on the CPU, on so many cores together. */
 export async function joinRoom(link: string, count: number, cores: number): Promise<HeadlessWorker[]> {
   // Loaded here, because it brings WebRTC as a native library, which most scripts do not need.
   const { startWorkers } = await import('../src/cli/worker/start-workers.ts')
@@ -92,7 +92,7 @@ export async function until(reached: () => boolean | Promise<boolean>, everyMs =
   }
 }
 
-/** Processor time that this process has used. It depends less on other load on the machine than the clock does. */
+/** CPU time that this process has used. It depends less on other load on the machine than the clock does. */
 export function ownSeconds(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1e6

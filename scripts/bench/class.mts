@@ -44,7 +44,7 @@ interface Watched {
 interface TraceEvent {
   pid: number
   tid: number
-  /** processor time in microseconds */
+  /** CPU time in microseconds */
   tdur?: number
   args?: { name?: string }
 }
@@ -157,7 +157,7 @@ function watch(timerMs: number): void {
   }, timerMs)
 }
 
-/** Processor time of the longest task of a page's main thread. Unlike `silentMs`, it does not depend on other load on the machine. */
+/** CPU time of the longest task of a page's main thread. Unlike `silentMs`, it does not depend on other load on the machine. */
 function longestTaskMs(trace: Buffer): number {
   const { traceEvents }: { traceEvents: TraceEvent[] } = JSON.parse(trace.toString())
   const threadOf = ({ pid, tid }: TraceEvent) => `${pid} ${tid}`

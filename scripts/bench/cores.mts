@@ -20,7 +20,7 @@ const { server, browser, end } = await openLab()
 const page = await browser.newPage()
 await page.goto(`${server.url}?simulated=false`)
 await page.getByRole('button', { name: /^Advanced/ }).click()
-const choice = page.getByRole('combobox', { name: 'Processor cores' })
+const choice = page.getByRole('combobox', { name: 'CPU cores' })
 await choice.waitFor()
 const counts = [1, await page.evaluate(() => navigator.hardwareConcurrency)]
 const seconds = new Map<number, number[]>(counts.map((count) => [count, []]))

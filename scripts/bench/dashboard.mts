@@ -45,7 +45,7 @@ print('opening the file', { seconds: importMs / 1_000 })
 print('jump back to 80 %', { longestTaskMs: jumps.longestTaskMs })
 await page.getByRole('combobox', { name: /^Smoothing/ }).selectOption(smoothing)
 await page.getByRole('button', { name: 'Play' }).click()
-for (const view of ['Charts', 'Predictions', 'Workers', 'Class', 'Runs', 'Method']) {
+for (const view of ['Charts', 'Predictions', 'Workers', 'Class', 'Runs', 'Update rule']) {
   await page.getByRole('tab', { name: view, exact: true }).click()
   await page.waitForTimeout(WARM_UP_MS)
   const numbers = await measured(page, () => page.waitForTimeout(seconds * 1_000))

@@ -1,4 +1,4 @@
-// What a page downloads to train a network on the processor and on WebGPU: with the lab's library, with TensorFlow.js and with jax-js. All are minified
+// What a page downloads to train a network on the CPU and on WebGPU: with the lab's library, with TensorFlow.js and with jax-js. All are minified
 // by the same bundler, and counted with gzip.
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'

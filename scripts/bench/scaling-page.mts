@@ -34,7 +34,7 @@ export interface PeersMeasured {
   /** time per round */
   predictedSeconds: number
   seconds: number
-  /** processor time per round, for all peers together */
+  /** CPU time per round, for all peers together */
   predictedProcessorSeconds: number
   processorSeconds: number
   cores: number

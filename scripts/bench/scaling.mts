@@ -93,7 +93,7 @@ async function timesOf(name: ModelName, computeMs?: string, codingMs?: string): 
 }
 
 /**
- * Measures processor time, because other programs hardly affect it. The time of a few steps is subtracted from that of many, so that the work before
+ * Measures CPU time, because other programs hardly affect it. The time of a few steps is subtracted from that of many, so that the work before
  * and after them does not count.
  */
 async function gradientSeconds(name: ModelName): Promise<number> {

@@ -25,7 +25,7 @@ const pages = await openTabs(context, server.url, { count: tabs, drawn: 1 })
 interface Cost {
   /** time per round, or per step without computing the gradient */
   exchangeMs: number
-  /** processor time of all the browser's processes per round or step, which depends less on other load on the machine */
+  /** CPU time of all the browser's processes per round or step, which depends less on other load on the machine */
   processorMs: number
 }
 const costs: Record<'bare' | 'webrtc' | 'direct', Cost[]> = { bare: [], webrtc: [], direct: [] }

@@ -1,5 +1,5 @@
 // `npm run test:gpu-drivers [-- lavapipe|swiftshader]`: runs the tests of the WebGPU engine in Node, on two Vulkan drivers that need no graphics
-// card. Lavapipe tests the kernels for hardware, and SwiftShader, which Chromium uses too, those for software.
+// GPU. Lavapipe tests the kernels for hardware, and SwiftShader, which Chromium uses too, those for software.
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { projectFolder, runScript, SetupError, setUp } from '../setup.mjs'

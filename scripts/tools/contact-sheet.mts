@@ -72,7 +72,7 @@ function chosenShots(): Shot[] {
     { name: 'composer', open: openComposer },
     { name: 'quadratic', open: openQuadratic },
     { name: 'sweep', open: openSweep },
-    ...['Charts', 'Predictions', 'Workers', 'Class', 'Runs', 'Method'].map(view),
+    ...['Charts', 'Predictions', 'Workers', 'Class', 'Runs', 'Update rule'].map(view),
     { name: 'swarm', open: (page) => openView(page, 'Charts'), area: 'Swarm' },
     { name: 'replay', open: openReplay, area: 'Views' },
   ]

@@ -42,7 +42,7 @@ for (const id of ['d-sum', 'gt-dsum', 'qg-dsum'] as const) {
   }
 }
 
-/** Returns a list to which every worker of this method adds its squared lengths after each round. */
+/** Returns a list to which every worker of this algorithm adds its squared lengths after each round. */
 function watch(definition: AlgorithmDefinition) {
   const squares: { plain: number; corrected: number }[] = []
   const square = (values: Float32Array) => values.reduce((sum, value) => sum + value * value, 0)

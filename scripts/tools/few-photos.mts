@@ -1,5 +1,5 @@
 /**
- * Compares “Teach it together” with and without the photo network: on a few photos of CIFAR-100, and on drawings.
+ * Compares “Teach it together” with and without the backbone: on a few photos of CIFAR-100, and on drawings.
  * npx tsx scripts/tools/few-photos.mts [photos | drawings]
  */
 
@@ -130,7 +130,7 @@ async function compare(title: string, rowsOf: RowsOf, taskOf: (seed: number) => 
       accuracies[i].push(await accuracyOf(parseRunConfig({ ...input, ...settings, evaluateEvery: 0, backend: 'simd' }), task, rowsOf))
   }
   const [photos, scratch] = accuracies.map((all) => `${meanOf(all).toFixed(1)} % (worst ${Math.min(...all).toFixed(0)})`)
-  console.log(`${title}: ${photos} with the photo network, ${scratch} from scratch`)
+  console.log(`${title}: ${photos} with the pretrained backbone, ${scratch} from scratch`)
 }
 
 /** Trains the workers together, and returns the percentage of other pictures that their model gets right. */

@@ -1,4 +1,4 @@
-// Vulkan drivers for testing the WebGPU engine on a machine without a graphics card. `npm run gpu-drivers` unpacks the drivers of Debian or Ubuntu
+// Vulkan drivers for testing the WebGPU engine on a machine without a GPU. `npm run gpu-drivers` unpacks the drivers of Debian or Ubuntu
 // into .cache, and does not change the system's own.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,13 +9,13 @@ import { projectFolder, runScript, SetupError } from '../setup.mjs'
 
 const folder = path.join(projectFolder, '.cache/gpu-drivers')
 const packages = ['libvulkan1', 'mesa-vulkan-drivers', 'libdrm2', 'libdrm-amdgpu1', 'libdrm-radeon1', 'libdrm-intel1']
-/** The graphics cards to compile for: AMD's RX 7900 series. Other names that the compiler knows are navi21 and vega10. */
+/** The GPUs to compile for: AMD's RX 7900 series. Other names that the compiler knows are navi21 and vega10. */
 const AMD_FAMILY = 'navi31'
 const compileOnly = path.join(folder, 'libcompile-only.so')
 
 /**
- * Environment variables that make a process use a driver for WebGPU (of the package `webgpu`). `lavapipe` computes on the processor, but the lab
- * treats it as hardware. `swiftshader` is Chromium's software adapter. `amd` compiles shaders for AMD's cards, but does not run them.
+ * Environment variables that make a process use a driver for WebGPU (of the package `webgpu`). `lavapipe` computes on the CPU, but the lab
+ * treats it as hardware. `swiftshader` is Chromium's software adapter. `amd` compiles shaders for AMD's GPUs, but does not run them.
  * @param {'lavapipe' | 'swiftshader' | 'amd'} name
  * @returns {Record<string, string>} throws a SetupError if the driver is missing
  */
@@ -23,7 +23,7 @@ export function driverEnvironment(name) {
   const libraries = findLibraries()
   if (!libraries || !existsSync(compileOnly))
     throw new SetupError(
-      'The Vulkan drivers for checks without a graphics card are not here: `npm run gpu-drivers` unpacks them into .cache (Debian or Ubuntu, 100 MB).',
+      'The Vulkan drivers for checks without a GPU are not here: `npm run gpu-drivers` unpacks them into .cache (Debian or Ubuntu, 100 MB).',
     )
   const use = (file) => ({ LD_LIBRARY_PATH: libraries, VK_DRIVER_FILES: manifest(name, file), VK_ICD_FILENAMES: manifest(name, file) })
   if (name === 'lavapipe') return use(path.join(libraries, 'libvulkan_lvp.so'))

@@ -99,7 +99,7 @@ it('a copied command means the same run, in every shell', async () => {
   expect(new Set(runs.flatMap((config) => config.algorithm.id)).size).toBeGreaterThan(10)
 })
 
-it('is as short as possible, and asks for the graphics card that a browser has taken by itself', () => {
+it('is as short as possible, and asks for the GPU that a browser has taken by itself', () => {
   const config = parseRunConfig({ algorithm: { id: 'gt-dsum' } })
   expect(copied(config)).toBe('lab simulate --algorithm gt-dsum')
   expect(copied(parseRunConfig({ augment: false, epochs: 2 }))).toBe('lab simulate --epochs 2 --augment false')
@@ -133,7 +133,7 @@ it('leaves out only what the model does not depend on', async () => {
 it('says what a command alone cannot repeat', () => {
   const noteOn = (input: object, run: Omit<PastRun, 'config'> = {}) => repetitionOf({ config: parseRunConfig(input), ...run }).note
   expect(noteOn({})).toBeNull()
-  expect(noteOn({ dataset: 'own', classNames: ['cat', 'dog'] })).toMatch(/none of the pictures.* PATH/)
+  expect(noteOn({ dataset: 'own', classNames: ['cat', 'dog'] })).toMatch(/none of the images.* PATH/)
   expect(commandOf(repetitionOf({ config: parseRunConfig({}), from: 'my model.safetensors' }))).toBe(
     "node scripts/lab.mjs simulate --from='my model.safetensors'",
   )

@@ -76,7 +76,7 @@ describe('flags', () => {
     await expect(parse('--recipe', 'fats')).rejects.toThrow(/fats.*fast/)
   })
 
-  it('take the recipe of the photo network with --start-from photos', async () => {
+  it('take the recipe of the pretrained backbone with --start-from photos', async () => {
     const photos = await parse('--start-from', 'photos', '--test-images', '50')
     expect(photos).toMatchObject({ startFrom: 'photos', model: 'logistic', trainImages: 800, testImages: 50 })
     expect(await parse('--recipe', 'photos', '--test-images', '50')).toEqual(photos)
@@ -119,9 +119,7 @@ describe('flags', () => {
 
   it('may ask for a start from scratch where there is no other', async () => {
     expect((await parse('--start-from', 'scratch')).startFrom).toBe('scratch')
-    await expect(parse('--start-from', 'cifar10')).rejects.toThrow(
-      '--start-from: got cifar10, but a trained model is there for own pictures',
-    )
+    await expect(parse('--start-from', 'cifar10')).rejects.toThrow('--start-from: got cifar10, but a trained model is there for own images')
   })
 
   it.each([

@@ -112,7 +112,7 @@ export async function configOfFlags(options: Record<string, unknown>, beneath?: 
 
 /** @throws ConfigError for a recipe that does not exist */
 function namedRecipe({ startFrom, ...options }: Record<string, unknown>, base: Draft): Draft {
-  // Other defaults would keep the photo network busy for a quarter of an hour.
+  // Other defaults would keep the backbone busy for a quarter of an hour.
   const { recipe = startFrom === 'photos' && base.startFrom !== 'photos' ? 'photos' : recipeNames[0] } = options
   const name = recipeNames.find((known) => known === recipe)
   if (!name) throw new ConfigError([{ field: '--recipe', message: `got ${shown(recipe)}; ${allowedNames(recipe, recipeNames)}` }])

@@ -73,7 +73,7 @@ export function flagsOfOwnData({ dataset }: RunConfig, beside: Beside): string[]
 const commandAnew = (folder: string, { config }: RunSummary, beside: Beside): string =>
   [`${shownCommand} simulate --config ${shellWord(path.join(folder, 'config.json'))}`, ...flagsOfOwnData(config, beside)].join(' ')
 
-/** Reads the saved run in a folder; null if there is none. No process may be writing there. @throws ResultsError or CheckpointError if it is damaged */
+/** Reads the checkpoint in a folder; null if there is none. No process may be writing there. @throws ResultsError or CheckpointError if it is damaged */
 export async function savedIn(folder: string): Promise<OpenedRun | null> {
   const file = path.join(folder, CHECKPOINT_FILE)
   if (!(await stat(file).catch(() => null))) return null

@@ -50,14 +50,14 @@ describe('simulate', () => {
     expect(events.at(-1)).toMatchObject({ type: 'finished', parametersSha256: summary.parametersSha256 })
   })
 
-  it('learns pictures of which each worker has one class, with layers that its file keeps', async () => {
+  it('learns images of which each worker has one class, with layers that its file keeps', async () => {
     const layers = [{ op: 'conv', out: 4 }, { op: 'relu' }, { op: 'mean-pool' }] as const
     const trained = await simulate({ ...quick, model: layers, learningRate: 0.05 }, { data: [picturesOf('red'), picturesOf('blue')] })
     const model = loadModel(trained.toFile().buffer)
     const [red, blue] = [picture('red'), picture('blue')]
     expect([(await model.predict(red)).value, (await model.predict(blue)).value]).toEqual(['red', 'blue'])
     expect(await model.predict(red)).toEqual(await trained.predict(red))
-    await expect(model.predict([1, 2])).rejects.toThrow('input: got [1,2]; allowed: a picture')
+    await expect(model.predict([1, 2])).rejects.toThrow('input: got [1,2]; allowed: an image')
   })
 
   it('ends with its signal, and when its loop is left', async () => {
@@ -118,7 +118,7 @@ describe('in a room', () => {
     await lab.close()
   })
 
-  it('two programs learn each other’s pictures, one that watches gets the model, and a signal stops the next run for all', async () => {
+  it('two programs learn each other’s images, one that watches gets the model, and a signal stops the next run for all', async () => {
     const ada = await enter('colors', { lab: lab.url, name: 'Ada', data: picturesOf('red') })
     const ben = await enter(`${lab.url}#room=colors`, { name: 'Ben', data: picturesOf('blue') })
     const eve = await enter('Colors', { lab: lab.url })

@@ -17,7 +17,7 @@ export const { simulate, join, loadModel } = libraryIn({
   startWorker(onEvent, onBroken, datasetsUrl) {
     const { port1, port2 } = new MessageChannel()
     const workers = [{ port: port2, folder: null, keepsModel: true, hasOwnFiles: datasetsUrl === '' }]
-    // As in `lab simulate`, a graphics card is used only when it is asked for, because it rounds differently.
+    // As in `lab simulate`, a GPU is used only when it is asked for, because it rounds differently.
     const thread = startTrainingThread({ backend: 'simd', workers }, ({ message }) => onBroken(message))
     port1.onmessage = ({ data }) => onEvent(data)
     return {

@@ -1,5 +1,5 @@
 /*
- * WebAssembly computes four values at a time. On x86, V8 can join two such instructions into one with eight values, if the processor has AVX2. Every
+ * WebAssembly has 128-bit SIMD. On x86, V8 can join two such instructions into one of 256 bits, if the CPU has AVX2. Every
  * value is rounded in the same way, so results keep their bits.
  */
 

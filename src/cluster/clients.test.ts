@@ -216,7 +216,7 @@ it.each<[RunConfigInput, string]>([
   [{ clients: 200 }, 'clients: got 200; allowed: at most 150, the number of training images'],
   [{ clientsPerRound: 31 }, 'clientsPerRound: got 31; allowed: at most 30, the number of clients'],
   [{ candidates: 5 }, 'candidates: got 5; allowed: 0, or 7 to 30'],
-  [{ clipClients: 5, privacy: { id: 'noise' } }, 'clipClients: got 5; allowed with noise: 0'],
+  [{ clipClients: 5, privacy: { id: 'noise' } }, 'clipClients: got 5; allowed with differential privacy: 0'],
   [{ participation: 0.5 }, 'participation: got 0.5; allowed: 1 with clients'],
   [{ attack: 'nan', workers: 3 }, 'attack: got "nan"; allowed: none with clients'],
   [{ privacy: { id: 'masks' }, workers: 3 }, 'privacy.id: got "masks"; allowed with clients: none, noise'],
@@ -224,7 +224,7 @@ it.each<[RunConfigInput, string]>([
     { privacy: { id: 'noise' }, algorithm: { id: 'scaffold' } },
     'allowed with SCAFFOLD and clients: none. Its clients send more than a model',
   ],
-  [{ privacy: { id: 'noise' }, rounds: 1_000_000 }, 'allowed with noise and 30 clients: at most 666666 rounds'],
+  [{ privacy: { id: 'noise' }, rounds: 1_000_000 }, 'allowed with differential privacy and 30 clients: at most 666666 rounds'],
   [{ clients: 0 }, 'rounds: got 3; allowed: 0 without clients. Take steps or epochs'],
 ])('%j is refused with a reason', (input, message) => {
   expect(() => parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, ...input })).toThrow(message)

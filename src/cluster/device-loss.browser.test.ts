@@ -66,7 +66,7 @@ describe('training on a WebGPU device', () => {
     const events: MetricEvent[] = []
     await runWith((device) => device.createBuffer({ size: 4, usage: 0 }), 1, events)
     expect(devices).toHaveLength(2)
-    expectAnother(events, /the graphics device reports/)
+    expectAnother(events, /the GPU reports/)
     const finished = events.filter((event) => event.type === 'finished')
     expect(finished.map(({ steps }) => steps)).toEqual([16, 16])
     expect(finished[0].parametersSha256).toBe(finished[1].parametersSha256)
@@ -74,9 +74,7 @@ describe('training on a WebGPU device', () => {
 
   it('goes on with another when it is lost, and stops when that is lost within a minute, and says so', async () => {
     const events: MetricEvent[] = []
-    await expect(runWith((device) => device.destroy(), 2, events)).rejects.toThrow(
-      /the graphics device was lost .*Device lost twice within a minute/,
-    )
-    expectAnother(events, /the graphics device was lost/)
+    await expect(runWith((device) => device.destroy(), 2, events)).rejects.toThrow(/the GPU was lost .*Device lost twice within a minute/)
+    expectAnother(events, /the GPU was lost/)
   })
 })

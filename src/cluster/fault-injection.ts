@@ -1,3 +1,5 @@
+/* Fault injection: makes a worker a straggler, or its links lossy. */
+
 import type { Backend } from '../engine/index.ts'
 import { sleep } from '../engine/index.ts'
 import type { PeerId, Transport } from '../p2p/index.ts'

@@ -51,7 +51,7 @@ async function train(ownPictures: (LabeledImages | null)[]) {
   return { ...(await withEvents(simulate, options)), insights }
 }
 
-it('workers learn together from pictures that they bring, and are measured by sums over their own test pictures', async () => {
+it('workers learn together from images that they bring, and are measured by sums over their own test images', async () => {
   const ownPictures = [await picturesOf(0, [20, 3, 3]), await picturesOf(1, [0, 25, 4]), await picturesOf(2, [2, 2, 20])]
   const { events, insights } = await train(ownPictures)
   const evaluations = events.filter((event) => event.type === 'evaluation')
@@ -76,11 +76,9 @@ it('workers learn together from pictures that they bring, and are measured by su
   expect(evaluations.map(({ averagedAccuracy }) => averagedAccuracy)).toEqual(Array(3).fill(hits / count))
 })
 
-it('says what pictures are missing', async () => {
+it('says what images are missing', async () => {
   const enough = await picturesOf(0, [5, 5, 0])
-  await expect(train([enough, null, enough])).rejects.toThrow(
-    'there are no pictures to learn from; each worker needs at least 5 of its own',
-  )
-  await expect(train([enough, enough, await picturesOf(0, [2, 2, 0])])).rejects.toThrow('there are 4 pictures to learn from')
-  await expect(train([enough, enough, enough])).rejects.toThrow('Nobody has pictures of triangle.')
+  await expect(train([enough, null, enough])).rejects.toThrow('there are no images to learn from; each worker needs at least 5 of its own')
+  await expect(train([enough, enough, await picturesOf(0, [2, 2, 0])])).rejects.toThrow('there are 4 images to learn from')
+  await expect(train([enough, enough, enough])).rejects.toThrow('Nobody has images of triangle.')
 })

@@ -1,5 +1,5 @@
 /*
- * Puts one worker of a run together: its images, its model, its method and its exchange with the others. A tab has one of them; a simulation has
+ * Puts one worker of a run together: its images, its model, its algorithm and its exchange with the others. A tab has one of them; a simulation has
  * many in one process.
  */
 
@@ -10,7 +10,7 @@ import {
   buildModel,
   ClientBatches,
   commonParameters,
-  expectedFalse,
+  expectedByzantine,
   extrasOf,
   findAlgorithm,
   hasRows,
@@ -72,7 +72,7 @@ export interface RunWorkerOptions {
   /** Derives the noise of differential privacy from the seed too, so that a simulation can be repeated. By default nobody can predict the noise. */
   repeatable?: boolean
   openDataset: OpenDataset
-  /** For runs that start from the photo network. */
+  /** For runs that start from the backbone. */
   rowsOf?: RowsOf
   /** The pictures or passages of text that this worker brings to a run with own data. They are shown on its own page and sent nowhere else. */
   ownPictures?: LabeledImages
@@ -143,7 +143,7 @@ export async function createRunWorker(options: RunWorkerOptions): Promise<RunWor
   }
 }
 
-/** Whether workers with more images count more. With a defence they do not: it compares models, and weights would make them incomparable. */
+/** Whether workers with more images count more. With a defense they do not: it compares models, and weights would make them incomparable. */
 function weighsWorkers(config: RunConfig): boolean {
   const { algorithm, defence } = config
   const isWeighted = findAlgorithm(algorithm)?.weighsByImages && algorithm.weighted !== false
@@ -307,7 +307,9 @@ export class WorkerExchange extends Exchange {
       maxStaleRounds: config.maxStaleRounds,
       masked: hasSecureAggregation(config),
       defence:
-        config.defence === 'none' ? undefined : { rule: config.defence, expectedFalse: (combined) => expectedFalse(config, combined) },
+        config.defence === 'none'
+          ? undefined
+          : { rule: config.defence, expectedByzantine: (combined) => expectedByzantine(config, combined) },
       sendingFactor: sendingFactor(config, worker),
       isLost: (from, to) => isLost(config, gossipRound(), from, to),
       usualNorms: heard,

@@ -112,7 +112,7 @@ describe('simulate', () => {
   })
 
   it.each(['dmsgd', 'gmc', 'pr-sgd-m'])(
-    '%s gives the same bits through a server as from everybody to everybody; the bytes differ',
+    '%s gives bitwise equal results through a server as from everybody to everybody; the bytes differ',
     async (id) => {
       const [all, server] = [await run({ algorithm: { id } }), await run({ algorithm: { id }, aggregation: 'server' })]
       expect(server.summary.parametersSha256).toBe(all.summary.parametersSha256)
@@ -267,7 +267,7 @@ describe('createSimulation', () => {
     simulation.dispose()
   })
 
-  it('gives the same bits with pauses as without', async () => {
+  it('gives bitwise equal results with pauses as without', async () => {
     const hashes: string[] = []
     const config = parseRunConfig({ ...small, algorithm: { id: 'gt-dsum' } })
     for (const pausing of [true, false]) {

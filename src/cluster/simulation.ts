@@ -34,14 +34,14 @@ export interface SimulatedWorkerState extends WorkerState {
   clock?: ClockState
 }
 
-/** Workers of a saved run, by rank. A function is called for one worker after the other, because all together may be too large for the memory. */
+/** Workers of a checkpoint, by rank. A function is called for one worker after the other, because all together may be too large for the memory. */
 export type SavedWorkers = readonly SimulatedWorkerState[] | ((rank: number) => Promise<SimulatedWorkerState>)
 
 export interface SimulationOptions {
   run: string
   config: RunConfig
   openDataset: OpenDataset
-  /** For runs that start from the photo network. */
+  /** For runs that start from the backbone. */
   openEmbedders?: OpenEmbedders
   /** Pictures of each worker, by rank, as in RunWorkerOptions. Null for workers in other threads. */
   ownPictures?: readonly (LabeledImages | null)[]

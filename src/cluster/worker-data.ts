@@ -49,7 +49,7 @@ export interface WorkerData extends DataShape {
   counts: number[][]
   /** Checksum of what must be the same for all workers. */
   checksum: number
-  /** The pictures from which the photo network has made the rows of `shard` and `test`. */
+  /** The pictures from which the backbone has made the rows of `shard` and `test`. */
   pictures?: Pick<WorkerData, 'shard' | 'test'>
 }
 
@@ -69,7 +69,7 @@ export async function loadWorkerData(options: DataOptions): Promise<WorkerData> 
 }
 
 async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOptions): Promise<WorkerData> {
-  if (!rowsOf) throw new Error('a run that starts from the photo network needs `rowsOf`')
+  if (!rowsOf) throw new Error('a run that starts from the pretrained backbone needs `rowsOf`')
   const total = data.shard.labels.length + data.test.labels.length
   const turned = async ({ images, labels, rows }: LabeledImages, before: number) => ({
     labels,
@@ -144,7 +144,7 @@ async function clientData(
 ): Promise<WorkerData> {
   const partition = await partitionOf(dataset, config)
   const { imageShape, classes, canFlip, kind } = dataset.manifest
-  // The characters of all texts are counted, and the photo network looks at all pictures, before the first round.
+  // The characters of all texts are counted, and the backbone looks at all pictures, before the first round.
   const inMemory = !dataset.isOnDisk || kind === 'text' || config.startFrom === 'photos'
   const clients = await openClients(dataset, partition, { inMemory, onProgress })
   const { images, labels } = clients

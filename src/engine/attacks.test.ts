@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { expectedFalse, taughtImages, weakenedAggregation, whyDiverged } from './attacks.ts'
+import { expectedByzantine, taughtImages, weakenedAggregation, whyDiverged } from './attacks.ts'
 import { parseRunConfig, type RunConfigInput } from './settings/index.ts'
 import { upToDate } from './settings/versions.ts'
 
@@ -45,19 +45,19 @@ describe('a defence', () => {
     ],
     [
       { ...gossip, topology: 'ring', defence: 'krum' },
-      'A worker combines 3 vectors, and 1 can be false (attackers: 1); krum needs more than 2 f + 2 for f false ones',
+      'A worker combines 3 vectors, and 1 can be Byzantine (attackers: 1); krum needs more than 2 f + 2 for f Byzantine ones',
     ],
-    [{ ...gossip, topology: 'ring', defence: 'krum' }, 'for f false ones. Or take the topology complete or torus or exponential'],
+    [{ ...gossip, topology: 'ring', defence: 'krum' }, 'for f Byzantine ones. Or take the topology complete or torus or exponential'],
     [{ ...gossip, workers: 4, defence: 'krum' }, 'Or take the topology complete and more workers'],
     [{ ...average, workers: 4, defence: 'krum' }, 'A worker combines 4 vectors, and 1 can be false'],
     [{ ...average, workers: 6, attackers: 2, defence: 'krum' }, 'Or take at most 1 attacker, or more workers'],
     // All others withstand a minority.
-    [{ ...average, workers: 4, attackers: 2, defence: 'trimmed-mean' }, 'trimmed-mean needs more than 2 f for f false ones'],
+    [{ ...average, workers: 4, attackers: 2, defence: 'trimmed-mean' }, 'trimmed-mean needs more than 2 f for f Byzantine ones'],
     [{ ...average, workers: 2, defence: 'median' }, 'A worker combines 2 vectors, and 1 can be false'],
     // All attackers can be among the few that take part.
     [{ ...average, workers: 10, attackers: 2, participation: 0.4, defence: 'median' }, 'A worker combines 4 vectors, and 2 can be false'],
-    [{ ...gossip, participation: 0.5, defence: 'median' }, 'participation: got 0.5; allowed with a defence on ring: 1. '],
-    [{ ...gossip, dropRate: 0.1, defence: 'clipping' }, 'dropRate: got 0.1; allowed with a defence on ring: 0. '],
+    [{ ...gossip, participation: 0.5, defence: 'median' }, 'participation: got 0.5; allowed with robust aggregation on ring: 1. '],
+    [{ ...gossip, dropRate: 0.1, defence: 'clipping' }, 'dropRate: got 0.1; allowed with robust aggregation on ring: 0. '],
   ])('that cannot withstand the attackers is refused, with what to do: %j', (input, message) => {
     expect(refusalOf(input)).toContain(message)
   })
@@ -76,7 +76,7 @@ describe('a defence', () => {
   it('takes as many vectors for false as there are attackers, or a fixed share in settings of earlier versions', () => {
     const taken = (defence: 'trimmed-mean' | 'krum', version: number, attackers: number) => {
       const config = parseRunConfig(upToDate({ version, ...average, workers: 16, attackers, defence }))
-      return [1, 2, 3, 4, 5, 7, 16].map((combined) => expectedFalse(config, combined))
+      return [1, 2, 3, 4, 5, 7, 16].map((combined) => expectedByzantine(config, combined))
     }
     expect(taken('trimmed-mean', 4, 2)).toEqual([0, 0, 1, 1, 2, 2, 2])
     expect(taken('trimmed-mean', 3, 2)).toEqual([0, 0, 1, 1, 1, 1, 4])

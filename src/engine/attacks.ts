@@ -1,5 +1,5 @@
 /*
- * Workers that misbehave on purpose, and defenses against them: which settings go together, who attacks, and what attackers send or learn. How a
+ * Byzantine workers, which attack a run, and robust aggregation as the defense: which settings go together, who attacks, and what attackers send or learn. How a
  * defense combines vectors is in p2p/exchange/robust-aggregation.ts.
  */
 
@@ -52,14 +52,14 @@ export function attackIssues(config: RobustRun): Issue[] {
     issues.push({
       field: 'aggregation',
       message:
-        'allowed with an attack or a defence: all-gather, server. Round a ring go sums, in which nobody sees what a single worker sent',
+        'allowed with an attack or robust aggregation: all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',
     })
   if (defence !== 'none' && whyNoRobustAggregation)
     issues.push({ field: 'defence', message: `allowed with ${title}: none. ${whyNoRobustAggregation}` })
   else if (defence !== 'none' && partners === 'neighbors' && !robustTopologies.includes(topology))
     issues.push({
       field: 'topology',
-      message: `allowed with a defence: ${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
+      message: `allowed with robust aggregation: ${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
     })
   return issues.length > 0 || defence === 'none' || config.defendAgainst === 'fixed-share' ? issues : weaknesses(config)
 }
@@ -71,7 +71,7 @@ function weaknesses(config: RobustRun): Issue[] {
   if (isGossip && topology !== 'complete' && (participation < 1 || dropRate > 0)) {
     const [field, all] = participation < 1 ? (['participation', 1] as const) : (['dropRate', 0] as const)
     const why = 'A worker that hears only some of its neighbors cannot tell which of them are wrong; with the topology complete, it can'
-    return [{ field, message: `allowed with a defence on ${topology}: ${all}. ${why}` }]
+    return [{ field, message: `allowed with robust aggregation on ${topology}: ${all}. ${why}` }]
   }
   const overrun = overrunOf(config)
   if (!overrun) return []
@@ -92,15 +92,15 @@ function weaknesses(config: RobustRun): Issue[] {
     {
       field: 'defence',
       message:
-        `allowed here: ${['none', ...others].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be false (attackers: ${attackers}); ` +
-        `${defence} needs ${rule} for f false ones. Or take ${ways.join(', or ') || 'the topology complete and more workers'}`,
+        `allowed here: ${['none', ...others].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be Byzantine (attackers: ${attackers}); ` +
+        `${defence} needs ${rule} for f Byzantine ones. Or take ${ways.join(', or ') || 'the topology complete and more workers'}`,
     },
   ]
 }
 
 const isKrum = (defence: RobustRun['defence']) => defence === 'krum' || defence === 'multi-krum'
 
-/** How many false vectors among this many a defense withstands: 2 f + 2 < n for Krum (Blanchard et al. 2017), a minority for the others. */
+/** How many Byzantine vectors among this many a defense withstands: 2 f + 2 < n for Krum (Blanchard et al. 2017), a minority for the others. */
 const withstood = (defence: RobustRun['defence'], combined: number) => Math.max(0, (combined - (isKrum(defence) ? 3 : 1)) >> 1)
 
 /** The vectors that a worker combines, if more of them can be false than the defense withstands. Null if that happens to no honest worker. */
@@ -113,7 +113,7 @@ function overrunOf(config: RobustRun): { combined: number; wrong: number } | nul
 export function weakenedAggregation(config: RobustRun): string | null {
   const { attackers, defence, defendAgainst, workers } = config
   if (defence === 'none' || defendAgainst === 'fixed-share' || !overrunOf(config)) return null
-  return `With ${workers} workers, the defence ${defence} cannot withstand ${attackers} ${attackers === 1 ? 'attacker' : 'attackers'}.`
+  return `With ${workers} workers, ${defence} cannot withstand ${attackers} ${attackers === 1 ? 'attacker' : 'attackers'}.`
 }
 
 /** How many vectors honest workers combine, their own included, and how many of these can be false. The attackers are the last workers. */
@@ -142,7 +142,7 @@ function heardBy(topology: TopologyName, workers: number): number[][] {
 }
 
 /** How many of the vectors that a worker combines a defense takes for false: as many as there are attackers, as far as it can withstand them. */
-export function expectedFalse(
+export function expectedByzantine(
   { attackers, defence, defendAgainst }: Pick<RobustRun, 'attackers' | 'defence' | 'defendAgainst'>,
   combined: number,
 ): number {
@@ -151,7 +151,7 @@ export function expectedFalse(
   return Math.min(attackers, Math.max(isKrum(defence) ? 1 : 0, withstood(defence, combined)))
 }
 
-/** Whether a worker misbehaves on purpose. The attackers are the last workers, by their rank at the start of the run. */
+/** Whether a worker is Byzantine. The attackers are the last workers, by their rank at the start of the run. */
 export const isAttacker = ({ attack, attackers, workers }: Attacked, rank: number): boolean =>
   attack !== 'none' && rank >= workers - attackers && rank < workers
 
@@ -203,5 +203,5 @@ export function whyDiverged({
     return `${DIVERGED}; take a smaller learning rate than ${learningRate}${unclipped.length > 0 ? `, or clip ${unclipped.join(' or ')}` : ''}`
   }
   const who = `${attackers} ${attackers === 1 ? 'worker' : 'workers'}`
-  return `${DIVERGED} under the attack ${attack} of ${who}; take ${defence === 'none' ? 'a defence' : `another defence than ${defence}`}, or fewer attackers`
+  return `${DIVERGED} under the attack ${attack} of ${who}; take ${defence === 'none' ? 'robust aggregation' : `another aggregator than ${defence}`}, or fewer attackers`
 }

@@ -4,7 +4,7 @@ import { tokensOf } from './data/vocabulary.ts'
 import { randomStream, shuffle } from './random.ts'
 
 /*
- * A made-up secret that one worker has in its texts, to find out whether a model that all have trained gives it away. It is a sentence with one code, as
+ * A canary: a made-up secret that one worker has in its texts, to find out whether a model that all have trained gives it away. It is a sentence with one code, as
  * the "canaries" of Carlini et al. 2019, The Secret Sharer.
  */
 

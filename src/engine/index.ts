@@ -11,7 +11,7 @@ export {
 export {
   attackNames,
   DIVERGED,
-  expectedFalse,
+  expectedByzantine,
   isAttacker,
   robustAggregationNames,
   sendingFactor,

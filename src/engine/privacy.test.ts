@@ -40,11 +40,11 @@ test('what does not go with masks or noise is refused, and says why', () => {
   expect(issuesOf(masks)).toEqual({})
   expect(issuesOf({ ...masks, algorithm: { id: 'fedavg' }, aggregation: 'server' })).toEqual({})
   expect(issuesOf({ ...masks, defence: 'median', aggregation: 'ring', float16: true, workers: 2, compressor: { id: 'top-k' } })).toEqual({
-    workers: expect.stringContaining('got 2; allowed with masks: at least 3'),
+    workers: expect.stringContaining('got 2; allowed with secure aggregation: at least 3'),
     defence: expect.stringContaining('which masks hide'),
     aggregation: expect.stringContaining('all-gather, server'),
     float16: expect.stringContaining('whole numbers'),
-    'compressor.id': expect.stringContaining('got "top-k"; allowed with masks: block, identity'),
+    'compressor.id': expect.stringContaining('got "top-k"; allowed with secure aggregation: block, identity'),
   })
   for (const id of ['d-sum', 'relay-sgd', 'cser', 'local'])
     expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain('none, noise')

@@ -1,4 +1,4 @@
-/* Ways to train together without showing others what one's own images look like, and which settings they allow. */
+/* Secure aggregation and differential privacy (DP-SGD), which stored settings call `masks` and `noise`, and what they allow beside them. */
 
 import { z } from 'zod'
 import { type AlgorithmConfig, type AlgorithmDefinition, findAlgorithm } from './algorithms/index.ts'
@@ -48,8 +48,8 @@ export const differentialPrivacyOf = ({ privacy }: Private) => ('noise' in priva
 export const dpSgdOf = (config: Private & { clients: number }) => (config.clients > 0 ? null : differentialPrivacyOf(config))
 
 /** What the noise hides, one at a time. */
-export const privacyUnitOf = ({ clients, dataset }: { clients: number; dataset: string }): 'client' | 'passage' | 'picture' =>
-  clients > 0 ? 'client' : isText(dataset) ? 'passage' : 'picture'
+export const privacyUnitOf = ({ clients, dataset }: { clients: number; dataset: string }): 'client' | 'passage' | 'image' =>
+  clients > 0 ? 'client' : isText(dataset) ? 'passage' : 'image'
 
 /**
  * Returns the share of the noise that each worker adds. Behind masks only sums are visible, so the workers share it. Any N - 1 of them add the
@@ -78,9 +78,9 @@ export function privacyIssues(config: Checked): Issue[] {
   const issues: Issue[] = []
   const refuse = (field: string, message: string) => issues.push({ field, message })
   if (differentialPrivacyOf(config) && model.endsWith('-bn'))
-    refuse('model', 'allowed with noise: models without batch normalization, which mixes the pictures of a batch')
+    refuse('model', 'allowed with differential privacy: models without batch normalization, which mixes the images of a batch')
   if (differentialPrivacyOf(config) && whitening)
-    refuse('whitening', 'allowed with noise: false. Its filters follow from the pictures, and get no noise')
+    refuse('whitening', 'allowed with differential privacy: false. Its filters follow from the images, and get no noise')
   if (differentialPrivacyOf(config) && isOwnData(config.dataset))
     refuse(
       'privacy.id',
@@ -105,20 +105,22 @@ export function privacyIssues(config: Checked): Issue[] {
 
   const { title, partners, compressors = 0, whyNoSecureAggregation = whyNot[partners] } = findAlgorithm(algorithm) as AlgorithmDefinition
   if (whyNoSecureAggregation) refuse('privacy.id', `allowed with ${title}: none, noise. ${whyNoSecureAggregation}`)
-  if (workers < 3) refuse('workers', 'allowed with masks: at least 3. Of two workers each could subtract its own part from the sum')
-  if (defence !== 'none') refuse('defence', 'allowed with masks: none. A defence compares what single workers send, which masks hide')
-  if (aggregation === 'ring') refuse('aggregation', 'allowed with masks: all-gather, server')
-  if (float16) refuse('float16', 'allowed with masks: false. Masks need whole numbers, of 64 bits a value')
+  if (workers < 3)
+    refuse('workers', 'allowed with secure aggregation: at least 3. Of two workers each could subtract its own part from the sum')
+  if (defence !== 'none')
+    refuse('defence', 'allowed with secure aggregation: none. Robust aggregation compares what single workers send, which masks hide')
+  if (aggregation === 'ring') refuse('aggregation', 'allowed with secure aggregation: all-gather, server')
+  if (float16) refuse('float16', 'allowed with secure aggregation: false. Masks need whole numbers, of 64 bits a value')
   if (compressors > 0 && !['block', 'identity'].includes(compressor.id))
     refuse(
       'compressor.id',
-      'allowed with masks: block, identity. With the others each worker sends other positions, which also tell something',
+      'allowed with secure aggregation: block, identity. With the others each worker sends other positions, which also tell something',
     )
   return issues
 }
 
 const whyNot: Record<AlgorithmDefinition['partners'], string | undefined> = {
-  neighbors: 'Its workers have to read what each neighbor sends. Masks need averages over all workers, as FedAvg and GMC make them',
+  neighbors: 'Its workers have to read what each neighbor sends. Secure aggregation needs global averages, as FedAvg and GMC make them',
   everybody: undefined,
   nobody: 'Nobody sends anything that masks could hide',
 }

@@ -26,7 +26,7 @@ export interface Vector {
   /** v = 0 */
   zero(): this
   /**
-   * Resolves with a copy of the values, when the device has computed them. The processor writes it to `into` if that is given: for long vectors, new memory
+   * Resolves with a copy of the values, when the device has computed them. The CPU writes it to `into` if that is given: for long vectors, new memory
    * takes longer than copying.
    */
   read(into?: Float32Array): Promise<Float32Array>

@@ -17,7 +17,7 @@ import {
 import type { Figure } from './figure.ts'
 
 /*
- * Methods that are compared: runs with the same settings and other seeds make one line, with a band around it. They come from a sweep, or from runs
+ * Algorithms that are compared: runs with the same settings and other seeds make one line, with a band around it. They come from a sweep, or from runs
  * that somebody has chosen on the dashboard.
  */
 
@@ -31,7 +31,7 @@ export interface Method<Run extends { curve: readonly Evaluation[] } = { curve: 
   runs: readonly Run[]
 }
 
-/** Results of a method at one step, as means over its seeds. */
+/** Results of an algorithm at one step, as means over its seeds. */
 export interface SeedsPoint {
   step: number
   epoch: number
@@ -99,7 +99,7 @@ export function configOf({ config }: SweepSummary['table'][number]): RunConfig |
 const RULE = 'algorithm.rule'
 
 /**
- * The name of a method among others, from the settings in which they differ: `GT-DSUM, alpha 0.1, 4 local steps`.
+ * The name of an algorithm among others, from the settings in which they differ: `GT-DSUM, alpha 0.1, 4 local steps`.
  * @param rules what others have typed: of a rule, only what these do not say is named
  */
 export const nameOf = (settings: Settings, rules: readonly string[] = []): string =>
@@ -128,7 +128,7 @@ const ofClients: { [Axis in FigureAxisName]?: string } = { steps: 'Rounds', mega
 export const axisLabelOf = (axis: FigureAxisName, methods: readonly Method[]): string =>
   (countedByAll(methods) === 'round' && ofClients[axis]) || figureAxes[axis].label
 
-/** What these methods count: rounds if all of them have clients. */
+/** What these algorithms count: rounds if all of them have clients. */
 export const countedByAll = (methods: readonly Method[]): StepOrRound =>
   methods.length > 0 && methods.every(({ config }) => config && hasClients(config)) ? 'round' : 'step'
 
@@ -140,7 +140,7 @@ export interface MethodFigure {
   note: string | null
 }
 
-/** The figure of these methods. */
+/** The figure of these algorithms. */
 export function figureOf(methods: readonly Method[], axis: FigureAxisName): MethodFigure {
   const { of, ...chosen } = figureAxes[axis]
   const x = { ...chosen, label: axisLabelOf(axis, methods) }
@@ -192,6 +192,6 @@ function averagedText(methods: readonly Method[]): string {
 const common = <Value>(values: readonly Value[]): Value | undefined => (new Set(values).size === 1 ? values[0] : undefined)
 
 function titleOf(dataset: string): string {
-  const own = { shapes10: 'Shapes-10', speeches: speeches.title, own: 'own pictures', 'own-texts': 'own texts', 'own-table': 'own tables' }
+  const own = { shapes10: 'Shapes-10', speeches: speeches.title, own: 'own images', 'own-texts': 'own texts', 'own-table': 'own tables' }
   return own[dataset as keyof typeof own] ?? Object.values(datasetFormats).find(({ name }) => name === dataset)?.title ?? dataset
 }

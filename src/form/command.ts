@@ -90,7 +90,7 @@ export const commandOf = ({ words }: Repetition, start = IN_CHECKOUT): string =>
 /** These decide when a run is evaluated on its way, and neither its model nor its last results. */
 const onTheWay: ReadonlySet<string> = new Set(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged'])
 
-/** In a browser, `auto` takes a graphics card if there is one. On the command line it never does, so the command must ask for it. */
+/** In a browser, `auto` takes a GPU if there is one. On the command line it never does, so the command must ask for it. */
 function backendOf({ config: { backend }, backends = [] }: PastRun): RunConfig['backend'] {
   const [first] = backends
   const used = backend === 'auto' && first && backends.every((one) => one?.name === first.name) ? first.name : backend
@@ -107,19 +107,19 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
   if (config.dataset === 'own-table')
     return 'The command has none of the tables: put their paths in place of PATH, in the order of the workers and with commas between them.'
   if (isOwnData(config.dataset))
-    return `The command has none of the ${isText(config.dataset) ? 'texts' : 'pictures'}: put the path of their folder in place of PATH.`
+    return `The command has none of the ${isText(config.dataset) ? 'texts' : 'images'}: put the path of their folder in place of PATH.`
   if (from) return `This run began with the trained model ${from}: put the path of that file after --from.`
   if (seats.some(({ lost }) => lost)) return 'A worker left during this run, so the same settings give another model.'
   if (config.maxStaleRounds > 0) return 'Workers did not wait for late messages, so each repetition gives a slightly different model.'
   const names = [...new Set(backends.flatMap((one) => one?.name ?? []))]
   if (names.length > 1) return `Workers computed with ${joinNames(names)}, which round differently: the model will differ slightly.`
-  return isOnGpu(String(draft.backend)) ? 'Graphics cards round differently: on another one, the model will differ slightly.' : null
+  return isOnGpu(String(draft.backend)) ? 'GPUs round differently: on another one, the model will differ slightly.' : null
 }
 
 /** The fewest flags that mean the same as all of these settings, by path of the field, or `recipe`. */
 function flagsFor(draft: Draft): Draft {
   const own = recipeIn(draft)
-  // The photo network brings its recipe along in any case.
+  // The backbone brings its recipe along in any case.
   const ways = (own === 'usual' || own === 'photos' ? [own] : (['usual', 'fast'] as const)).map((recipe) => ({
     ...(recipe !== 'usual' && { recipe }),
     ...flagsBeside(recipes[recipe], draft, recipe !== 'usual'),

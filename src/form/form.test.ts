@@ -88,7 +88,7 @@ describe('drafts', () => {
     expect(config).toMatchObject({ learningRate: 0.005, trainImages: 1_000, steps: 1_500, alpha: 1, algorithm: { beta: 0.5 } })
   })
 
-  it('have the size of own pictures as a number, and say which there are', () => {
+  it('have the size of own images as a number, and say which there are', () => {
     const own = { dataset: 'own', classNames: 'cat, dog' }
     expect(checkDraft({ ...own, pictureSize: '64' }).config?.pictureSize).toBe(64)
     expect(checkDraft({ ...own, pictureSize: '48' }).issues).toEqual({ pictureSize: 'got "48"; allowed: 32, 64' })

@@ -12,7 +12,7 @@ export type RecipeName = (typeof recipeNames)[number]
 const fastDraft: Draft = { model: 'fast-bn', ...draftOf(fastParts) }
 
 /**
- * What each recipe sets, by path of the field. The fast one is for about a minute on two cores, with four workers. The photo network needs as long
+ * What each recipe sets, by path of the field. The fast one is for about a minute on two cores, with four workers. The backbone needs as long
  * for its thousand pictures.
  */
 export const recipes: Readonly<Record<RecipeName, Draft>> = {

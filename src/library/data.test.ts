@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { scaledPicture } from './data.ts'
 
-it('scales the middle of a picture, on white', () => {
+it('scales the middle of an image, on white', () => {
   const pixels = [
     [9, 9, 9, 255],
     [0, 0, 0, 255],

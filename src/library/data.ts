@@ -49,7 +49,7 @@ export type OwnData = OwnPictures | OwnRows
 /** @param field names the data in errors. @throws ConfigError */
 export function ownData(data: Data, field: string): OwnData {
   const { inputs, labels, column = 'label', isNumber } = data ?? {}
-  if (!Array.isArray(inputs) || inputs.length === 0) throw wrong(`${field}.inputs`, inputs, 'an array of pictures or of rows')
+  if (!Array.isArray(inputs) || inputs.length === 0) throw wrong(`${field}.inputs`, inputs, 'an array of images or of rows')
   if (labels?.length !== inputs.length) throw wrong(`${field}.labels.length`, labels?.length, `${inputs.length}, one for each input`)
   const all = Array.from(labels)
   if (isPicture(inputs[0])) {
@@ -68,7 +68,7 @@ export function ownData(data: Data, field: string): OwnData {
 }
 
 export function checkedPicture(input: unknown, field: string): Picture {
-  if (!isPicture(input)) throw wrong(field, input, 'a picture: { width, height, data }')
+  if (!isPicture(input)) throw wrong(field, input, 'an image: { width, height, data }')
   const { width, height, data } = input
   for (const [name, size] of Object.entries({ width, height }))
     if (!Number.isInteger(size) || size < 1) throw wrong(`${field}.${name}`, size, 'a whole number of pixels')

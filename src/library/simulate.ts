@@ -66,7 +66,7 @@ function planned(given: RunConfigInput, data: Options['data']): { config: RunCon
   }
   const all = isList(data) ? data.map((one, i) => ownData(one, `data[${i}]`)) : [ownData(data, 'data')]
   if (all.length === 0 || all.some((one) => 'table' in one !== 'table' in all[0]))
-    throw wrong('data', `${all.length} parts`, 'at least one part, and either pictures or rows in all')
+    throw wrong('data', `${all.length} parts`, 'at least one part, and either images or rows in all')
   if (isList(data) && (given.workers ?? all.length) !== all.length)
     throw wrong('workers', given.workers, `${all.length}, one for each part of the data`)
   const { workers } = parseRunConfig({ workers: isList(data) ? all.length : given.workers })

@@ -47,7 +47,7 @@ export interface Settings {
   alpha?: number
   /** the name of a network, or layers of your own. resnet20-bn, vit and their relatives bring tuned hyperparameters for what you leave out */
   model?: string | readonly Layer[]
-  /** the name of a method, with its settings if it has any: `{ id: 'fedavg', localSteps: 5 }` */
+  /** the name of an algorithm, with its settings if it has any: `{ id: 'fedavg', localSteps: 5 }` */
   algorithm?: string | { id: string; [setting: string]: unknown }
   /** an update rule of your own, in place of `algorithm`; see docs/guides/own-algorithm.md */
   rule?: string

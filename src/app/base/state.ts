@@ -23,7 +23,7 @@ export interface ShownTab extends Omit<TabInRoom, 'about'> {
   passages: number | null
   /** how long it would take to learn from pictures of 64 x 64 pixels; null until that is measured */
   largePicturesSeconds: number | null
-  /** whether it has the photo network, and rows of all its pictures; absent for tabs of older releases */
+  /** whether it has the backbone, and rows of all its pictures; absent for tabs of older releases */
   photos?: About['photos']
   /** it runs in Node, without a browser */
   headless: boolean

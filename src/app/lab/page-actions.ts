@@ -31,7 +31,7 @@ export const setSimulated = (simulated: boolean): void => set({ simulated })
 export const setCores = (cores: number): void => set({ cores })
 export const setAxis = (xAxis: XAxis): void => set({ xAxis })
 export const setSmoothing = (smoothing: Smoothing): void => set({ smoothing })
-/** Remembers the method from which somebody makes a rule of their own. */
+/** Remembers the algorithm from which somebody makes a rule of their own. */
 export const changeMethod = (changedFrom: AlgorithmConfig): void => set({ changedFrom })
 
 /** Puts the settings of an earlier run into the form. */

@@ -34,7 +34,7 @@ describe('the page opens what releases have stored', () => {
     expect(readRun({ ...run, config: { ...run.config, version: 99 } as RunConfig })).toEqual([])
   })
 
-  it('saved runs', async () => {
+  it('checkpoints', async () => {
     const { saved, metrics } = await readRunFile(new File([stored('41407ff/saved-run.npz')], 'saved-run.npz'))
     expect(saved.workers.map(({ steps }) => steps)).toEqual([3])
     expect(saved.config).toMatchObject({ algorithm: { id: 'local' }, steps: 6 })

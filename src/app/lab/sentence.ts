@@ -99,7 +99,7 @@ export function startSummary({ room, draft, simulated }: Pick<LabState, 'room' |
   return `Start: ${who}, ${shortLabel(model)}${config.startFrom === 'photos' ? ' with a good start' : ''} on ${shortLabel(dataset)}, ${stepsText(config, steps)}`
 }
 
-const dataOf = (dataset: unknown) => (isText(dataset) ? 'texts' : inWordsOf(dataset, 'pictures'))
+const dataOf = (dataset: unknown) => (isText(dataset) ? 'texts' : inWordsOf(dataset, 'images'))
 
 const exchanging = {
   neighbors: 'gossips with its neighbors',

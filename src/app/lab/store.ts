@@ -39,7 +39,7 @@ export interface LabState {
   /** id of the run that was on screen when the lesson was opened; a lesson compares only its own runs */
   beforeLesson: string | null
   draft: Draft
-  /** the method from which somebody's own rule was made; null if it was not made from one */
+  /** the algorithm from which somebody's own rule was made; null if it was not made from one */
   changedFrom: AlgorithmConfig | null
   /** id of the run that was on screen when the form changed last; null if there was none */
   changedDuring: string | null

@@ -139,7 +139,7 @@ export function lessonOf({ title, summary, audience, conclusion, simulated, cont
     ...(audience && { audience }),
     simulated,
     ...(controls.length > 0 && { controls }),
-    // Graphics cards round differently, so nobody could tell whether students have the right results.
+    // GPUs round differently, so nobody could tell whether students have the right results.
     steps: (isAssignment ? steps.map(onCpu) : steps).map(stepOf),
     ...(conclusion.trim() !== '' && { conclusion }),
   }

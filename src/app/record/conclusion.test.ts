@@ -49,7 +49,7 @@ it('says what changed with the only setting that is different, and what explains
   const shards = [0, 1, 2, 3].map((rank) => tenClasses(50).with(4, rank === 3 ? 0 : 50))
   expect(conclusion(ended({ alpha: 0.1 }, { ...four(0.69), byClass }, { shards }), [kept({ alpha: 100 }, 0.92)])).toBe(
     'With Dirichlet α 0.1 instead of 100, you lost 23 points: the averaged model names 69 % right, not 92 %. ' +
-      'Worker 3 never saw a picture of “cross”, and names 2 % of them right.',
+      'Worker 3 never saw an image of “cross”, and names 2 % of them right.',
   )
 })
 
@@ -112,7 +112,7 @@ it('says what fewer bytes cost, and what more bytes buy', () => {
 
 it('looks at the workers’ own models where they train no common one', () => {
   const attacked = ended({ attack: 'sign-flip' }, { ...four(0.3), averaged: 0.8 })
-  expect(conclusion(attacked, [])).toBe('Under attack, the workers name 30 % of new pictures right on average, and the worst of them 30 %.')
+  expect(conclusion(attacked, [])).toBe('Under attack, the workers name 30 % of new images right on average, and the worst of them 30 %.')
   expect(conclusion(attacked, [kept({}, 0.9)])).toBe(
     'With the attack “send the opposite”, you lost 60 points: the workers on average name 30 % right, not 90 %.',
   )
@@ -124,18 +124,18 @@ it('looks at the workers’ own models where they train no common one', () => {
 it('tells what workers have learned from each other', () => {
   const shards = [tenClasses(50).with(0, 0), tenClasses(50)]
   expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards }), [])).toMatch(
-    /Worker 0 never saw a picture of “circle”, and still names 80 % of them right: it learned that from the others\.$/,
+    /Worker 0 never saw an image of “circle”, and still names 80 % of them right: it learned that from the others\.$/,
   )
   // Nobody is good at it, so the missing pictures explain nothing.
   const byClass = [tenClasses(0.8).with(0, 0.1), tenClasses(0.8).with(0, 0.2)]
   expect(conclusion(ended({}, { own: [0.8, 0.8], byClass }, { shards }), [])).not.toContain('never')
   const workers = [0, 1].map((rank) => ({ id: String(rank), name: `Tab ${rank}`, lost: rank === 1 }))
   expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards, workers }), [])).toMatch(
-    /Tab 1 left during the run, and nobody else had pictures of “circle”\.$/,
+    /Tab 1 left during the run, and nobody else had images of “circle”\.$/,
   )
 })
 
-it('claims nothing about own pictures on which a worker was not tested', () => {
+it('claims nothing about own images on which a worker was not tested', () => {
   const byClass = [
     [0.9, 0],
     [0, 0.9],
@@ -145,7 +145,7 @@ it('claims nothing about own pictures on which a worker was not tested', () => {
     [0, 30],
   ]
   const run = ended({ dataset: 'own', classNames: ['cat', 'dog'] }, { own: [0.7, 0.7], averaged: 0.9, byClass }, { shards })
-  expect(conclusion(run, [])).toBe('The averaged model names 90 % of new pictures right, for 2.0 MB sent by each worker.')
+  expect(conclusion(run, [])).toBe('The averaged model names 90 % of new images right, for 2.0 MB sent by each worker.')
 })
 
 it('knows equal models, models that have drifted apart, and runs that end between two exchanges', () => {
@@ -157,7 +157,7 @@ it('knows equal models, models that have drifted apart, and runs that end betwee
 
 it('says what a run without a good result has shown', () => {
   expect(conclusion(ended({}, { own: [0.12, 0.1] }), [])).toMatch(/^Hardly anything has been learned yet: 12 % .* guessing gives 10 %/)
-  expect(conclusion(ended({}, { own: [0.8] }), [])).toBe('One worker, which trained alone, names 80 % of new pictures right.')
+  expect(conclusion(ended({}, { own: [0.8] }), [])).toBe('One worker, which trained alone, names 80 % of new images right.')
   expect(conclusion(ended({}, four(0.4), { end: 'stopped' }), [])).toMatch(/^Stopped after 200 of 200 steps/)
   const rounds = ended({}, four(0.4), { end: 'stopped' })
   expect(conclusion({ ...rounds, config: { ...rounds.config, clients: 30 } }, [])).toMatch(
@@ -182,8 +182,8 @@ it('speaks of clients, and not of the workers who play them', () => {
   }
   const first = run({}, 0.7, 4)
   expect(conclusion(first, [])).toBe(
-    'The common model names 70 % of new pictures right, for 4.0 MB that clients would send. ' +
-      'Half of the clients have at most 75 % of their own pictures named right, and a tenth at most 25 %.',
+    'The common model names 70 % of new images right, for 4.0 MB that clients would send. ' +
+      'Half of the clients have at most 75 % of their own images named right, and a tenth at most 25 %.',
   )
   const before = { ...kept({ ...input, workers: 3 }, 0.7), figures: figuresOf(first.metrics) }
   expect(conclusion(run({ clientsPerRound: 50 }, 0.8, 20), [before])).toMatch(
@@ -211,7 +211,7 @@ it('names the setting with which training diverged', async () => {
 
 it('says how private a run with noise was', () => {
   const private_ = { algorithm: { id: 'dmsgd' }, privacy: { id: 'masks-and-noise' } } as const
-  expect(conclusion(ended(private_, four(0.8)), [])).toMatch(/at most ε = [\d.]+ about any one picture\.$/)
+  expect(conclusion(ended(private_, four(0.8)), [])).toMatch(/at most ε = [\d.]+ about any one image\.$/)
   const hardly = { ...private_, privacy: { id: 'masks-and-noise', noise: 0.1 }, steps: 5_000 } as const
   expect(conclusion(ended(hardly, four(0.8)), [])).toMatch(/too little noise to limit what the run can have revealed/)
 })

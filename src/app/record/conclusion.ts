@@ -69,7 +69,7 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
 }
 
 const percent = (fraction: number) => `${Math.round(100 * fraction)} %`
-const onAverage = (mean: number) => `the workers name ${percent(mean)} of new pictures right on average`
+const onAverage = (mean: number) => `the workers name ${percent(mean)} of new images right on average`
 
 const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
 
@@ -88,12 +88,12 @@ function result({ config, metrics }: EndedRun, { accuracy: { mean, worst, averag
   const guessing = 1 / (latestByClass(metrics)?.workers[0].accuracies.length || 1)
   const best = Math.max(mean, averaged ?? 0)
   if (best < guessing + chanceOf(guessing, config))
-    return `Hardly anything has been learned yet: ${percent(best)} of new pictures are named right, and guessing gives ${percent(guessing)}.`
+    return `Hardly anything has been learned yet: ${percent(best)} of new images are named right, and guessing gives ${percent(guessing)}.`
   if (hasClients(config))
-    return `The common model names ${percent(best)} of new pictures right, for ${formatBytes(clientBytes(metrics))} that clients would send.`
-  if (metrics.workers.size === 1) return `One worker, which trained alone, names ${percent(mean)} of new pictures right.`
+    return `The common model names ${percent(best)} of new images right, for ${formatBytes(clientBytes(metrics))} that clients would send.`
+  if (metrics.workers.size === 1) return `One worker, which trained alone, names ${percent(mean)} of new images right.`
   if (haveCommonModel(config) && averaged !== null)
-    return `The averaged model names ${percent(averaged)} of new pictures right, for ${formatBytes(sentBytes)} sent by each worker.`
+    return `The averaged model names ${percent(averaged)} of new images right, for ${formatBytes(sentBytes)} sent by each worker.`
   const how = partnersOf(config) === 'nobody' ? 'Without exchanging anything' : config.attack === 'none' ? 'At the end' : 'Under attack'
   return `${how}, ${onAverage(mean)}, and the worst of them ${percent(worst)}.`
 }
@@ -230,7 +230,8 @@ function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean):
 function privacyLoss(config: RunConfig): string | null {
   const one = privacyUnitOf(config)
   const epsilon = epsilonAfter(config.steps, config)
-  if (epsilon === Number.POSITIVE_INFINITY) return `There was too little noise to limit what the run can have revealed about a ${one}.`
+  if (epsilon === Number.POSITIVE_INFINITY)
+    return `There was too little noise to limit what the run can have revealed about any one ${one}.`
   return epsilon === null ? null : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}.`
 }
 
@@ -238,7 +239,7 @@ function privacyLoss(config: RunConfig): string | null {
 function served({ clientAccuracy }: RunResult): string | null {
   // Of a model that has learned next to nothing, the result says enough.
   if (!clientAccuracy?.median) return null
-  return `Half of the clients have at most ${percent(clientAccuracy.median)} of their own pictures named right, and a tenth at most ${percent(clientAccuracy.low)}.`
+  return `Half of the clients have at most ${percent(clientAccuracy.median)} of their own images named right, and a tenth at most ${percent(clientAccuracy.low)}.`
 }
 
 /** Classes of which a worker has no pictures are what it can only learn from others. Did it? */
@@ -248,7 +249,7 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
   const names = classNamesOf(config, shards[0]?.length ?? 0)
   const gone = names.find((_, label) => shards.every((shard, rank) => shard[label] === 0 || workers[rank]?.lost))
   const taker = workers.findIndex(({ lost }, rank) => lost && gone !== undefined && shards[rank]?.[names.indexOf(gone)] > 0)
-  if (taker >= 0) return `${workers[taker].name} left during the run, and nobody else had pictures of “${gone}”.`
+  if (taker >= 0) return `${workers[taker].name} left during the run, and nobody else had images of “${gone}”.`
 
   // Workers test their models on what they bring, so nobody knows how well they name what they have none of.
   if (isOwnData(config.dataset)) return null
@@ -260,7 +261,7 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
   if (unseen.length === 0) return null
   const least = unseen.reduce((least, one) => (one.accuracy < least.accuracy ? one : least))
   const seen = latest.workers.flatMap(({ rank, accuracies }) => (shards[rank]?.[least.label] ? [accuracies[least.label]] : []))
-  const who = `${workers[least.rank]?.name ?? `Worker ${least.rank}`} never saw a picture of “${names[least.label]}”`
+  const who = `${workers[least.rank]?.name ?? `Worker ${least.rank}`} never saw an image of “${names[least.label]}”`
   if (least.accuracy >= 0.5 && partnersOf(config) !== 'nobody')
     return `${who}, and still names ${percent(least.accuracy)} of them right: it learned that from the others.`
   if (Math.max(...seen) - least.accuracy < 0.25) return null

@@ -185,7 +185,7 @@ function useArea() {
 }
 
 /**
- * Accepts files that are dropped anywhere on the dashboard: a saved run, the metrics of a run, what students have handed in, a lesson, people's own texts or tables, or the files of a data set. Returns whether a file
+ * Accepts files that are dropped anywhere on the dashboard: a checkpoint, the metrics of a run, what students have handed in, a lesson, people's own texts or tables, or the files of a data set. Returns whether a file
  * is being dragged over the page.
  */
 function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {

@@ -8,7 +8,7 @@ import { checkFiles, isHandIn, useHandedIn } from '../lessons/hand-in/handed-in.
 import { isLessonFile, openLessonFile } from '../lessons/lesson-file.ts'
 
 /**
- * Opens what somebody has dropped or chosen: a saved run, the metrics of a run, what students have handed in, a lesson, or people's own texts or tables. Errors
+ * Opens what somebody has dropped or chosen: a checkpoint, the metrics of a run, what students have handed in, a lesson, or people's own texts or tables. Errors
  * appear in the log.
  * @param otherwise takes files of another kind
  */

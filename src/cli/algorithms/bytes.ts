@@ -9,7 +9,7 @@ import {
   shapes10,
 } from '../../engine/index.ts'
 
-/** Bytes are given for ResNet20 on a ring of 8 workers, with averages by all-gather, k/d = 0.01, and 4 local steps if a method has them. */
+/** Bytes are given for ResNet20 on a ring of 8 workers, with averages by all-gather, k/d = 0.01, and 4 local steps if an algorithm has them. */
 export const setting = { workers: 8, degree: 2, dimension: buildModel('resnet20-gn', shapes10.manifest).size, localSteps: 4, kept: 2_725 }
 
 /** The letters of `bytesPerStep`. */

@@ -12,7 +12,7 @@ export interface StepSettings {
   workers: number
 }
 
-/** The estimated time of a training step on one graphics card. */
+/** The estimated time of a training step on one GPU. */
 export interface EstimateRow extends StepSettings {
   gpu: string
   ms: number
@@ -46,7 +46,7 @@ interface Gpu {
   cacheMiB: number
 }
 
-/** A large card, and a small one that is part of a processor. */
+/** A large GPU, and a small one that is part of a CPU. */
 const gpus: Gpu[] = [
   { name: 'RX 7900 XTX', units: 96, ghz: 2.4, memory: 960, cache: 2500, cacheMiB: 64 },
   { name: 'Radeon 780M', units: 12, ghz: 2.6, memory: 90, cache: 300, cacheMiB: 1.5 },
@@ -60,7 +60,7 @@ const ASSUMED_INNER_LOOP = 2
 export const MARK = '@@ shader'
 
 /**
- * Estimates the time of a training step on AMD's cards without having one. A kernel takes as long as its computing or its memory traffic,
+ * Estimates the time of a training step on AMD's GPUs without having one. A kernel takes as long as its computing or its memory traffic,
  * whichever is longer, plus the start of the dispatch. Computing time comes from AMD's compiler, corrected for the real loop counts. Estimates
  * are right within a factor of 2; comparisons between two versions of a kernel are more accurate.
  * @throws Error of the kind `set-up` if the driver is missing

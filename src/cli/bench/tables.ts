@@ -41,7 +41,7 @@ export function engineTable(rows: EngineRow[]): string {
 
 const MAX_KERNELS = 5
 
-/** One line for each model, batch size and card. */
+/** One line for each model, batch size and GPU. */
 export function estimateTable(rows: EstimateRow[]): string {
   const head = ['model', 'gpu', 'workers', 'batch', 'ms/step', 'dispatches', 'spilled', 'longest (ms)']
   const lines = rows.map(({ model, gpu, workers, batch, ms, dispatches, spilledRegisters, kernels }) => {

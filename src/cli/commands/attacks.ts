@@ -74,7 +74,7 @@ const realAttacks = attackNames.filter((name) => name !== 'none')
 /** Compared unless `--defences` names others. */
 const defaultAggregators = ['none', 'clipping', 'trimmed-mean', 'median']
 
-/** `lab attacks`: measures how much accuracy attackers cost, how much of it each defence saves, and what the defences cost without an attack. */
+/** `lab attacks`: measures how much accuracy attackers cost, how much of it each defense saves, and what the defenses cost without an attack. */
 export function attacksCommand(): Command {
   const command = new Command('attacks')
     .description('Compare robust aggregation rules under Byzantine attacks: prints a table of accuracies (simulated workers, Shapes-10)')
@@ -147,7 +147,7 @@ function cellsOf({ algorithms, attacks, defences, attackers }: Flags): Wanted[] 
   )
 }
 
-/** @throws ConfigError where the algorithm has no such defence, or too many attack */
+/** @throws ConfigError where the algorithm has no such defense, or too many attack */
 function configOf(config: RunConfig, { algorithm, defence, attack, attackers }: Wanted, defaults: number): RunConfig {
   const { defendAgainst: _, ...shared } = config
   return parseRunConfig(
@@ -188,9 +188,9 @@ const isSame = (a: Wanted, b: Wanted) =>
   a.algorithm === b.algorithm && a.defence === b.defence && a.attack === b.attack && a.attackers === b.attackers
 
 const nameOf = ({ algorithm, defence, attack, attackers }: Wanted) =>
-  `${algorithm}, ${attackers === 0 ? 'no attack' : `${attackers} x ${attack}`}, defence ${defence}`
+  `${algorithm}, ${attackers === 0 ? 'no attack' : `${attackers} x ${attack}`}, aggregator ${defence}`
 
-/** Markdown: a row for each algorithm and attack, a column for each defence. */
+/** Markdown: a row for each algorithm and attack, a column for each defense. */
 function textOf(cells: AttackedRun[]): string {
   const defences = [...new Set(cells.map(({ defence }) => defence))]
   const rows = new Map<string, AttackedRun[]>()

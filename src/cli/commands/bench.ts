@@ -192,7 +192,7 @@ function printJson(suite: string, result: object): void {
 
 function machine(): string {
   const [first, ...others] = cpus()
-  return `${first?.model.trim() ?? 'unknown processor'}, ${others.length + 1} cores, Node ${process.versions.node}`
+  return `${first?.model.trim() ?? 'unknown CPU'}, ${others.length + 1} cores, Node ${process.versions.node}`
 }
 
 const parseBatch = (flag: string) => parseNumber(flag, { integer: true, min: 1, max: 1_024 })

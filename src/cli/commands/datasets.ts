@@ -91,7 +91,7 @@ async function prepare(name: FormatName, options: DatasetsOptions): Promise<void
     })
     const train = manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)
     line.done(
-      `${train} training and ${manifest.testRecords} test pictures from ${manifest.source}, ${((performance.now() - startedAt) / 1000).toFixed(1)} s`,
+      `${train} training and ${manifest.testRecords} test images from ${manifest.source}, ${((performance.now() - startedAt) / 1000).toFixed(1)} s`,
     )
   } catch (error) {
     if (signal.aborted) throw new Interrupted()

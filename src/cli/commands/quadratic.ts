@@ -22,7 +22,7 @@ import { ConfigError } from '../../engine/index.ts'
 import { flagOf } from '../../form/index.ts'
 import { offering } from '../flag-values.ts'
 
-/** The results of one method with one k. */
+/** The results of one algorithm with one k. */
 type MethodRow = Pick<Curve, 'method' | 'k' | 'diverged'> & Milestones
 
 /** What `--json` prints; format: docs/reference/files.md. */

@@ -103,7 +103,7 @@ async function prepareInBackground({ board }: LabServer, photos: boolean): Promi
   const prepare = async (name: Parameters<typeof board.prepare>[0], title: string) => {
     const line = progressLine(title)
     const { state, message } = await board.prepare(name, ({ stage, fraction, detail }) => line.update(stage, fraction, detail))
-    line.done(state === 'ready' ? `ready. ${message}` : message.replace(/^(?:CIFAR-10|The photo network) /, ''))
+    line.done(state === 'ready' ? `ready. ${message}` : message.replace(/^(?:CIFAR-10|The pretrained backbone) /, ''))
   }
   // Both at once, because neither should wait for a slow download of the other.
   await Promise.all([prepare('cifar10', cifarFormats.cifar10.title), photos && prepare(BACKBONE, backbone.title)])

@@ -170,7 +170,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
   const threads = threadsFor(choice, config, flags.threads)
   const signal = interruptSignal()
   const progress = new RunProgress(config)
-  // What a run on the graphics card needs there is not known here.
+  // What a run on the GPU needs there is not known here.
   if (!isOnGpu(choice.name)) progress.tell(await memoryLine(config, threads, machineMemory()))
   const openDataset = (name: string) =>
     ensureDataset(name, {
@@ -181,7 +181,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
   const openEmbedders = looksFor(imagesToEmbed(config), looking)
   const ownPictures = await pictures?.read(config, {
     ...looking,
-    onProgress: (fraction, detail) => progress.prepare(isText(config.dataset) ? 'texts' : 'pictures', fraction, detail),
+    onProgress: (fraction, detail) => progress.prepare(isText(config.dataset) ? 'texts' : 'images', fraction, detail),
   })
   let averaged: Float32Array | null = null
   const options = {

@@ -11,7 +11,9 @@ const root = await mkdtemp(path.join(tmpdir(), 'photo-network-'))
 afterAll(() => rm(root, { recursive: true }))
 
 // It is downloaded once for a checkout.
-const packed = await ensureBackbone().catch((error) => void console.warn(`Tests of the photo network are skipped. ${messageOf(error)}`))
+const packed = await ensureBackbone().catch(
+  (error) => void console.warn(`Tests of the pretrained backbone are skipped. ${messageOf(error)}`),
+)
 
 /** Ellipses in three colors, as in photo-rows.fixture.py. */
 const rings = (side: number) =>
@@ -37,7 +39,7 @@ describe.skipIf(!packed)('the published network', () => {
     expect(off).toEqual([])
   })
 
-  it('takes a gray picture as the same in color', async () => {
+  it('takes a gray image as the same in color', async () => {
     const gray = rings(28).filter((_, i) => i % 3 === 0)
     const inColor = Uint8Array.from({ length: 3 * gray.length }, (_, i) => gray[Math.floor(i / 3)])
     expect(await embed(gray, [28, 28, 1])).toEqual(await embed(inColor, [28, 28, 3]))
@@ -49,7 +51,7 @@ describe.skipIf(!packed)('the published network', () => {
     try {
       expect(await fetchBackbone(`${offering.url}datasets`)).toEqual(new Uint8Array(packed as Uint8Array))
       await expect(fetchBackbone(`${other.url}datasets/`)).rejects.toThrow(
-        'the server has no photo network yet. The lab was started without',
+        'the server has no pretrained backbone yet. The lab was started without',
       )
       expect(asked.mock.calls.map(([url]) => new URL(String(url)).hostname)).toEqual(['127.0.0.1', '127.0.0.1'])
     } finally {

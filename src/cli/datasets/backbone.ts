@@ -1,4 +1,4 @@
-/* Makes sure that the packed photo network is in the folder of data sets: finds or downloads the published file, and packs it. */
+/* Makes sure that the packed backbone is in the folder of data sets: finds or downloads the published file, and packs it. */
 
 import { createHash } from 'node:crypto'
 import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -23,7 +23,7 @@ const sha256Of = (bytes: Uint8Array) => createHash('sha256').update(bytes).diges
 
 export const hasBackbone = async (root = datasetsFolder): Promise<boolean> => (await sizeOf(path.join(root, packed.path))) === packed.bytes
 
-/** Resolves with the packed photo network. If it is missing or damaged, prepares it first. @throws LabError `model` */
+/** Resolves with the packed backbone. If it is missing or damaged, prepares it first. @throws LabError `model` */
 export async function ensureBackbone(options: EnsureDatasetOptions = {}): Promise<Uint8Array> {
   const kept = await readFile(path.join(options.root ?? datasetsFolder, packed.path)).catch(() => null)
   return kept && sha256Of(kept) === packed.sha256 ? kept : prepareBackbone(options)
@@ -55,7 +55,9 @@ async function downloaded({ onProgress, signal }: EnsureDatasetOptions): Promise
   await download({ ...published, file }, { onProgress: report, signal }).catch((cause: unknown) => {
     signal?.throwIfAborted()
     const advice = `With a copy of its model.safetensors: ${shownCommand} datasets ${BACKBONE} --from FILE`
-    throw new LabError('model', `The photo network could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`, { cause })
+    throw new LabError('model', `The pretrained backbone could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`, {
+      cause,
+    })
   })
   return file
 }

@@ -67,7 +67,7 @@ describe('prepareDataset', () => {
     expect(stages.at(-1)).toBe('store')
     const dataset = await openFileDataset(root, 'cifar10')
     expect(dataset.manifest.source).toBe(
-      'local copy cifar-10-batches-bin-part (a part: 30 training and 6 test pictures); by Alex Krizhevsky, Vinod Nair and Geoffrey Hinton',
+      'local copy cifar-10-batches-bin-part (a part: 30 training and 6 test images); by Alex Krizhevsky, Vinod Nair and Geoffrey Hinton',
     )
     const all = await readFile(path.join(root, 'cifar10/train.bin'))
     expect(Buffer.from(await dataset.trainImages(7, 2)).equals(all.subarray(7 * 3_072, 9 * 3_072))).toBe(true)
@@ -443,7 +443,7 @@ describe.skipIf(!existsSync(shared))('the copies beside the checkout', () => {
 
   it('prepares the part of real CIFAR-100', async () => {
     const manifest = await prepareDataset(cifar100, { root, source: await findLocalSource(cifar100, shared) })
-    expect(manifest.source).toContain('a part: 5000 training and 2000 test pictures')
+    expect(manifest.source).toContain('a part: 5000 training and 2000 test images')
     const names = await readFile(path.join(shared, 'cifar-100-binary-part/fine_label_names.txt'), 'utf8')
     expect(manifest.classNames).toEqual(names.trim().split('\n'))
   })

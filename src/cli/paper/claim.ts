@@ -2,7 +2,7 @@
 
 import { planOfSweep, readSweep, type Settings, type SweepPlan } from '../sweep/index.ts'
 
-/** How large the experiments are. All claims together take 15 minutes or 8 hours on two cores; `full` is as in the papers, for graphics cards. */
+/** How large the experiments are. All claims together take 15 minutes or 8 hours on two cores; `full` is as in the papers, for GPUs. */
 export const scales = ['minutes', 'night', 'full'] as const
 export type Scale = (typeof scales)[number]
 

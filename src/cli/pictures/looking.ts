@@ -1,4 +1,4 @@
-/* The photo network for commands: gets it with its progress on the terminal, and uses all cores. */
+/* The backbone for commands: gets it with its progress on the terminal, and uses all cores. */
 
 import { availableParallelism } from 'node:os'
 import { embeddingLine, embedInThreads, MAX_EMBEDDING_THREADS, type OpenEmbedders, withRows } from '../../cluster/index.ts'
@@ -11,7 +11,7 @@ import { readPictures } from './read-pictures.ts'
 /** Starting a thread takes as long as looking at about this many pictures. */
 const MIN_FOR_THREAD = 10
 
-/** Resolves with the packed photo network, which is downloaded if it is missing. @throws LabError `model` */
+/** Resolves with the packed backbone, which is downloaded if it is missing. @throws LabError `model` */
 export async function loadBackbone(signal?: AbortSignal): Promise<Uint8Array> {
   if (await hasBackbone()) return ensureBackbone({ signal })
   const line = progressLine(backbone.title)
@@ -28,7 +28,7 @@ export interface Looking {
   tell?(line: string): void
 }
 
-/** Opens the photo network for so many pictures, and says how long they will take. */
+/** Opens the backbone for so many pictures, and says how long they will take. */
 export function looksFor(pictures: number, { threads = availableParallelism(), signal, tell }: Looking): OpenEmbedders {
   const count = Math.min(threads, MAX_EMBEDDING_THREADS, Math.ceil(pictures / MIN_FOR_THREAD))
   const load = async () => {

@@ -42,7 +42,7 @@ function arranged(places: Record<string, keyof typeof colors>): string {
   return root
 }
 
-it('a folder of pictures is dealt to the workers, each picture once, as 32 x 32 pixels', async () => {
+it('a folder of images is dealt to the workers, each image once, as 32 x 32 pixels', async () => {
   const dataset = `folder:${arranged({ blue: 'blue', 'blue/more': 'blue', red: 'red', 'red/more': 'red' })}`
   const { config, pictures } = await read({ dataset, workers: '2', partition: 'iid' })
   expect(config).toMatchObject({ dataset: 'own', workers: 2, trainImages: 64 })
@@ -78,7 +78,7 @@ describe('folders 1, 2 and 10', () => {
     expect(blueIn(await read({ dataset: numbered(), workers: '1', classNames: '10, 2, 1' }))).toBe('10')
   })
 
-  it('keep the order that a saved run or a model has', async () => {
+  it('keep the order that a checkpoint or a model has', async () => {
     const dataset = numbered()
     const saved = async (classNames: string, files = {}) => {
       const { config } = await read({ dataset, workers: '1', classNames })
@@ -143,7 +143,7 @@ it('shards can differ like those of other data sets, as long as each worker has 
   )
 })
 
-it('a table of owners says which worker has which pictures', async () => {
+it('a table of owners says which worker has which images', async () => {
   const dataset = `folder:${arranged({ blue: 'blue', 'blue/more': 'blue', red: 'red', 'red/more': 'red' })}`
   const owners = path.join(folder, 'who.csv')
   const write = (owned: Record<string, string[]>) =>
@@ -159,7 +159,7 @@ it('a table of owners says which worker has which pictures', async () => {
     [0, 0, 0, 1, 1],
     [0, 1, 1, 1, 1],
   ])
-  await expect(read({ dataset, owners, workers: '3' })).rejects.toThrow('--workers: got 3; allowed: 2, for so many people own the pictures')
+  await expect(read({ dataset, owners, workers: '3' })).rejects.toThrow('--workers: got 3; allowed: 2, for so many people own the images')
   write({ Zoë: zoe, zoë: al })
   const joined = await read({ dataset, owners })
   expect(joined.pictures.map(({ labels }) => labels.length)).toEqual([10])
@@ -186,7 +186,7 @@ it('whole owners are dealt to fewer workers, from a table or from a folder for e
   expect(dealt.config).toMatchObject({ classNames: ['blue', 'red'], workers: 2 })
   expect(sizes(dealt)).toEqual([10, 16])
   expect(sizes(await read({ dataset, partition: 'owners' }))).toEqual([5, 5, 5, 11])
-  await expect(read({ dataset, partition: 'owners', workers: '5' })).rejects.toThrow('got 5, but the 26 pictures belong to 4 owners')
+  await expect(read({ dataset, partition: 'owners', workers: '5' })).rejects.toThrow('got 5, but the 26 images belong to 4 owners')
   await expect(read({ dataset })).rejects.toThrow('have the same name')
   await expect(read({ dataset: `${dataset}/ada`, partition: 'owners' })).rejects.toThrow(
     'ada does not say who owns which image; expected a folder for each owner',
@@ -271,11 +271,11 @@ it('says what is wrong with the classes, before anything is read', async () => {
   await expect(read({ dataset: `folder:${many}/class 1` })).rejects.toThrow('has no subfolders with images')
   await expect(read({ dataset: `folder:${arranged({ cat: 'red' })}` })).rejects.toThrow('has images of one class only, cat')
   await expect(read({ dataset: `folder:${arranged({ cat: 'red', [`d${'o'.repeat(100)}g`]: 'red' })}` })).rejects.toThrow('100 are the most')
-  await expect(read({ classNames: 'blue' })).rejects.toThrow('allowed with own pictures: 2 to 256 names')
+  await expect(read({ classNames: 'blue' })).rejects.toThrow('allowed with own images: 2 to 256 names')
   await expect(read({ classNames: 'a, b, c' })).rejects.toThrow('got 3 names for the 2 subfolders')
 })
 
-it('a class with a single picture is dealt to somebody', async () => {
+it('a class with a single image is dealt to somebody', async () => {
   const root = arranged({ cat: 'red', dog: 'blue', horse: 'blue' })
   rmSync(path.join(root, 'horse/1.webp'))
   for (let i = 0; i < 12; i++)

@@ -50,12 +50,12 @@ export interface RunOfFolder {
 
 /** The error for `--dataset own` without a folder. In tabs people add their own pictures, but simulated workers need a folder. */
 export const withoutFolder = new ConfigError([
-  { field: '--dataset', message: 'expected folder:PATH, a folder with one subfolder of pictures for each class' },
+  { field: '--dataset', message: 'expected folder:PATH, a folder with one subfolder of images for each class' },
 ])
 
 /**
  * Looks into the folder that --dataset names; null for other data sets.
- * @param earlier what the run continues: a saved run's settings decide how its pictures are divided
+ * @param earlier what the run continues: a checkpoint's settings decide how its pictures are divided
  * @throws LabError `dataset`, ConfigError
  */
 export async function runOfFolder(flags: Record<string, unknown>, earlier: Earlier = {}): Promise<RunOfFolder | null> {
@@ -71,7 +71,7 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   const folder = await listFolder(dataset.slice(FOLDER.length), { table: flags.owners as string | undefined, areDealt }, order)
   const { classes, files, owners } = folder
   if (owners && !areDealt && flags.workers !== undefined && numberOf('workers') !== owners.length) {
-    const message = `got ${shortened(String(flags.workers))}; allowed: ${owners.length}, for so many people own the pictures. To give each worker the pictures of several, add --partition owners`
+    const message = `got ${shortened(String(flags.workers))}; allowed: ${owners.length}, for so many people own the images. To give each worker the images of several, add --partition owners`
     throw new ConfigError([{ field: '--workers', message }])
   }
   if (!areDealt) refuseFew(owners ?? [])

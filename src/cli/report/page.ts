@@ -44,7 +44,7 @@ interface Section {
   sweep: ReportedSweep
 }
 
-/** The rows that have results, as methods. Summaries of earlier releases do not have the settings, but the folders of the runs do. */
+/** The rows that have results, as algorithms. Summaries of earlier releases do not have the settings, but the folders of the runs do. */
 export const methodsIn = ({ summary, configs }: ReportedSweep): Method[] =>
   methodsOf(summary).flatMap((method) =>
     method.runs.length === 0 ? [] : { ...method, config: method.config ?? configs.get(method.runs[0].key) ?? null },

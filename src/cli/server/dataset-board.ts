@@ -20,7 +20,7 @@ const stageTexts: Record<DatasetProgress['stage'], string> = {
   store: 'storing',
 }
 
-/** What a server can prepare. The photo network lies among the data sets, and pages follow it like one. */
+/** What a server can prepare. The backbone lies among the data sets, and pages follow it like one. */
 type Preparable = FormatName | typeof BACKBONE
 
 const shapes10: DatasetStatus = { title: 'Shapes-10', state: 'ready', fraction: 1, message: 'Built in; nothing to download.' }
@@ -32,7 +32,7 @@ export class DatasetBoard {
   private readonly aborting = new AbortController()
   private readonly running = new Set<Promise<unknown>>()
 
-  /** @param photos whether pages are offered the photo network */
+  /** @param photos whether pages are offered the backbone */
   constructor(
     private readonly root: string,
     private readonly photos = false,

@@ -18,7 +18,7 @@ const contentPolicy = [
   "form-action 'none'",
 ].join('; ')
 
-/** Pages on a static host may also get the photo network from Hugging Face, which sends downloads on to other hosts of its own. */
+/** Pages on a static host may also get the backbone from Hugging Face, which sends downloads on to other hosts of its own. */
 export const staticPolicy = contentPolicy.replace(
   "connect-src 'self'",
   '$& https://huggingface.co https://*.huggingface.co https://*.hf.co',

@@ -30,7 +30,7 @@ export interface LabAppOptions {
   allow?: readonly string[]
   /** folder of a sweep whose results `sweep.html` shows */
   sweep?: string
-  /** whether pages are offered the photo network, once it is in the folder of data sets; default: no */
+  /** whether pages are offered the backbone, once it is in the folder of data sets; default: no */
   photos?: boolean
 }
 

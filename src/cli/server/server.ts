@@ -35,7 +35,7 @@ export interface ServerOptions {
   allow?: readonly string[]
   /** folder of a sweep whose results `sweep.html` shows */
   sweep?: string
-  /** whether pages are offered the photo network, once it is in the folder of data sets; default: no */
+  /** whether pages are offered the backbone, once it is in the folder of data sets; default: no */
   photos?: boolean
   /** secret of rooms whose address contains none; default: a new one */
   roomSecret?: string

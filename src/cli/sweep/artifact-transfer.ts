@@ -24,7 +24,7 @@ export class ArtifactTransfer {
     private readonly machine: string,
   ) {}
 
-  /** Sends a saved run, so that another machine can continue it. @param bytes length of the metrics when the run was saved */
+  /** Sends a checkpoint, so that another machine can continue it. @param bytes length of the metrics when the run was saved */
   async sendSaved(key: string, folder: string, bytes: number): Promise<void> {
     await this.send(key, folder, bytes, ['config.json', CHECKPOINT_FILE])
   }
@@ -70,7 +70,7 @@ export class ArtifactTransfer {
       for (const [i, part] of newParts.entries()) await add(query, key, METRICS, before.parts + i, part)
       for (const name of names) {
         let part = 0
-        // Sent in parts, because a saved run may not fit into memory.
+        // Sent in parts, because a checkpoint may not fit into memory.
         for await (const data of createReadStream(path.join(folder, name), { highWaterMark: PART_BYTES }))
           await add(query, key, name, part++, data)
       }

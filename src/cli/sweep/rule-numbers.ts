@@ -12,7 +12,7 @@ export const isRuleNumber = (path: string): boolean => path.startsWith(`${RULE}.
 const pathOf = (name: string) => `${RULE}.${name.replace('\\', '')}`
 
 /**
- * The rule of a run, and each number that it sets; nothing if its method has no rule.
+ * The rule of a run, and each number that it sets; nothing if its algorithm has no rule.
  * @param varied these settings stand in places of their own, so the rule is given without them
  */
 export function ruleSettings({ algorithm }: RunConfig, varied: readonly string[] = []): Draft {
@@ -27,7 +27,7 @@ export function ruleSettings({ algorithm }: RunConfig, varied: readonly string[]
   }
 }
 
-/** Writes the numbers of a draft into its rule. Other methods have no use for them. @throws ConfigError if the rule does not set such a number */
+/** Writes the numbers of a draft into its rule. Other algorithms have no use for them. @throws ConfigError if the rule does not set such a number */
 export function withRuleNumbers(draft: Draft): Draft {
   const others = Object.fromEntries(Object.entries(draft).filter(([path]) => !isRuleNumber(path)))
   const numbers = Object.entries(draft).filter(([path]) => isRuleNumber(path))

@@ -58,7 +58,7 @@ interface Running {
 const LOOK_MS = 300
 /** The lease is renewed this often, and at least four times before it expires. */
 const RENEW_MS = 2_000
-/** How often a saved run is sent to the database. If the machine is lost, the work since then is lost too. */
+/** How often a checkpoint is sent to the database. If the machine is lost, the work since then is lost too. */
 const SEND_SAVED_MS = 60_000
 
 /** Takes runs from the queue and carries them out on all threads, until `isOver` or the signal ends it. @throws ResultsError, QueueError */
@@ -148,9 +148,9 @@ async function carryOut(
     if (steps > 0) onRestart(`run ${key} begins anew: it ended after ${steps} ${countedIn(job.config)}s, before it was first saved`)
   }
   let sentMs = performance.now()
-  // If this machine lacks the data set or a graphics device, this throws and stops it, instead of letting it fail one run after another.
+  // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it fail one run after another.
   const choice = await chooseBackend(job.config.backend)
-  // The models of more workers would not fit into the processor's cache. A graphics card trains the clients of all workers at once.
+  // The models of more workers would not fit into the CPU's cache. A GPU trains the clients of all workers at once.
   const workers = hasClients(job.config) && !isOnGpu(choice.name) ? threads : job.config.workers
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
   const hasTables = config.dataset === 'own-table'

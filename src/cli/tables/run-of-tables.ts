@@ -86,7 +86,7 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
         flags.config === undefined &&
         !saved
       )
-        tell('These settings do not go together with masks, so workers see what the others send.')
+        tell('These settings do not go together with secure aggregation, so workers see what the others send.')
       dealt = dealRows(agreed, config)
       const rest = sum(agreed.tables.map(({ rows }) => rows)) - sum(dealt.shards.map(({ labels }) => labels.length))
       if (rest > 0) tell(`Left out ${rest} of the rows, so that all workers have the same number.`)

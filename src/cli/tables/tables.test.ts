@@ -68,7 +68,7 @@ it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { de
   'lets masks give way to %j',
   async (flags) => {
     const { config, lines } = await planned('hospitals', flags)
-    expect([config.privacy.id, ...lines]).toEqual(['none', expect.stringContaining('do not go together with masks')])
+    expect([config.privacy.id, ...lines]).toEqual(['none', expect.stringContaining('do not go together with secure aggregation')])
     await expect(planned('hospitals', { ...flags, privacy: 'masks' })).rejects.toThrow('allowed with')
   },
 )

@@ -19,7 +19,7 @@ export interface WorkersOptions {
   count: number
   /** The name of each worker. If it is empty, the room chooses one. */
   nameOf(worker: number): string
-  /** processor cores for all of them together */
+  /** CPU cores for all of them together */
   cores: number
   backend: TrainingThreadStart['backend']
   /** folder for the workers' states, from which they continue after a crash */
@@ -42,7 +42,7 @@ export function startWorkers({
   onBroken,
 }: WorkersOptions): HeadlessWorker[] {
   providePageGlobals()
-  // WebGPU works only in one thread of a process, which is enough to keep the graphics card busy.
+  // WebGPU works only in one thread of a process, which is enough to keep the GPU busy.
   const onGpu = backend === 'wgsl' || (backend === 'auto' && hasGpu)
   const threads: TrainingThreadStart['workers'][] = Array.from({ length: onGpu ? 1 : Math.min(count, cores) }, () => [])
   const workers = Array.from({ length: count }, (_, i) => {

@@ -13,7 +13,7 @@ const { backend, workers }: TrainingThreadStart = workerData
 const choose: typeof chooseBackend = async (wish) => {
   const asked = wish === 'auto' ? backend : wish
   if (asked !== 'auto' || hasGpu) return chooseBackend(asked, true)
-  return { ...(await chooseBackend('simd')), reason: 'the compiled engine on the CPU, because this computer has no graphics card' }
+  return { ...(await chooseBackend('simd')), reason: 'the compiled engine on the CPU, because this computer has no GPU' }
 }
 
 // For tabs without a browser, this thread does the work of a page's dedicated worker.

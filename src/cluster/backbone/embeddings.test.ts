@@ -42,7 +42,7 @@ async function run(input: RunConfigInput, more: { ownPictures?: LabeledImages[] 
   return { summary, counts, progress, shown: insights.filter((insight) => insight.type === 'pictures') }
 }
 
-it('looks at each picture once, for all workers and runs, and shows the pictures instead of their rows', async () => {
+it('looks at each image once, for all workers and runs, and shows the images instead of their rows', async () => {
   const settings = { trainImages: 40, testImages: 10 }
   const first = await run(settings)
   expect(first.counts).toEqual({ opened: 1, looked: 50, ended: 1 })
@@ -57,7 +57,7 @@ it('looks at each picture once, for all workers and runs, and shows the pictures
   expect([withClients.summary.status, withClients.counts.looked]).toEqual(['finished', 0])
 })
 
-it('learns from the rows that come with own pictures', async () => {
+it('learns from the rows that come with own images', async () => {
   const labels = Uint8Array.from({ length: 20 }, (_, i) => i % 2)
   // The pictures are all alike, so only the rows tell the classes apart.
   const own = {
@@ -75,17 +75,20 @@ it('keeps in the file that a model needs the network', () => {
     writeSafetensors(trainedIn(parseRunConfig({ ...own, startFrom: 'photos' }), new Float32Array(2 * width + 2))),
   )
   expect(trained).toMatchObject({ kind: 'rows', rowsFrom: 'dinov2-small' })
-  expect(() => writeOnnx(trained)).toThrow('this model needs the photo network')
+  expect(() => writeOnnx(trained)).toThrow('this model needs the pretrained backbone')
   expect(() => workersFrom(trained, parseRunConfig(own))).toThrow(
-    'startFrom: got scratch, but the trained model has learned behind the photo network',
+    'startFrom: got scratch, but the trained model has learned behind the pretrained backbone',
   )
 })
 
 it.each([
   [{ dataset: 'speeches' }, 'startFrom: got "photos"; allowed with speeches: scratch'],
   [{ model: 'cnn' }, 'model: got "cnn"; allowed with rows of numbers: logistic, mlp'],
-  [{ whitening: true }, 'whitening: got true; allowed with the photo network: false'],
-  [{ dataset: 'own', classNames: ['a', 'b'], shift: 'blur' }, 'shift: got "blur"; allowed with own pictures and the photo network: none'],
+  [{ whitening: true }, 'whitening: got true; allowed with the pretrained backbone: false'],
+  [
+    { dataset: 'own', classNames: ['a', 'b'], shift: 'blur' },
+    'shift: got "blur"; allowed with own images and the pretrained backbone: none',
+  ],
 ])('refuses %j', (settings, message) => {
   expect(() => parseRunConfig({ ...settings, startFrom: 'photos' })).toThrow(message)
 })

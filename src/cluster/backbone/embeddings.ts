@@ -1,4 +1,4 @@
-/* Turns a worker's pictures into rows for a run that starts from the photo network. That takes far longer than the training, so no picture is looked at twice. */
+/* Turns a worker's pictures into rows for a run that starts from the backbone. That takes far longer than the training, so no picture is looked at twice. */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
@@ -13,13 +13,13 @@ import {
   yieldToMessages,
 } from '../../engine/index.ts'
 
-/** Resolves with the packed photo network, from wherever this program has it. @throws LabError `model` */
+/** Resolves with the packed backbone, from wherever this program has it. @throws LabError `model` */
 export type LoadBackbone = () => Promise<Uint8Array>
 
-/** Opens the photo network once or several times, to look at as many pictures at once. */
+/** Opens the backbone once or several times, to look at as many pictures at once. */
 export type OpenEmbedders = () => Promise<{ embedders: Embed[]; end(): void }>
 
-/** Opens the photo network in this thread. */
+/** Opens the backbone in this thread. */
 export const embedHere =
   (load: LoadBackbone): OpenEmbedders =>
   async () => ({ embedders: [await openBackbone(await load())], end() {} })
@@ -49,7 +49,7 @@ export async function withRows<Result>(
     const keys = all.map((picture) => bytesToHex(sha256(picture)))
     const fresh = new Map(keys.flatMap((key, i) => (known.has(key) ? [] : [[key, all[i]] as const])))
     if (fresh.size > 0) {
-      if (!openEmbedders) throw new LabError('model', 'startFrom: got photos, but there is no photo network here; allowed: scratch')
+      if (!openEmbedders) throw new LabError('model', 'startFrom: got photos, but there is no pretrained backbone here; allowed: scratch')
       onProgress?.(0)
       opening ??= openEmbedders()
       const waiting = fresh.entries()
@@ -97,7 +97,7 @@ const SECONDS_EACH = 0.08
 export function embeddingLine(pictures: number, cores: number): string {
   const seconds = (pictures * SECONDS_EACH) / cores
   const time = seconds < 90 ? `${Math.max(2, Math.round(seconds))} seconds` : `${Math.round(seconds / 60)} minutes`
-  return `the photo network first looks at ${pictures.toLocaleString('en-US')} pictures, which takes about ${time} on ${cores === 1 ? 'one core' : `${cores} cores`}`
+  return `the pretrained backbone first embeds ${pictures.toLocaleString('en-US')} images, which takes about ${time} on ${cores === 1 ? 'one core' : `${cores} cores`}`
 }
 
 /** Number of pictures that all workers of a run on a shared data set look at together. */

@@ -1,5 +1,5 @@
 /*
- * How a tab gets the photo network: from its browser's storage, else from the lab's server, else from its makers' page on Hugging Face. Wherever it
+ * How a tab gets the backbone: from its browser's storage, else from the lab's server, else from its makers' page on Hugging Face. Wherever it
  * comes from, the packed file is the same.
  */
 
@@ -20,7 +20,7 @@ const STALL_TIMEOUT_MS = 30_000
 type OnBytes = (got: number, total: number) => void
 
 /**
- * Resolves with the packed photo network. The tabs of a browser download it only once.
+ * Resolves with the packed backbone. The tabs of a browser download it only once.
  * @param datasetsUrl absolute address of the folder of data sets on the server
  * @throws LabError `model`
  */
@@ -56,7 +56,7 @@ async function download(url: string, onBytes?: OnBytes): Promise<Uint8Array> {
   const own = await bytesAt(url, packed, onBytes)
   if (own) return own
   const original = await bytesAt(published.url, published, onBytes)
-  if (!original) throw new LabError('model', `the photo network is neither at ${url} nor at ${published.url}`)
+  if (!original) throw new LabError('model', `the pretrained backbone is neither at ${url} nor at ${published.url}`)
   return packBackbone(original)
 }
 
@@ -67,7 +67,7 @@ async function bytesAt(url: string, expected: { bytes: number; sha256: string },
   let timer = watch()
   try {
     const response = await fetch(url, { cache: 'no-store', referrerPolicy: 'no-referrer', signal: stall.signal })
-    if (response.status === NOT_YET) throw new LabError('model', `the server has no photo network yet. ${await response.text()}`)
+    if (response.status === NOT_YET) throw new LabError('model', `the server has no pretrained backbone yet. ${await response.text()}`)
     // Some hosts answer requests for missing files with a web page, or refuse them.
     if ([403, 404].includes(response.status) || response.headers.get('Content-Type')?.startsWith('text/html')) return null
     if (!response.ok || !response.body) throw new Error(`HTTP ${response.status}`)
@@ -87,7 +87,7 @@ async function bytesAt(url: string, expected: { bytes: number; sha256: string },
     return file
   } catch (cause) {
     if (cause instanceof LabError) throw cause
-    throw new LabError('model', `the photo network could not be loaded from ${new URL(url).host} (${messageOf(cause)})`, { cause })
+    throw new LabError('model', `the pretrained backbone could not be loaded from ${new URL(url).host} (${messageOf(cause)})`, { cause })
   } finally {
     clearTimeout(timer)
     stall.abort()

@@ -1,6 +1,6 @@
 /*
- * A whole run in one file, as it was between two rounds: settings, workers and measurements. Any tab or command can continue from it, and ends with
- * the same bits as if nothing had happened.
+ * A checkpoint: a whole run in one file, as it was between two rounds: settings, workers and measurements. Any tab or command can continue from it, and ends with
+ * bitwise the same result as if nothing had happened.
  */
 
 import { z } from 'zod'
@@ -34,7 +34,7 @@ export interface Checkpoint {
   metrics: Uint8Array<ArrayBuffer> | number
 }
 
-/** A saved run whose workers are read one by one, because all of them may be too large for the memory. */
+/** A checkpoint whose workers are read one by one, because all of them may be too large for the memory. */
 export interface OpenedRun extends Omit<Checkpoint, 'workers'> {
   /** Number of gradient steps that all workers have done. */
   steps: number
@@ -129,7 +129,7 @@ export async function* checkpointPieces(
   yield* zip.end()
 }
 
-/** Reads a saved run with all of its workers. @throws CheckpointError */
+/** Reads a checkpoint with all of its workers. @throws CheckpointError */
 export async function readCheckpoint(file: PieceReader): Promise<Checkpoint> {
   const { worker, steps, ...rest } = await openCheckpoint(file)
   const workers: SimulatedWorkerState[] = []
@@ -137,7 +137,7 @@ export async function readCheckpoint(file: PieceReader): Promise<Checkpoint> {
   return { ...rest, workers }
 }
 
-/** Reads a saved run, which may come from anybody, without its workers. @throws CheckpointError */
+/** Reads a checkpoint, which may come from anybody, without its workers. @throws CheckpointError */
 export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
   const entries = await directoryOf(file)
   const unchecked = async (name: string) => {
@@ -205,7 +205,7 @@ function refusalOf(error: unknown): CheckpointError {
   return error instanceof CheckpointError ? error : new CheckpointError(DAMAGED, { cause: error })
 }
 
-const NOT_SAVED = 'is no saved run; expected a file of "Save run", or saved-run.npz in the folder of a run'
+const NOT_SAVED = 'is no checkpoint; expected a file of "Save checkpoint", or saved-run.npz in the folder of a run'
 const DAMAGED = 'is damaged, or was cut off; nothing can go on from it'
 
 async function directoryOf(file: PieceReader): ReturnType<typeof readDirectory> {

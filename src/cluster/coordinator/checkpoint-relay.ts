@@ -1,6 +1,6 @@
 /*
  * Saving a run that trains in many tabs brings the state of every worker to the host, which writes them into one file. Opening such a file brings
- * each state to the tab that continues it. On its way, a state is a saved run with one worker.
+ * each state to the tab that continues it. On its way, a state is a checkpoint with one worker.
  */
 
 import { parseRunConfig, type RunConfigInput } from '../../engine/index.ts'

@@ -149,7 +149,7 @@ export class RunCoordinator implements Run {
    * @throws RunRefused
    */
   restore(config: RunConfigInput, workers: number): void {
-    if (!this.room.isHost || this.room.getState().standsIn) throw new RunRefused('Only the host can open a saved run for the room.')
+    if (!this.room.isHost || this.room.getState().standsIn) throw new RunRefused('Only the host can open a checkpoint for the room.')
     const error = this.host.start(config, workers)
     if (error) throw new RunRefused(error)
   }

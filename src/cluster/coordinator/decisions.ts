@@ -11,7 +11,7 @@ import type { RunStatus, WorkerReport } from './plan.ts'
 import { silentMembers } from './silent.ts'
 import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf } from './workers.ts'
 
-/** A worker that shows no progress in preparing for this long is given up. More than eight workers may share a processor, so they get more time. */
+/** A worker that shows no progress in preparing for this long is given up. More than eight workers may share a CPU, so they get more time. */
 const silenceLimitMs = (workers: number) => 60_000 + 5_000 * Math.max(0, workers - 8)
 
 /** A worker is overdue after 10 s at the earliest. If it has shown progress within this time, it cannot be. */
@@ -252,7 +252,7 @@ export function firstStatus(
   const workers = lineUp(free, assignment).map(({ id, name }) => ({ id, name }))
   if (workers.length === 0) return 'Nobody would train: every tab sits out the next run, or is busy. Let one of them take part.'
   if (saved !== null && saved !== workers.length)
-    return `The saved run has ${countOf(saved)}, and ${workers.length} of the tabs here would train. Let as many take part, or choose “Simulated here” to go on in this tab alone.`
+    return `The checkpoint has ${countOf(saved)}, and ${workers.length} of the tabs here would train. Let as many take part, or choose “Simulated here” to go on in this tab alone.`
   let config: RunConfig
   try {
     config = parseRunConfig({ ...(typeof input === 'object' ? input : {}), workers: workers.length })

@@ -125,7 +125,7 @@ const about = z.object({
     .default(null),
   /** Time in which the tab would learn from pictures of 64 x 64 pixels. Null until it has measured that, which it does when a room begins to teach. */
   largePicturesSeconds: z.number().min(0).nullable(),
-  /** Whether the tab has the photo network. `busy`: it is getting it, or still turns pictures into rows. Undefined for older tabs. */
+  /** Whether the tab has the backbone. `busy`: it is getting it, or still turns pictures into rows. Undefined for older tabs. */
   photos: z.enum(['missing', 'busy', 'ready']).optional(),
   /** The worker runs without a browser, so there is no page that anybody sees. */
   headless: z.boolean(),

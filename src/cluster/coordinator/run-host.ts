@@ -173,5 +173,5 @@ const nobodyBrings = (config: unknown) =>
   datasetOf(config) === 'own-table'
     ? 'To train, one tab needs a table with the columns of this run. Add one under “Learn from a table”, or choose another data set.'
     : datasetOf(config) === 'own'
-      ? `To train, one tab needs at least ${MIN_PICTURES} pictures of its own. Add some in “Teach it together”, or choose another data set.`
+      ? `To train, one tab needs at least ${MIN_PICTURES} images of its own. Add some in “Teach it together”, or choose another data set.`
       : `To train, one tab needs at least ${MIN_PASSAGES} passages of text of its own. Add some under “Your own texts”, or choose another data set.`

@@ -51,8 +51,8 @@ describe('starting', () => {
 
   it('with saved workers needs as many tabs, and each waits for its state', async () => {
     const [a, b] = await world.join(2)
-    expect(() => b.coordinator.restore(config, 2)).toThrow('Only the host can open a saved run')
-    expect(() => a.coordinator.restore(config, 3)).toThrow('The saved run has 3 workers, and 2 of the tabs here would train.')
+    expect(() => b.coordinator.restore(config, 2)).toThrow('Only the host can open a checkpoint')
+    expect(() => a.coordinator.restore(config, 3)).toThrow('The checkpoint has 3 workers, and 2 of the tabs here would train.')
     a.coordinator.restore(config, 2)
     await world.settle()
     for (const page of [a, b]) expect(page.orders).toMatchObject([{ type: 'prepare', joins: false, restored: true }])

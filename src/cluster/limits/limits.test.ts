@@ -27,7 +27,7 @@ describe('what limits a run', () => {
     expect(textOf(limit)).toBe('Computing takes 95 % of the time.')
   })
 
-  it('is computing where the tabs of one browser take turns on the processor', async () => {
+  it('is computing where the tabs of one browser take turns on the CPU', async () => {
     const workers = [0, 1, 2, 3].map((rank) => pace(rank, 50, 150))
     const between = (links: 'webrtc' | 'direct') => findLimit({ config: four({ links }), workers, oneBrowser: { cores: 2 } })
     expect(await between('direct')).toMatchObject({ by: 'computing', advice: null })

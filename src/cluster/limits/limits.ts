@@ -85,7 +85,7 @@ const DIRECT_SPEEDUP = 10
 /** Null if no worker has done a step yet. */
 export async function findLimit(run: RunPace): Promise<Limit | null> {
   const { config } = run
-  // Messages within a browser take almost no time. A worker that waits there is waiting for the processor.
+  // Messages within a browser take almost no time. A worker that waits there is waiting for the CPU.
   const isSharing = run.oneBrowser && config.links === 'direct'
   const workers = isSharing
     ? run.workers.map((worker) => ({ ...worker, busyMs: worker.busyMs + worker.exchangeMs, exchangeMs: 0 }))

@@ -19,7 +19,7 @@ import {
 } from '../../engine/index.ts'
 import { gatherSteps } from '../../p2p/index.ts'
 
-/** Bytes that a simulation on the processor needs. */
+/** Bytes that a simulation on the CPU needs. */
 export interface MemoryNeeds {
   all: number
   /** what the thread that needs most has in the memory of WebAssembly, and the limit of that */
@@ -85,7 +85,7 @@ export interface MachineMemory {
 const DOUBT = 1.5
 
 /**
- * Says what a simulation on the processor will need, and what would help if that is not free. Systems count free memory in their own ways, so only a run
+ * Says what a simulation on the CPU will need, and what would help if that is not free. Systems count free memory in their own ways, so only a run
  * that cannot fit is refused.
  * @param machine null if nobody says
  * @throws LabError `backend` if the machine, or a thread in WebAssembly, can never have as much

@@ -23,7 +23,7 @@ export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   if (trained.rowsFrom)
     throw new LabError(
       'model',
-      'this model needs the photo network, which the lab cannot write as ONNX; use the web page (--html) or lab predict',
+      'this model needs the pretrained backbone, which the lab cannot write as ONNX; use the web page (--html) or lab predict',
     )
   const { classNames, mean, std } = trained
   const model = modelOf(trained)

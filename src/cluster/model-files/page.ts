@@ -4,7 +4,7 @@ import { speeches, type TrainedModel } from '../../engine/index.ts'
 export interface PageModel extends TrainedModel {
   /** the texts that a model of text has learned from, whose credit goes with them; null for images */
   learnedFrom: { title: string; credit: string } | null
-  /** the packed photo network as base64, if the model needs it */
+  /** the packed backbone as base64, if the model needs it */
   network?: string
 }
 
@@ -16,7 +16,7 @@ const LETTERS = 0x8000
 /**
  * Returns a page that uses a model without a server: the built classifier.html with the model written into it. It classifies images, continues texts
  * or answers for a row of a table, as the model has learned.
- * @param network the packed photo network, for a model that has learned from its rows
+ * @param network the packed backbone, for a model that has learned from its rows
  */
 export function writePage(template: string, { weights, ...trained }: TrainedModel, network?: Uint8Array): string {
   if (!template.includes(BEFORE + AFTER)) throw new Error('classifier.html has no place for a model; build the lab again')

@@ -1,4 +1,4 @@
-/* Runs a method on the quadratic problem, and reads from its curve how near it has come to the optimum. */
+/* Runs an algorithm on the quadratic problem, and reads from its curve how near it has come to the optimum. */
 
 import { exactTopK, findAlgorithm, mixingMatrix, plainVectors, yieldToMessages } from '../../engine/index.ts'
 import { meanEvaluationPoint, runQuadratic } from '../reference/index.ts'
@@ -6,13 +6,13 @@ import type { Experiment } from './experiment.ts'
 import { type QuadraticMethodId, quadraticMethods } from './experiment.ts'
 import { optimum, quadraticDistance, quadraticProblem } from './problem.ts'
 
-/** The path of one method to the optimum. */
+/** The path of one algorithm to the optimum. */
 export interface Curve {
   method: QuadraticMethodId
-  /** Number of entries that top-k keeps; null for a method that sends everything. */
+  /** Number of entries that top-k keeps; null for an algorithm that sends everything. */
   k: number | null
   /**
-   * Distances between the optimum and the point where the method is evaluated, before the first step and after each one. A run that diverged has
+   * Distances between the optimum and the point where the algorithm is evaluated, before the first step and after each one. A run that diverged has
    * fewer.
    */
   distances: number[]
@@ -21,7 +21,7 @@ export interface Curve {
   diverged: boolean
 }
 
-/** Returns method and k of each curve of an experiment. */
+/** Returns algorithm and k of each curve of an experiment. */
 export function curvesOf({ methods, k }: Pick<Experiment, 'methods' | 'k'>): Pick<Curve, 'method' | 'k'>[] {
   return methods.flatMap((method): Pick<Curve, 'method' | 'k'>[] =>
     quadraticMethods[method].compresses ? k.map((k) => ({ method, k })) : [{ method, k: null }],
@@ -36,7 +36,7 @@ const GIVE_WAY_MS = 8
 class Diverged extends Error {}
 
 /**
- * Runs one method with the real algorithm and exchange on plain vectors. Lets the page handle its events every few milliseconds.
+ * Runs one algorithm with the real algorithm and exchange on plain vectors. Lets the page handle its events every few milliseconds.
  * @throws the signal's reason when aborted
  */
 export async function runCurve(experiment: Experiment, { method, k }: Pick<Curve, 'method' | 'k'>, signal?: AbortSignal): Promise<Curve> {

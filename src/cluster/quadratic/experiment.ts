@@ -1,23 +1,23 @@
 /*
- * An experiment without any images: workers minimize simple curves, so that one sees in a second where each method ends up. Here are its settings,
+ * An experiment without any images: workers minimize simple curves, so that one sees in a second where each algorithm ends up. Here are its settings,
  * as a page's address and a command's flags write them.
  */
 
 import { allowedNames, ConfigError, type ConfigIssue, didYouMean, type NumberRange, readAllowed, shown } from '../../engine/index.ts'
 import { presetDimension, type QuadraticPreset, quadraticPresets } from './problem.ts'
 
-/** A method of the quadratic experiment: an algorithm of the lab with the settings that set it apart from related ones. */
+/** An algorithm of the quadratic experiment: an algorithm of the lab with the settings that set it apart from related ones. */
 export interface QuadraticMethod {
   title: string
   /** Id of the algorithm. */
   algorithm: string
   /** Hyperparameters besides beta. All others have the algorithm's defaults. */
   hyperparameters: Record<string, string | number | boolean>
-  /** False for a method that sends everything, whatever k is. */
+  /** False for an algorithm that sends everything, whatever k is. */
   compresses: boolean
 }
 
-/** Methods in the order in which they are listed and drawn. */
+/** Algorithms in the order in which they are listed and drawn. */
 export const quadraticMethods = {
   dmsgd: { title: 'DMSGD', algorithm: 'dmsgd', hyperparameters: {}, compresses: false },
   gmc: { title: 'GMC', algorithm: 'gmc', hyperparameters: {}, compresses: true },
@@ -36,9 +36,9 @@ export const quadraticMethodIds = Object.keys(quadraticMethods) as QuadraticMeth
 /** The quadratic experiment of section 3.2 of the GMC paper, as described by a page's address, a command's flags and a result's header. */
 export interface Experiment {
   preset: QuadraticPreset
-  /** One or more methods, without duplicates. */
+  /** One or more algorithms, without duplicates. */
   methods: QuadraticMethodId[]
-  /** Numbers of entries that top-k keeps, in ascending order. Each method has one curve for each of them. */
+  /** Numbers of entries that top-k keeps, in ascending order. Each algorithm has one curve for each of them. */
   k: number[]
   beta: number
   learningRate: number
@@ -118,14 +118,14 @@ export function parseExperiment(texts: ExperimentText): Experiment {
 
 const listOf = (text: string) => text.split(/[,;]/).map((part) => part.trim())
 
-/** Returns the methods in the order of the list of all methods, whatever their order in the text. */
+/** Returns the algorithms in the order of the list of all algorithms, whatever their order in the text. */
 function methodsOf(text: string): QuadraticMethodId[] | null {
   const names = listOf(text)
   const methods = quadraticMethodIds.filter((id) => names.includes(id))
   return methods.length > 0 && methods.length === names.length ? methods : null
 }
 
-/** Suggests a method for the first name that is unknown. */
+/** Suggests an algorithm for the first name that is unknown. */
 function meantMethod(text: string): string {
   const unknown = listOf(text).find((part) => !quadraticMethodIds.some((id) => id === part))
   return didYouMean(unknown, quadraticMethodIds)

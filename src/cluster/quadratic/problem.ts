@@ -6,7 +6,7 @@ export interface QuadraticProblem {
   curvature: number[][]
   /** minimizer[worker][dimension]: the point where each worker's own objective is smallest. */
   minimizer: number[][]
-  /** The point where every method starts. */
+  /** The point where every algorithm starts. */
   start: number[]
 }
 

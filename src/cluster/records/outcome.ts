@@ -43,7 +43,7 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
     isWrong ? [{ field, message: `got ${shown(got)}; allowed in a record: ${allowed}` }] : []
   return [
     ...unless(isOwnData(config.dataset), 'dataset', config.dataset, 'a data set that everybody has'),
-    ...unless(config.backend !== 'simd', 'backend', config.backend, 'simd, which gives the same bits on every machine'),
+    ...unless(config.backend !== 'simd', 'backend', config.backend, 'simd, which gives bitwise equal results on every machine'),
     ...unless(config.maxStaleRounds > 0, 'maxStaleRounds', config.maxStaleRounds, '0, because what comes late depends on timing'),
     ...unless(Boolean(differentialPrivacyOf(config)), 'privacy.id', config.privacy.id, 'none or masks, because noise is drawn in secret'),
     ...unless(hasClients(config), 'clients', config.clients, '0, because what clients would send is not really sent'),
@@ -71,7 +71,7 @@ const imagesOf = (config: RunConfig) => Math.round(config.steps * config.batchSi
 
 /**
  * What came out of a finished run. Evaluations change no model, so what they send does not count. But if the workers end with different models,
- * nobody has the averaged one yet. Then the cheapest exact average is added: every other worker's model to one of them, and the mean back.
+ * nobody has the averaged one yet. Then the cheapest global average is added: every other worker's model to one of them, and the mean back.
  */
 export function outcomeOf(summary: RunSummary): Outcome {
   const { steps, sentBytes, consensusDistance, accuracy, parametersSha256 } = summary
@@ -82,7 +82,7 @@ export function outcomeOf(summary: RunSummary): Outcome {
 }
 
 export interface Verdict {
-  /** `undecided`: the repetition learned from another copy of the data set, so it cannot give the same bits */
+  /** `undecided`: the repetition learned from another copy of the data set, so it cannot give bitwise equal results */
   status: 'holds' | 'fails' | 'undecided'
   text: string
   /** a line for each figure that differs */
@@ -107,7 +107,7 @@ export function verdictOfSettings({ config, result }: RunRecord): Verdict | null
 /** Compares a record with its repetition. */
 export function verdictOf(record: RunRecord, repeated: Pick<RunRecord, 'result' | 'dataSha256'>): Verdict {
   const differences = differencesOf(record.result, repeated.result, 'this run')
-  if (differences.length === 0) return { status: 'holds', text: 'The record holds: this run gave the same, to the last bit.', differences }
+  if (differences.length === 0) return { status: 'holds', text: 'The record holds: this run gave bitwise the same result.', differences }
   if (repeated.dataSha256 === record.dataSha256) return { status: 'fails', text: FAILS, differences }
   const text = `Undecided: the record was made with another copy of ${record.config.dataset}, and a single other pixel changes the bits.`
   return { status: 'undecided', text, differences }

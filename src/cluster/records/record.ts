@@ -1,4 +1,4 @@
-/* A record is a file that says what came out of which settings, so that anybody can run them again and compare. */
+/* A record is a leaderboard entry: a file that says what came out of which settings, so that anybody can run them again and compare. */
 
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'

@@ -1,7 +1,7 @@
 import { expect } from 'vitest'
 import { findAlgorithm, ruleOf, ruleTextOf, type Trial, type TrialState, tryRule } from '../../engine/index.ts'
 
-/** Values of a method's hyperparameters for its reference cases, where those of the defaults do not reach all of it. */
+/** Values of an algorithm's hyperparameters for its reference cases, where those of the defaults do not reach all of it. */
 export const unusualValues: Readonly<Record<string, Record<string, Record<string, unknown>>>> = {
   'd-sum': { '': { s: 0.5, localSteps: 2, mixMomentum: true } },
   'gt-dsum': {
@@ -27,7 +27,7 @@ export const unusualValues: Readonly<Record<string, Record<string, Record<string
   motef: { '': { gamma: 0.4 } },
 }
 
-/** Runs the box of a method in float64. */
+/** Runs the box of an algorithm in float64. */
 export async function inFloat64(
   { id, ...hyperparameters }: { id: string } & Record<string, unknown>,
   { kept, ...trial }: Omit<Trial, 'compress'> & { kept: number },

@@ -1,5 +1,5 @@
 /*
- * Runs a method on simple quadratic functions instead of a model, with the real exchange between the workers. Results can then be compared with
+ * Runs an algorithm on simple quadratic functions instead of a model, with the real exchange between the workers. Results can then be compared with
  * those of a second implementation, digit by digit.
  */
 
@@ -213,7 +213,7 @@ function createWorkers(
   })
 }
 
-/** Returns the mean over the workers of the point where the method is evaluated, which is the model by default. Overwrites the scratch vector. */
+/** Returns the mean over the workers of the point where the algorithm is evaluated, which is the model by default. Overwrites the scratch vector. */
 export async function meanEvaluationPoint(workers: QuadraticWorker[], scratch: Vector): Promise<Float32Array> {
   const mean = new Float32Array(scratch.size)
   for (const { algorithm } of workers) {

@@ -45,7 +45,7 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
   const { id: algorithm, ...hyperparameters } = reference.algorithm
   const definition = findAlgorithm(algorithm)
   if (!definition) return { id, status: 'not-implemented', detail: `algorithm ${algorithm}` }
-  // What a case does not mention means what it meant when there was nothing else, whatever the method's default is today.
+  // What a case does not mention means what it meant when there was nothing else, whatever the algorithm's default is today.
   const own = definition.hyperparameters.shape
   const first = { ...('nesterov' in own && { nesterov: false }), ...('momentumChanges' in own && { momentumChanges: 'each-step' }) }
   const run = {
@@ -76,7 +76,7 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
   return resultOf(id, measures)
 }
 
-/** Returns the case's compressor. Methods that do not compress receive one that they never call. */
+/** Returns the case's compressor. Algorithms that do not compress receive one that they never call. */
 function compressorOf(config: z.infer<typeof compressorSchema> = { id: 'identity' }): Compressor {
   switch (config.id) {
     case 'top-k':

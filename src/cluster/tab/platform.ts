@@ -4,7 +4,7 @@ import type { StartThread } from '../threads/index.ts'
 import type { CheckpointStore } from './stored-simulation.ts'
 import type { StateStore } from './worker-states.ts'
 
-/** Processor cores that a worker computes on. */
+/** CPU cores that a worker computes on. */
 export interface Cores {
   count: number
   giveBack(): void
@@ -19,7 +19,7 @@ export interface Platform {
   /** null if nobody says */
   memory: MachineMemory | null
   threadsIn(datasetsUrl: string): StartThread
-  /** Where data sets and the photo network come from, if not from the address that a command names. */
+  /** Where data sets and the backbone come from, if not from the address that a command names. */
   ownFiles?: { openDataset: OpenDataset; loadBackbone(): Promise<Uint8Array> }
   /** Takes up to `most` cores that no other worker uses, perhaps none. */
   takeCores(most: number): Promise<Cores>

@@ -52,7 +52,7 @@ export type WorkerCommand =
   | { type: 'stop' }
   /** Slow this worker down or lose its messages, from now on and in every run of the room. */
   | { type: 'faults'; faults: Faults }
-  /** Use at most this many processor cores, from the next run on. */
+  /** Use at most this many CPU cores, from the next run on. */
   | { type: 'cores'; most: number }
 
 /** Events from the training worker to its page. */

@@ -44,7 +44,7 @@ async function simulation(options: Partial<SimulationOptions> = {}) {
   return { workers, results }
 }
 
-it('a run is stored when it pauses, continues from there elsewhere with the same bits, and is forgotten at its end', async () => {
+it('a run is stored when it pauses, continues from there elsewhere with bitwise equal results, and is forgotten at its end', async () => {
   const { store, files, written } = memoryStore()
   const steps: number[] = []
   const { workers, results } = await simulation()

@@ -1,6 +1,6 @@
 /*
- * A simulated run in a page ends with the page, so it is stored now and then while it trains, as `lab simulate` does. The format is that of a saved
- * run, without metrics: the page keeps those itself.
+ * A simulated run in a page ends with the page, so it is stored now and then while it trains, as `lab simulate` does. The format is that of a checkpoint,
+ * without metrics: the page keeps those itself.
  */
 
 import type { PieceReader, RunConfig } from '../../engine/index.ts'
@@ -11,7 +11,7 @@ import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulati
 /** Most bytes that are stored of one run. While it is written, the save before is there as well. */
 const MAX_BYTES = 600_000_000
 
-/** Stores saved runs of simulated workers, by run and step. */
+/** Stores checkpoints of simulated workers, by run and step. */
 export interface CheckpointStore {
   /**
    * Stores a file, unless it is there already. The newest of the earlier files of this run stays, and older ones are deleted. Rejects with a clause

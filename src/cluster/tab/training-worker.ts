@@ -31,7 +31,7 @@ import { WorkerStates } from './worker-states.ts'
 
 /** The page's regular work is driven by this tick, because a worker's timers keep their pace when the page is hidden. */
 const TICK_MS = 1_000
-/** Metrics are collected for this long, because the page shares the processor with the workers. */
+/** Metrics are collected for this long, because the page shares the CPU with the workers. */
 const GATHER_MS = 200
 
 /** A run, from the moment when its preparation is ordered. */
@@ -175,7 +175,7 @@ export class TrainingWorker {
         onPaused: (step) => this.post({ type: 'paused', run, step }),
         onProgress: (stage, fraction) => this.post({ type: 'progress', run, stage, fraction }),
       }
-      // Simulated workers could use this many cores instead of the one graphics device.
+      // Simulated workers could use this many cores instead of the one GPU.
       const cores = command.type === 'simulate' ? Math.min(this.maxCores, config.workers) : 1
       const { training, backend } = await this.prepareFitting(config.backend, cores, (backend) => {
         const shared = { ...others, backend }
@@ -198,8 +198,8 @@ export class TrainingWorker {
   }
 
   /**
-   * Prepares on the chosen backend. If `auto` has chosen a graphics device that is slower than the processor or computes nonsense, it uses the
-   * processor.
+   * Prepares on the chosen backend. If `auto` has chosen a GPU that is slower than the CPU or computes nonsense, it uses the
+   * CPU.
    */
   private async prepareFitting(
     wish: RunConfig['backend'],
@@ -217,7 +217,7 @@ export class TrainingWorker {
       why = `it is ${(1 / speedup).toPrecision(2)} times as fast here as the graphics device`
     } catch (error) {
       if (isFinal || !(error instanceof LabError && error.kind === 'backend')) throw error
-      why = `the graphics device is of no use. ${error.message}`
+      why = `the GPU is of no use. ${error.message}`
     }
     const processor = await this.open({
       ...(await this.platform.chooseBackend('simd')),
@@ -358,7 +358,7 @@ export class TrainingWorker {
     }
   }
 
-  /** Opens the photo network on the cores that other tabs leave to this one. */
+  /** Opens the backbone on the cores that other tabs leave to this one. */
   private looksFrom(datasetsUrl: string): OpenEmbedders {
     return async () => {
       const packed = await (this.platform.ownFiles?.loadBackbone() ?? fetchBackbone(datasetsUrl))

@@ -1,4 +1,4 @@
-/* The photo network on several processor cores. Each thread has a copy of it, and looks at one picture at a time. */
+/* The backbone on several CPU cores. Each thread has a copy of it, and looks at one picture at a time. */
 
 import { type Embed, type ImageShape, openBackbone, type ThreadPort } from '../../engine/index.ts'
 import { embedHere, type LoadBackbone, type OpenEmbedders } from '../backbone/index.ts'
@@ -13,7 +13,7 @@ interface Picture {
   shape: ImageShape
 }
 
-/** Opens the photo network in so many threads. A single one is this thread. */
+/** Opens the backbone in so many threads. A single one is this thread. */
 export function embedInThreads(load: LoadBackbone, count: number, startThread: StartThread): OpenEmbedders {
   if (count <= 1) return embedHere(load)
   return async () => {

@@ -21,7 +21,7 @@ export type ThreadCommand =
   | { type: 'run' }
   /** From now on, `helpWithBatches` uses the port, with this backend. */
   | { type: 'help'; backend: BackendChoice['name'] }
-  /** From now on, `answerPictures` uses the port, with this photo network. */
+  /** From now on, `answerPictures` uses the port, with this backbone. */
   | { type: 'look'; packed: Uint8Array }
   /** As in Simulation. The answer is `limited`, at once. */
   | { type: 'runUntil'; step: number | null }

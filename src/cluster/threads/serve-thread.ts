@@ -1,5 +1,5 @@
 /*
- * The far side of a simulation that uses several processor cores. In each thread, this computes what the other end of the port asks for: some of the
+ * The far side of a simulation that uses several CPU cores. In each thread, this computes what the other end of the port asks for: some of the
  * workers, or parts of a worker's batches. Each thread has a backend of its own.
  */
 
@@ -9,7 +9,7 @@ import { createSimulation, type LocalSimulation, type SimulatedWorkerState } fro
 import { answerPictures } from './embed-in-threads.ts'
 import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 
-/** Events are collected for this long, because their receiver shares the processor with the workers. */
+/** Events are collected for this long, because their receiver shares the CPU with the workers. */
 const BATCH_MS = 100
 
 type PrepareCommand = Extract<ThreadCommand, { type: 'prepare' }>

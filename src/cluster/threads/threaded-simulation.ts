@@ -1,4 +1,4 @@
-/* A simulation that uses all cores of a processor: its workers are spread over several threads. */
+/* A simulation that uses all cores of a CPU: its workers are spread over several threads. */
 
 import { type BackendChoice, isOnGpu, type RunConfig } from '../../engine/index.ts'
 import type { TrainingFacts } from '../run-worker.ts'
@@ -17,7 +17,7 @@ export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'back
 }
 
 /**
- * Returns the largest useful number of threads. A single one keeps a graphics device busy. Behind the photo network there is little to train, and
+ * Returns the largest useful number of threads. A single one keeps a GPU busy. Behind the backbone there is little to train, and
  * each thread would look at all test images.
  */
 export const maxThreads = ({ name }: BackendChoice, { workers, startFrom }: Pick<RunConfig, 'workers' | 'startFrom'>): number =>

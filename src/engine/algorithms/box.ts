@@ -1,5 +1,5 @@
 /*
- * What a method does, in the notation of `rules`: the box that stands above it in its paper. Equations, documents and tests follow from it, and people
+ * What an algorithm does, in the notation of `rules`: the box that stands above it in its paper. Equations, documents and tests follow from it, and people
  * can change it into a rule of their own.
  */
 
@@ -25,7 +25,7 @@ export function linesOf({ box }: Pick<AlgorithmDefinition, 'box'>, hyperparamete
   return lines.map((line) => line.slice(indentation).trimEnd()).join('\n')
 }
 
-/** The box of a method with its numbers, as somebody would type it. */
+/** The box of an algorithm with its numbers, as somebody would type it. */
 export function ruleTextOf(definition: Pick<AlgorithmDefinition, 'box'>, hyperparameters: Hyperparameters): string {
   const lines = linesOf(definition, hyperparameters)
   const numbers = Object.entries(hyperparameters).flatMap(([name, value]) => {
@@ -35,7 +35,7 @@ export function ruleTextOf(definition: Pick<AlgorithmDefinition, 'box'>, hyperpa
   return [lines, ...(numbers.length > 0 ? ['', ...numbers] : [])].join('\n')
 }
 
-/** Runs a method as its box says, for methods that need nothing else. */
+/** Runs an algorithm as its box says, for algorithms that need nothing else. */
 export const createFromBox = (
   definition: Pick<AlgorithmDefinition, 'box'>,
   hyperparameters: Hyperparameters,
@@ -52,7 +52,7 @@ export const ownMacroOf = (name: string): string => `own${macroOf(name)}`
 
 export { letter }
 
-/** The equations of a run's method. Those of the run's optimizer take the place of a worker's own steps. */
+/** The equations of a run's algorithm. Those of the run's optimizer take the place of a worker's own steps. */
 export function equationsOf(definition: AlgorithmDefinition, hyperparameters: Hyperparameters, optimizer: OptimizerConfig): Equations {
   const isOwn = 'rule' in hyperparameters
   const drawn =

@@ -25,7 +25,7 @@ export const dPsgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = mix(x)`,
   partners: 'neighbors',
   onTimeVaryingTopologies: 'The mean model follows momentum SGD on the mean gradient, as on a fixed graph.',
-  onStaleVectors: 'Gossip no longer keeps the mean model exactly: late vectors pull it back slightly, less so as the learning rate falls.',
+  onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

@@ -29,7 +29,7 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:  x = mix(x)${mixMomentum ? ', m = mix(m)' : ''}`,
   partners: 'neighbors',
   onTimeVaryingTopologies: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
-  onStaleVectors: 'Gossip no longer keeps the mean model exactly: late vectors pull it back slightly, less so as the learning rate falls.',
+  onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -40,7 +40,7 @@ export const fedadam: AlgorithmDefinition<typeof hyperparameters.shape> = adapti
   line`v \leftarrow \squareBeta\, v + (1 - \squareBeta)\, d^2`,
 )
 
-/** The definition of a method that takes adaptive outer steps. */
+/** The definition of an algorithm that takes adaptive outer steps. */
 export function adaptive(
   title: string,
   goodFor: string,

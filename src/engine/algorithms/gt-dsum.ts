@@ -1,4 +1,4 @@
-/* Workers with very different images pull their common model apart. This method corrects the gradients of each worker for that. */
+/* Workers with very different images pull their common model apart. Gradient tracking corrects the gradients of each worker for that. */
 
 import { z } from 'zod'
 import { beta, localSteps, s } from './hyperparameters.ts'

@@ -1,4 +1,4 @@
-/* The list of all methods. To add one, write its file and name it here: form, flags, checks and documents read this list. */
+/* The list of all algorithms. To add one, write its file and name it here: form, flags, checks and documents read this list. */
 
 import { centralized } from './centralized.ts'
 import { chocoSgd } from './choco-sgd.ts'

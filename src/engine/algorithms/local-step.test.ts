@@ -70,7 +70,7 @@ it('leaves parameters alone that have no gradient, however small epsilon is', as
   expect((await worker.step(gradients[0]))[2]).toBe(start[2])
 })
 
-it('goes on with the same bits after it was saved', async () => {
+it('goes on with bitwise equal results after it was saved', async () => {
   const worker = createWorker(adamw)
   await worker.step(gradients[0])
   await worker.step(gradients[1])
@@ -117,7 +117,7 @@ describe('Muon', () => {
     [13, 7],
     [7, 13],
     [288, 37],
-  ])('has the same bits with the products of WebAssembly, for %i x %i', async (rows, columns) => {
+  ])('is bitwise equal with the products of WebAssembly, for %i x %i', async (rows, columns) => {
     const { products } = (await openSimd({ name: 'simd', reason: 'a test', adapter: null, hardware: false, selfTest: null })).vectors(1)
     const plain = Float32Array.from({ length: rows * columns }, () => random.uniform() - 0.5)
     const fast = plain.slice()
@@ -134,7 +134,7 @@ describe('Muon', () => {
     expect(zeros).toEqual(new Float32Array(8))
   })
 
-  it('takes steps of AdamW for everything else, and goes on with the same bits after it was saved', async () => {
+  it('takes steps of AdamW for everything else, and goes on with bitwise equal results after it was saved', async () => {
     const matrices = [{ offset: 1, rows: 1, columns: 2 }]
     const [worker, other] = [createWorker(muon, 0.01, undefined, matrices), createWorker(adamw)]
     const [found, expected] = [await worker.step(gradients[0]), await other.step(gradients[0])]

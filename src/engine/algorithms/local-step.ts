@@ -1,6 +1,6 @@
 /*
- * A worker's own step. Many methods only say what workers exchange, and leave open how each of them gets from a gradient to its next model. The run's
- * `optimizer` decides that for all of these methods.
+ * The local optimizer. Many algorithms only say what workers exchange, and leave open how each of them gets from a gradient to its next model. The run's
+ * `optimizer` decides that for all of these algorithms.
  */
 
 import { z } from 'zod'
@@ -61,7 +61,7 @@ export const decayOfGradients = (optimizer: OptimizerConfig, weightDecay: number
 
 /**
  * Returns the function that moves a worker's model x along a gradient g. What it remembers stays with the worker.
- * @param momentum of the method's own steps, which other optimizers than `sgd` replace; absent: plain SGD
+ * @param momentum of the algorithm's own steps, which other optimizers than `sgd` replace; absent: plain SGD
  */
 export function localStep(
   { optimizer = { id: 'sgd' }, weightDecay = 0, memory, matrices = [] }: Partial<AlgorithmParts> & Pick<AlgorithmParts, 'memory'>,

@@ -8,7 +8,7 @@ export interface Remembered {
 }
 
 /**
- * What one worker's algorithm keeps from step to step, including its model. Names are the letters of the method's equations. The memory is saved
+ * What one worker's algorithm keeps from step to step, including its model. Names are the letters of the algorithm's equations. The memory is saved
  * with the worker, and an algorithm created with a saved memory continues where the last one stopped.
  *
  *     const m = memory.vector('m')              // zeros, or what was saved

@@ -2,7 +2,7 @@ import type { Equation } from '../rules/index.ts'
 
 /*
  * Lines in TeX, for what the notation of boxes cannot say. Macros such as \learningRate and the names of hyperparameters are defined by the
- * dashboard's Method view.
+ * dashboard's “Update rule” view.
  */
 
 export type { Equation, Equations } from '../rules/index.ts'

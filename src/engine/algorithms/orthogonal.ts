@@ -2,7 +2,7 @@
  * The nearest thing to an orthogonal matrix, as Muon needs it (Jordan 2024). With G = U S V' it is about U V': all directions of the gradient count
  * alike, however small they are. Keller Jordan's iteration X = a X + b (X X') X + c (X X')^2 X, begun with G / |G|, brings singular values to between 0.7 and
  * 1.2. It multiplies X by polynomials of X X', so it can be done with that small square matrix alone. Everything is computed in float64, so that
- * every engine gets the same bits.
+ * every engine gets bitwise equal results.
  */
 
 import type { Products } from '../vector.ts'

@@ -60,7 +60,7 @@ export function mixedCopies(memory: Memory, of = ''): MixedCopies {
 
 /**
  * Public copies for a changing W, where a sum mixed with an old W is useless. There is one copy for each worker that was ever a neighbor. When
- * two workers meet again, each sends the increments that the other has missed, or all of h if that is shorter. A copy has the same bits as its
+ * two workers meet again, each sends the increments that the other has missed, or all of h if that is shorter. A copy is bitwise equal to its
  * original.
  */
 export function separateCopies(memory: Memory): PublicCopies {

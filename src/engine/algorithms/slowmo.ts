@@ -11,7 +11,7 @@ const hyperparameters = z.object({
 })
 
 /**
- * SlowMo: local momentum steps, then one slow momentum step on the exact average.
+ * SlowMo: local momentum steps, then one slow momentum step on the global average.
  *
  * m stays with its worker. Wang et al.: SlowMo (ICLR 2020).
  */

@@ -1,5 +1,5 @@
 /*
- * What a training method gets, and what it must provide. It computes with vectors and asks for rounds, and never sees images, a network or a
+ * What a training algorithm gets, and what it must provide. It computes with vectors and asks for rounds, and never sees images, a network or a
  * browser.
  */
 
@@ -29,7 +29,7 @@ export interface StepContext {
   readonly learningRate: number
   /** whether this worker computes nothing in this step, because it does not take part in the round or is slower than others: its gradient is zero */
   readonly rests?: boolean
-  /** Only if not everybody takes part in the rounds of a federated method: the share of the workers that do, and whether this one does. */
+  /** Only if not everybody takes part in the rounds of a federated algorithm: the share of the workers that do, and whether this one does. */
   readonly participation?: { share: number; own: boolean }
   /** Returns the gradient of the next mini-batch's loss at a point, including weight decay. The vector is valid until the next call, and the algorithm may change it. */
   gradient(at: Vector): Promise<Vector>
@@ -42,7 +42,7 @@ export interface StepContext {
   beginMix(vectors: Exchanged): Promise<() => Promise<void>>
   /**
    * Replaces each vector by its exact mean over all workers, v_i <- mean_j v_j, and each of the numbers too. All of them travel in one round. With clients,
-   * numbers are neither shortened nor hidden by noise, so an algorithm that has some must say `clientsSendMore`.
+   * numbers are neither clipped nor hidden by noise, so an algorithm that has some must say `clientsSendMore`.
    */
   average(vectors: Exchanged, numbers?: Float32Array): Promise<void>
   /** Returns the mean of all workers' messages. */
@@ -80,7 +80,7 @@ export interface Algorithm {
   readonly model: Vector
   /** One gradient step, with the communication that follows it. */
   step(context: StepContext): Promise<void>
-  /** Restores what the method needs to be true across workers after the roster has changed. New workers already have a model. */
+  /** Restores what the algorithm needs to be true across workers after the roster has changed. New workers already have a model. */
   onRosterChange(context: SettlingContext): Promise<void>
   /** Writes the point that is averaged over the workers for an evaluation, if it is not the model itself. */
   evaluationPoint?(into: Vector): void
@@ -97,7 +97,7 @@ export interface AlgorithmParts {
   compressor: Compressor
   /** CSER's second compressor, for its resets */
   resetCompressor: Compressor
-  /** how each worker takes its own steps, in methods that leave it open; default SGD */
+  /** how each worker takes its own steps, in algorithms that leave it open; default SGD */
   optimizer?: OptimizerConfig
   /** that of an optimizer which shrinks the model itself; default 0 */
   weightDecay?: number
@@ -133,7 +133,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * against `create`.
    */
   box(hyperparameters: z.infer<z.ZodObject<H>>): string
-  /** only for methods that this notation cannot express: their lines in TeX */
+  /** only for algorithms that this notation cannot express: their lines in TeX */
   equations?(hyperparameters: z.infer<z.ZodObject<H>>): Equations
   /** with whom a worker exchanges: its neighbors in the topology, everybody (however the run aggregates), or nobody */
   partners: 'neighbors' | 'everybody' | 'nobody'
@@ -154,11 +154,11 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * permanently break what the algorithm keeps across workers: corrections that sum to zero, copies of neighbors, memory of the last round.
    */
   onStaleVectors?: string
-  /** whether workers can take their own steps with Adam; absent: the method says how a gradient changes the model */
+  /** whether workers can take their own steps with Adam; absent: the algorithm says how a gradient changes the model */
   takesOptimizer?: true
   /** the optimizer that is part of the algorithm, in place of the run's; it decides on weight decay and on a model's learning rate */
   ownOptimizer?(hyperparameters: Readonly<Record<string, unknown>>): OptimizerConfig
-  /** whether workers can rest during a round or some of its steps; for methods that exchange with everybody */
+  /** whether workers can rest during a round or some of its steps; for algorithms that exchange with everybody */
   samplesWorkers?: true
   /** names of the vectors in its memory that belong to a client, and wait until it takes part again; absent: a client begins with the common state */
   keptByClients?: readonly string[]

@@ -3,11 +3,11 @@ import { backbone, photoModel } from './network.ts'
 import { unpackBackbone } from './packing.ts'
 import { resized } from './resized.ts'
 
-/** Turns one picture, gray or in color, into its row. */
+/** Turns one image, gray or in color, into its embedding. */
 export type Embed = (picture: Uint8Array, shape: ImageShape) => Promise<Uint8Array>
 
 /**
- * Opens the photo network on the processor, which gives the same rows on every device. It takes 90 MB, until nothing refers to the result.
+ * Opens the backbone on the CPU, which gives the same rows on every device. It takes 90 MB, until nothing refers to the result.
  * @param packed the file of `packBackbone`
  * @example const row = await (await openBackbone(packed))(picture, [64, 64, 3])
  */

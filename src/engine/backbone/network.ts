@@ -1,6 +1,6 @@
 /*
- * The photo network: a published network that has seen millions of photos. It turns a picture into a row of numbers, in which things of one kind lie
- * close together. Runs with `startFrom: 'photos'` train only a small model on these rows. The network itself never changes.
+ * The pretrained backbone, DINOv2. It turns an image into an embedding: a vector in which things of one kind lie close together. Runs with
+ * `startFrom: 'photos'` train only a small head on these, such as a linear probe. The backbone itself is frozen.
  */
 
 import type { ImageFormat, PublishedFile } from '../data/dataset.ts'
@@ -21,7 +21,7 @@ export const backbone = {
   name: 'dinov2-small',
   /** its name among the data sets of a server, and for `lab datasets` */
   folder: 'photo-network',
-  title: 'Photo network',
+  title: 'Pretrained backbone',
   credit: 'DINOv2 by Meta AI (Oquab et al., 2023), Apache License 2.0; weights rounded to 8 bits',
   page: 'https://huggingface.co/facebook/dinov2-small',
   license: 'https://www.apache.org/licenses/LICENSE-2.0',

@@ -1,5 +1,5 @@
 /*
- * The photo network in a quarter of its published size. The packed file has the parameters of `photoModel` in their order, without a header: a matrix
+ * The backbone in a quarter of its published size. The packed file has the parameters of `photoModel` in their order, without a header: a matrix
  * as a float32 factor for each output and then a signed byte for each weight, everything else as float32. Packing needs only + - * /, so a server and a
  * browser make the same file.
  */
@@ -46,7 +46,7 @@ function packMatrix(values: Float32Array, [inputs, outputs]: number[], buffer: A
 /** Returns the parameters of `photoModel`. @throws LabError `model` for a file of another length */
 export function unpackBackbone(file: Uint8Array): Float32Array {
   const { bytes: expected } = backbone.packed
-  if (file.length !== expected) throw new LabError('model', `the photo network has ${file.length} bytes; expected ${expected}`)
+  if (file.length !== expected) throw new LabError('model', `the pretrained backbone has ${file.length} bytes; expected ${expected}`)
   const { parameters, size } = photoModel()
   const weights = new Float32Array(size)
   let at = 0

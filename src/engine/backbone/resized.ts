@@ -1,6 +1,6 @@
 import type { ImageShape } from '../data/index.ts'
 
-/** How much a cubic overshoots, as in PyTorch, with which the photo network was trained. */
+/** How much a cubic overshoots, as in PyTorch, with which the backbone was trained. */
 const A = -0.75
 
 /** Keys, "Cubic convolution interpolation for digital image processing" (1981), equation 4. */
@@ -9,7 +9,7 @@ function cubic(distance: number): number {
   return d <= 1 ? ((A + 2) * d - (A + 3)) * d * d + 1 : ((d - 5) * d + 8) * d * A - 4 * A
 }
 
-/** For each new place, the four old ones around it and their weights. Beyond the edge, the last one repeats. */
+/** For each new place, the four old ones around it and their weights. Padding mode, the last one repeats. */
 function tapsOf(from: number, to: number): { at: number; weight: number }[][] {
   return Array.from({ length: to }, (_, i) => {
     const center = ((i + 0.5) * from) / to - 0.5

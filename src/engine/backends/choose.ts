@@ -39,7 +39,7 @@ export async function chooseBackend(wish: (typeof backendNames)[number], autoSee
   if (wish === 'webgpu' && !inBrowser) throw refuse('which is tfjs on WebGPU and needs a browser (wgsl does not)')
   if (wish === 'webgl' && !inBrowser) throw refuse('which needs a browser')
   if (wish === 'simd' && !hasSimd()) throw refuse('but there is no SIMD in the WebAssembly of this browser')
-  if (wish === 'fma' && !hasFusedMultiplyAdd()) throw refuse('but this browser or its processor has no fused multiply-add')
+  if (wish === 'fma' && !hasFusedMultiplyAdd()) throw refuse('but this browser or its CPU has no fused multiply-add')
   return choice(wish, onGpu ? `${wish} on ${adapter}, as asked` : `${wish}, as asked`)
 }
 
@@ -83,7 +83,7 @@ async function findAdapter(wish: string, autoSeesGpu: boolean): Promise<FoundAda
   }
 }
 
-/** A module with f(a, b, c) = a b + c. It uses the vector instruction that rounds once or twice, depending on the processor. */
+/** A module with f(a, b, c) = a b + c. It uses the vector instruction that rounds once or twice, depending on the CPU. */
 // biome-ignore format: one line for each section
 const probe = Uint8Array.of(
   0, 97, 115, 109, 1, 0, 0, 0,
@@ -95,8 +95,8 @@ const probe = Uint8Array.of(
 )
 
 /**
- * Whether WebAssembly multiplies and adds with a single rounding here. This takes relaxed SIMD and a processor with fused multiply-add, and
- * gives the same bits on all of them.
+ * Whether WebAssembly multiplies and adds with a single rounding here. This takes relaxed SIMD and a CPU with fused multiply-add, and
+ * gives bitwise equal results on all of them.
  */
 export function hasFusedMultiplyAdd(): boolean {
   if (!WebAssembly.validate(probe)) {

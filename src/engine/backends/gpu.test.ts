@@ -4,7 +4,7 @@ import { openDevice } from './gpu.ts'
 
 afterEach(() => vi.unstubAllGlobals())
 
-it('names the graphics card that it computes on, where a laptop has two', async () => {
+it('names the GPU that it computes on, where a laptop has two', async () => {
   const cardOf = (name: string) => ({ info: { vendor: name }, features: new Set(), limits: {}, requestDevice: async () => name })
   const requestAdapter = async (options?: GPURequestAdapterOptions) =>
     cardOf(options?.powerPreference === 'high-performance' ? 'the fast card' : 'the thrifty card')

@@ -14,7 +14,7 @@ export async function findGpu(): Promise<GPU | null> {
 }
 
 /**
- * Returns the adapter that the engine uses, which is the faster of two graphics cards. Code that shows the card's name must also call this, or
+ * Returns the adapter that the engine uses, which is the faster of two GPUs. Code that shows the GPU's name must also call this, or
  * it might show the other one.
  */
 export async function requestAdapter(): Promise<GPUAdapter | null> {

@@ -20,7 +20,7 @@ export async function profileStep(choice: BackendChoice, model: Model, batch: Ba
 /** Loads the code that estimates the time of a training step on hardware that is not here. */
 export const loadEstimate = () => import('./wgsl/estimate.ts')
 
-/** Loads the code that says how much memory the kernels of the processor need. */
+/** Loads the code that says how much memory the kernels of the CPU need. */
 export const loadNeeds = () => import('./simd/needs.ts')
 
 /**

@@ -11,7 +11,7 @@ export interface BatchPart {
 
 /**
  * Number of images whose gradient is computed at once. Every batch is computed in such parts, and their gradients are added in order, so the
- * sum has the same bits with any number of threads. Smaller parts are less efficient, and larger ones do not fit into a core's cache.
+ * sum is bitwise equal with any number of threads. Smaller parts are less efficient, and larger ones do not fit into a core's cache.
  */
 const LEARNED_TOGETHER = 8
 /**

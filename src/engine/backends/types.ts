@@ -1,4 +1,4 @@
-/* What every engine that computes gradients must be able to do, whether it uses the graphics card, the processor or TensorFlow.js. */
+/* What every engine that computes gradients must be able to do, whether it uses the GPU, the CPU or TensorFlow.js. */
 
 import type { StoredImages } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
@@ -65,7 +65,7 @@ export interface ModelRunner {
    * immediately.
    */
   readonly stepsAhead: number
-  /** Number of images to evaluate at a time. A GPU needs many, while a processor must handle messages in between. */
+  /** Number of images to evaluate at a time. A GPU needs many, while a CPU must handle messages in between. */
   readonly evaluationBatch: number
   /** Evaluates a batch in evaluation mode. */
   evaluate(at: Vector, batch: Batch): Promise<EvaluationResult>
@@ -79,13 +79,13 @@ export interface ModelRunner {
   dispose(): void
 }
 
-/** How a GPU compares with the processor on a batch. */
+/** How a GPU compares with the CPU on a batch. */
 export interface SelfTest {
   /** relative error of the loss */
   loss: number
   /** relative error of the gradient, L2 */
   gradient: number
-  /** speed relative to one core of the processor */
+  /** speed relative to one core of the CPU */
   speedup: number
 }
 
@@ -104,7 +104,7 @@ export interface Backend {
    */
   runner(model: Model, together?: number): ModelRunner
   /**
-   * Lets other threads compute parts of each batch, with the same bits. The ports lead to threads in which `helpWithBatches` is ready; with an
+   * Lets other threads compute parts of each batch, with bitwise equal results. The ports lead to threads in which `helpWithBatches` is ready; with an
    * empty list, this thread computes everything itself again. Absent if threads are of no use.
    */
   shareBatches?(ports: ThreadPort[]): void

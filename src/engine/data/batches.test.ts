@@ -95,7 +95,7 @@ describe('BatchStream', () => {
 
   it('refuses a batch larger than the shard, with advice', () => {
     expect(() => new BatchStream(shardOf(3), table, options)).toThrow(
-      /batchSize: got 4 but each worker holds 3 pictures; take a smaller batch/,
+      /batchSize: got 4 but each worker holds 3 images; take a smaller batch/,
     )
   })
 })

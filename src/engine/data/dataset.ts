@@ -26,10 +26,10 @@ export const ownDatasets = ['own', 'own-texts', 'own-table'] as const
 export const isOwnData = (dataset: unknown): boolean => ownDatasets.some((name) => name === dataset)
 
 /** What messages to the user call the data that workers bring. */
-export const ownThings = (dataset: unknown): string => (dataset === 'own' ? 'pictures' : dataset === 'own-texts' ? 'texts' : 'tables')
+export const ownThings = (dataset: unknown): string => (dataset === 'own' ? 'images' : dataset === 'own-texts' ? 'texts' : 'tables')
 
 /** What messages to the user call the records of a data set. */
-export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string => (kind === 'text' ? 'passages' : (kind ?? 'pictures'))
+export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string => (kind === 'text' ? 'passages' : (kind ?? 'images'))
 
 /** A file that can be downloaded, with what proves that it came whole. */
 export interface PublishedFile {

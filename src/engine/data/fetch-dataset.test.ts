@@ -57,7 +57,7 @@ it('fetches only the bytes asked for', async () => {
   expect(await dataset.testLabels()).toEqual(set.files['test-labels.bin'])
   expect(new Uint8Array((await dataset.trainRecords()).buffer)).toEqual(set.files['train-records.bin'])
   expect(await dataset.trainImages(0, 0)).toHaveLength(0)
-  await expect(dataset.trainImages(24, 2)).rejects.toThrow(/asked for training pictures of CIFAR-10 24 to 26, but there are 25/)
+  await expect(dataset.trainImages(24, 2)).rejects.toThrow(/asked for training images of CIFAR-10 24 to 26, but there are 25/)
 })
 
 it('puts a stretch together that lies in several parts', async () => {

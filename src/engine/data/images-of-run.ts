@@ -41,7 +41,7 @@ export function imagesOf({ dataset, classNames, pictureSize, table, startFrom }:
   return { classNames: known.classNames, ...(kind && { kind }), imageShape, mean, std }
 }
 
-/** Returns what workers load and pages show. That differs from `imagesOf` only where the photo network turns these pictures into rows. */
+/** Returns what workers load and pages show. That differs from `imagesOf` only where the backbone turns these pictures into rows. */
 export const shownImagesOf = (choice: ImagesChoice): ImagesOfRun => imagesOf({ ...choice, startFrom: 'scratch' })
 
 /** Until the workers have agreed on their tables, the smallest one stands in for them. */

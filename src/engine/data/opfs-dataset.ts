@@ -55,7 +55,7 @@ async function formatOf(files: readonly File[], chosen?: string): Promise<Publis
   if (!format)
     throw new LabError(
       'dataset',
-      `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own pictures belong in “Teach it together”.`,
+      `${files[0].name}: not an official archive; drop the archive or folder of CIFAR-10 or CIFAR-100 (binary or Python version), gzip.zip of EMNIST, or the four files of MNIST or Fashion-MNIST. Your own images belong in “Teach it together”.`,
     )
   const there = files.map(({ name }) => fileFormatOf(format).officialName(name))
   const missing = there[0] ? [...format.trainFiles, ...format.testFiles].filter((name) => !there.includes(name)) : []

@@ -93,13 +93,11 @@ export const dealPictures = (pictures: LabeledImages, config: RunConfig, owners?
 export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: Uint32Array): number[][] {
   const { workers, partition: scheme, seed } = config
   const { classes, fewest, things } = expectedOf(config)
-  // What is in a folder is called images.
-  const found = things === 'pictures' ? 'images' : things
   const total = labels.length
   if (total < fewest * workers)
     throw new LabError(
       'dataset',
-      `${total} ${found} are too few for ${workers} workers, of which each needs ${fewest}. Add ${found}, or take fewer workers`,
+      `${total} ${things} are too few for ${workers} workers, of which each needs ${fewest}. Add ${things}, or take fewer workers`,
     )
   const ofClass = Array.from({ length: classes }, (_, label) => [...labels.keys()].filter((position) => labels[position] === label))
   const { pieces, counts } =
@@ -117,13 +115,13 @@ export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: U
   if (least < fewest)
     throw new LabError(
       'dataset',
-      `partition: with ${scheme}, a worker would get ${least} of the ${total} ${found}, and each needs ${fewest}. Take fewer workers, shards that differ less, or another seed`,
+      `partition: with ${scheme}, a worker would get ${least} of the ${total} ${things}, and each needs ${fewest}. Take fewer workers, shards that differ less, or another seed`,
     )
   return dealt
 }
 
 function ownerAt(position: number, owners: Uint32Array | undefined): number {
-  if (!owners) throw new LabError('partition', 'partition: got owners, but nothing says whose these pictures are; choose another')
+  if (!owners) throw new LabError('partition', 'partition: got owners, but nothing says whose these images are; choose another')
   return owners[position]
 }
 
@@ -137,5 +135,5 @@ export function missingClass(
 ): string | null {
   if (dataset !== 'own') return null
   const missing = classNames.filter((_, label) => shards.every((counts) => counts[label] === 0))
-  return missing.length === 0 ? null : `Nobody has pictures of ${missing.join(', ')}. Add some, or leave the class out.`
+  return missing.length === 0 ? null : `Nobody has images of ${missing.join(', ')}. Add some, or leave the class out.`
 }

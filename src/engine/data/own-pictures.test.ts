@@ -3,7 +3,7 @@ import { parseRunConfig } from '../settings/index.ts'
 import { atSize, shapeOf } from './own-pictures.ts'
 import { shapes10 } from './shapes10.ts'
 
-it('a picture can be had in each size, and a small one is the same again after it was enlarged', async () => {
+it('an image can be had in each size, and a small one is the same again after it was enlarged', async () => {
   const small = await shapes10.testImages(1)
   const large = atSize(small, 64)
   expect(shapeOf(large)).toEqual([64, 64, 3])
@@ -14,7 +14,7 @@ it('a picture can be had in each size, and a small one is the same again after i
   expect(new Set(atSize(checkered, 32))).toEqual(new Set([100]))
 })
 
-it('only own pictures are scaled, and the trained start knows those of 32 x 32 pixels', () => {
+it('only own images are scaled, and the trained start knows those of 32 x 32 pixels', () => {
   const own = { dataset: 'own', classNames: ['cat', 'dog'], model: 'cnn' }
   expect(parseRunConfig(own)).toMatchObject({ pictureSize: 32, startFrom: 'cifar10' })
   expect(parseRunConfig({ ...own, pictureSize: 64 })).toMatchObject({ pictureSize: 64, startFrom: 'scratch' })

@@ -44,10 +44,10 @@ it('deals the painters of Shapes-10 from the seed, and says when there are too f
   expect(await partitionOf(shapes10, choice)).toEqual(deal)
   expect((await partitionOf(shapes10, { ...choice, seed: 4 })).counts).not.toEqual(deal.counts)
   await expect(partitionOf(shapes10, { ...choice, workers: 65 })).rejects.toThrow(
-    'workers: got 65, but the 10000 pictures belong to 64 owners, and each worker needs one',
+    'workers: got 65, but the 10000 images belong to 64 owners, and each worker needs one',
   )
   await expect(partitionOf({ ...shapes10, trainOwners: undefined }, choice)).rejects.toThrow(
-    'partition: got owners, but Shapes-10 here does not say whose its pictures are; choose another',
+    'partition: got owners, but Shapes-10 here does not say whose its images are; choose another',
   )
 })
 

@@ -19,7 +19,7 @@ export function partitionByOwner(
     workers,
     seed,
     enough = Number.POSITIVE_INFINITY,
-    records = 'pictures',
+    records = 'images',
   }: { workers: number; seed: number; enough?: number; records?: string },
 ): Partition {
   const imagesOf = new Map<number, number>()

@@ -133,7 +133,7 @@ describe('partition', () => {
     const options = { classCounts: even(10, 1), workers: 4, scheme: 'dirichlet' as const, alpha: 1, seed: 0 }
     expect(() => partition({ ...options, alpha: 0 })).toThrow(/alpha: got 0/)
     expect(() => partition({ ...options, alpha: Number.NaN })).toThrow(/alpha: got NaN/)
-    expect(() => partition({ ...options, workers: 11 })).toThrow(/workers: got 11 for 10 pictures; take at most 10/)
+    expect(() => partition({ ...options, workers: 11 })).toThrow(/workers: got 11 for 10 images; take at most 10/)
     expect(() => partition({ ...options, workers: 11, records: 'passages' })).toThrow(
       'for 10 passages; take at most 10 workers, or more passages',
     )

@@ -1,4 +1,4 @@
-/* Divides the images of a data set among the workers. They may get equal mixtures, or very different ones, which makes training together hard. */
+/* Divides the images of a data set among the workers. Their shards are IID, or non-IID with label skew from a Dirichlet distribution or fixed classes. */
 
 import { LabError } from '../errors.ts'
 import { gamma, type RandomSource, randomStream, shuffle } from '../random.ts'
@@ -66,7 +66,7 @@ export const MIN_ALPHA = 0.001
  * @throws LabError `partition` if alpha is smaller than MIN_ALPHA, or if there are more workers than images
  */
 export function partition(options: PartitionOptions): Partition {
-  const { classCounts, workers, scheme, alpha, seed, records = 'pictures' } = options
+  const { classCounts, workers, scheme, alpha, seed, records = 'images' } = options
   const total = sum(classCounts)
   if (!(workers >= 1)) throw new LabError('partition', `workers: got ${workers}; at least 1 is needed`)
   if (workers > total)
@@ -83,7 +83,7 @@ export function partition(options: PartitionOptions): Partition {
 
 /** Decides how many images of each class each worker gets, as counts[worker][class]. */
 function countsOf(
-  { classCounts, workers, scheme, alpha, seed, classesPerWorker = 2, sizeAlpha = 0, drawVersion, records = 'pictures' }: PartitionOptions,
+  { classCounts, workers, scheme, alpha, seed, classesPerWorker = 2, sizeAlpha = 0, drawVersion, records = 'images' }: PartitionOptions,
   random: RandomSource,
 ) {
   if (scheme === 'classes') return fixedClasses(classCounts, workers, classesPerWorker, random)

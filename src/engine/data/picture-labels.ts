@@ -32,7 +32,7 @@ const NUMBER_OF_WORDNET = /^n\d{8}$/
 const NUMBERED = /^(.*\p{L}.*?)[ ._-]*\(?\d+\)?$/u
 /** Cameras and programs begin names with these, whatever is in the image. */
 const OF_CAMERAS =
-  /^(?:img|imag|image|dsc[nf]?|dcim|gopr|pxl|vid|mvi|p|pic|pict|picture|photo|foto|bild|scan|frame|file|screen ?shot|whatsapp image|untitled)\b|_\d{8}/i
+  /^(?:img|imag|image|dsc[nf]?|dcim|gopr|pxl|vid|mvi|p|pic|pict|image|photo|foto|bild|scan|frame|file|screen ?shot|whatsapp image|untitled)\b|_\d{8}/i
 
 /** Whether `findClasses` should get this file. */
 export const mayNameClasses = (file: string): boolean => (TABLE.test(file) || WORDS.test(file)) && !OTHER_TABLE.test(file)

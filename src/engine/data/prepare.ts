@@ -86,7 +86,7 @@ export async function prepareImages(format: PublishedSet, files: OfficialFiles, 
       await step()
     }
 
-  const part = options.partial ? ` (a part: ${trainRecords} training and ${testRecords} test pictures)` : ''
+  const part = options.partial ? ` (a part: ${trainRecords} training and ${testRecords} test images)` : ''
   const manifest: DatasetManifest = {
     schema: 'tabswarm/dataset/1',
     name: format.name,

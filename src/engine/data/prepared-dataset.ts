@@ -42,7 +42,7 @@ export function preparedDataset(manifest: DatasetManifest, readStored: ReadStore
     trainRecords: () => readNumbers('train-records.bin'),
     trainOwners: trainOwnersOf(manifest, () => readNumbers('train-owners.bin')),
     async trainImages(start, count) {
-      checkStretch(`training pictures of ${manifest.title}`, start, count, trainTotal)
+      checkStretch(`training images of ${manifest.title}`, start, count, trainTotal)
       return readBytes('train.bin', start * size, count * size)
     },
     trainImagesByOwner:
@@ -58,7 +58,7 @@ export function preparedDataset(manifest: DatasetManifest, readStored: ReadStore
       return labels
     },
     async testImages(count) {
-      checkStretch(`test pictures of ${manifest.title}`, 0, count, manifest.testRecords)
+      checkStretch(`test images of ${manifest.title}`, 0, count, manifest.testRecords)
       return readBytes('test.bin', 0, count * size)
     },
   }
@@ -73,5 +73,5 @@ function trainOwnersOf({ kind, owners, trainClassCounts }: DatasetManifest, read
 
 function checkStretch(what: string, start: number, count: number, total: number): void {
   if (Number.isInteger(start) && Number.isInteger(count) && start >= 0 && count >= 0 && start + count <= total) return
-  throw new LabError('dataset', `asked for ${what} ${start} to ${start + count}, but there are ${total}; use fewer pictures.`)
+  throw new LabError('dataset', `asked for ${what} ${start} to ${start + count}, but there are ${total}; use fewer images.`)
 }

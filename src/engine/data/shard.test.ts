@@ -24,7 +24,7 @@ it('samples images from each class of a shard, and none of classes that the work
 it('says of images that cannot be divided among clients that there are too many of those, not of workers', async () => {
   const choice = { trainImages: 100, workers: 2, partition: 'iid', alpha: 1, seed: 3 } as const
   await expect(partitionOf(shapes10, { ...choice, clients: 200 })).rejects.toThrow(
-    'clients: got 200 for 100 pictures; take at most 100 clients, or more pictures',
+    'clients: got 200 for 100 images; take at most 100 clients, or more images',
   )
   await expect(partitionOf(shapes10, { ...choice, workers: 200 })).rejects.toThrow('take at most 100 workers')
 })

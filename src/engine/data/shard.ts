@@ -11,7 +11,7 @@ import { datasetFormats, isFormatName } from './sets/index.ts'
 export interface LabeledImages {
   images: Uint8Array
   labels: Uint8Array
-  /** what the photo network has made of own pictures, if it has seen them already */
+  /** what the backbone has made of own pictures, if it has seen them already */
   rows?: Uint8Array
 }
 
@@ -89,7 +89,7 @@ async function ownersOf({ trainOwners, trainRecords, manifest }: Dataset, from: 
   if (!trainOwners) {
     const file = isFormatName(manifest.name) && datasetFormats[manifest.name].ownersFile
     const advice = file ? `prepare it from ${file}, which does, or choose another partition` : 'choose another'
-    throw new LabError('partition', `partition: got owners, but ${manifest.title} here does not say whose its pictures are; ${advice}`)
+    throw new LabError('partition', `partition: got owners, but ${manifest.title} here does not say whose its images are; ${advice}`)
   }
   const [owners, records] = await Promise.all([trainOwners(), trainRecords()])
   const known = owners.map((owner, i) => (records[i] >= from && records[i] < to ? NOBODY : owner))

@@ -8,7 +8,7 @@ const GROUPS = 4
 /**
  * A small network that learns quickly, after Keller Jordan, "94% on CIFAR-10 in 3.29 Seconds on a Single GPU" (arXiv 2404.00498): three groups of
  * two 3x3 convolutions, each with normalization and GELU, and a maximum over 2 x 2 pixels after the first. Sides and channels are multiples of 4,
- * for which the processor has faster convolutions.
+ * for which the CPU has faster convolutions.
  */
 export function fast(
   name: string,

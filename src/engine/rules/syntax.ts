@@ -1,5 +1,5 @@
 /*
- * The notation in which a method's update is written, as a paper prints it in a box:
+ * The notation in which an algorithm's update is written, as a paper prints it in a box:
  *
  *     m = beta m + g
  *     x = x - eta m

@@ -1,6 +1,6 @@
 /*
  * Runs a rule on small quadratics, F_i(p) = 1/2 sum_d curvature_id (p_d - minimizer_id)^2, in float64 and with explicit matrices W_t: the whole swarm is
- * one matrix with a row for each worker. It shares no vectors, messages or exchange with training, so it can also check the methods of the lab.
+ * one matrix with a row for each worker. It shares no vectors, messages or exchange with training, so it can also check the algorithms of the lab.
  */
 
 import { Memory } from '../algorithms/memory.ts'

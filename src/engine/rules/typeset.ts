@@ -1,7 +1,7 @@
 import { greek } from './signs.ts'
 import { type Assignment, type Expression, type RuleText, readRule } from './syntax.ts'
 
-/** One line of a method, in TeX. */
+/** One line of an algorithm, in TeX. */
 export interface Equation {
   tex: string
   /** true if the line needs what other workers sent */

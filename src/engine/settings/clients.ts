@@ -1,4 +1,4 @@
-/* Many clients, of which a few take part in each round, as in federated learning with phones. The run's workers play them. */
+/* Client sampling: many clients, of which a few take part in each round, as in federated learning with phones. The run's workers play them. */
 
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
@@ -113,13 +113,15 @@ export const clients = {
       if (clients === 0 || candidates === 0) return null
       if (candidates < clientsPerRound || candidates > clients)
         return `allowed: 0, or ${clientsPerRound} to ${clients}: at least as many as learn in a round, and at most all clients`
-      return privacy.id === 'none' ? null : 'allowed with noise: 0. Who is chosen would say something about the losses, which get no noise'
+      return privacy.id === 'none'
+        ? null
+        : 'allowed with differential privacy: 0. Who is chosen would say something about the losses, which get no noise'
     },
   },
   localEpochs: {
     schema: z.int().min(1).max(MAX_LOCAL_EPOCHS).default(1).describe('How many times a client goes through its images in a round'),
     group: 'Workers',
-    label: 'Epochs of a client',
+    label: 'Local epochs',
     whyIdle: unlessClients,
   },
   clipClients: {
@@ -132,12 +134,14 @@ export const clients = {
         'Clipping norm of a client’s update in a round: larger updates are scaled down to it, and those that are not finite do not count; 0: no limit, and one such client ends the run',
       ),
     group: 'Workers',
-    label: 'Clip clients at',
+    label: 'Clipping norm of clients',
     whyIdle: (chosen) =>
       unlessClients(chosen) ?? (chosen('privacy.id') === 'noise' ? '--privacy noise has a limit of its own, --privacy-clip' : null),
     idleValues: ['0'],
     wrong: ({ clients, clipClients, privacy }: Clients & { clipClients: number; privacy: { id: string } }) =>
-      clients > 0 && clipClients > 0 && privacy.id === 'noise' ? 'allowed with noise: 0. Its own clip limits clients there' : null,
+      clients > 0 && clipClients > 0 && privacy.id === 'noise'
+        ? 'allowed with differential privacy: 0. Its own clip limits clients there'
+        : null,
   },
   rounds: {
     schema: z.int().min(0).max(1_000_000).default(0).describe('Number of rounds with clients; replaces the number of steps unless 0'),

@@ -1,4 +1,4 @@
-/* The method of a run, what its workers send to each other, and how many they are. */
+/* The algorithm of a run, what its workers send to each other, and how many they are. */
 
 import { z } from 'zod'
 import { type AlgorithmConfig, type AlgorithmDefinition, algorithms, findAlgorithm, stepsPerRound } from '../algorithms/index.ts'
@@ -20,11 +20,11 @@ const algorithmSchema = z.discriminatedUnion(
   ],
 ) as unknown as z.ZodType<AlgorithmConfig, AlgorithmConfig>
 
-interface Method {
+interface WithAlgorithm {
   algorithm: AlgorithmConfig
 }
 
-const definitionOf = ({ algorithm }: Method): Partial<AlgorithmDefinition> => findAlgorithm(algorithm) ?? {}
+const definitionOf = ({ algorithm }: WithAlgorithm): Partial<AlgorithmDefinition> => findAlgorithm(algorithm) ?? {}
 
 /** Titles of the algorithms for which this is set. */
 export const titlesWith = (property: 'onStaleVectors' | 'takesOptimizer' | 'samplesWorkers'): string =>
@@ -58,8 +58,8 @@ export const communication = {
         'How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only)',
       ),
     group: 'Communication',
-    label: 'Exact averages',
-    whyIdle: unlessAlgorithm(({ partners }) => partners === 'everybody', 'computes no exact averages'),
+    label: 'Global averages',
+    whyIdle: unlessAlgorithm(({ partners }) => partners === 'everybody', 'computes no global averages'),
     idleValues: 'any',
   },
   float16: {
@@ -79,10 +79,10 @@ export const communication = {
         'Asynchronous gossip with bounded staleness: how many rounds old a vector from a neighbor may be before gossip waits for a new one; 0 always waits, and is exact',
       ),
     group: 'Communication',
-    label: 'Accept old vectors',
+    label: 'Max. staleness',
     unit: 'rounds',
     whyIdle: unlessAlgorithm(({ onStaleVectors }) => onStaleVectors !== undefined, 'needs the vectors of all from the same round'),
-    wrong: ({ maxStaleRounds, topology, ...run }: Method & { maxStaleRounds: number; topology: TopologyName }) => {
+    wrong: ({ maxStaleRounds, topology, ...run }: WithAlgorithm & { maxStaleRounds: number; topology: TopologyName }) => {
       const { title, onStaleVectors } = definitionOf(run)
       if (maxStaleRounds === 0 || (onStaleVectors && !isChanging(topology))) return null
       return onStaleVectors
@@ -111,7 +111,7 @@ export const communication = {
       ({ partners, compressors }) => partners === 'neighbors' && compressors === 0,
       'cannot do without what others send',
     ),
-    wrong: ({ dropRate, ...run }: Method & { dropRate: number }) => {
+    wrong: ({ dropRate, ...run }: WithAlgorithm & { dropRate: number }) => {
       const { title, partners, compressors } = definitionOf(run)
       if (dropRate === 0 || (partners === 'neighbors' && compressors === 0)) return null
       const reason =
@@ -127,7 +127,7 @@ export const communication = {
     group: 'Communication',
     whyIdle: unlessAlgorithm(({ partners }) => partners === 'neighbors', 'does not gossip'),
     idleValues: 'any',
-    wrong: ({ topology, ...run }: Method & { topology: TopologyName }) => {
+    wrong: ({ topology, ...run }: WithAlgorithm & { topology: TopologyName }) => {
       const { title, topologies } = definitionOf(run)
       return topologies && !topologies.names.includes(topology)
         ? `${title} runs on: ${topologies.names.join(', ')}. ${topologies.reason}`
@@ -144,7 +144,7 @@ export const communication = {
         'Partial participation: share of the workers that takes part in each round, drawn from the seed. In federated algorithms, the others rest; in gossip, they train on alone',
       ),
     group: 'Communication',
-    label: 'Share that takes part',
+    label: 'Participation',
     wrong: (run: Sampled & { topology: TopologyName; maxStaleRounds: number }) => participationProblem(run),
   },
   speedRatio: {
@@ -158,7 +158,7 @@ export const communication = {
       ),
     group: 'Communication',
     label: 'Fastest to slowest worker',
-    wrong: ({ speedRatio, ...run }: Method & { speedRatio: number }) => {
+    wrong: ({ speedRatio, ...run }: WithAlgorithm & { speedRatio: number }) => {
       if (speedRatio === 1) return null
       const { title, samplesWorkers } = definitionOf(run)
       if (!samplesWorkers)
@@ -173,7 +173,7 @@ export const communication = {
     group: 'Workers',
     isBasic: true,
     isAsked: (_, simulated) => simulated,
-    wrong: ({ workers, ...run }: Method & { workers: number }) => {
+    wrong: ({ workers, ...run }: WithAlgorithm & { workers: number }) => {
       const { title, maxWorkers } = definitionOf(run)
       return maxWorkers && workers > maxWorkers ? `${title} takes at most ${maxWorkers}` : null
     },

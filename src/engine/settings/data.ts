@@ -81,14 +81,14 @@ export const data = {
       ),
     group: 'Data',
     label: 'Classes',
-    whyIdle: (chosen) => (isShared(chosen) || isTable(chosen) ? 'only own pictures and texts have classes of their own' : null),
+    whyIdle: (chosen) => (isShared(chosen) || isTable(chosen) ? 'only own images and texts have classes of their own' : null),
     // In a room, nobody says who has written a text.
     isAsked: (chosen) => chosen('dataset') !== 'own-texts',
     wrong: ({ dataset, classNames }: { dataset: string; classNames: string[] }) => {
       const repeated = classNames.find((name, i) => classNames.indexOf(name) < i)
       if ((!isOwnData(dataset) || dataset === 'own-table') && classNames.length > 0)
-        return `allowed only with own pictures or texts; the classes of ${dataset} have names`
-      if (dataset === 'own' && classNames.length < 2) return `allowed with own pictures: 2 to ${MAX_CLASSES} names`
+        return `allowed only with own images or texts; the classes of ${dataset} have names`
+      if (dataset === 'own' && classNames.length < 2) return `allowed with own images: 2 to ${MAX_CLASSES} names`
       return repeated === undefined ? null : `allowed: different names, and ${shown(repeated)} is there twice`
     },
   },
@@ -115,11 +115,11 @@ export const data = {
         'Width and height in pixels to which your own images are scaled. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long',
       ),
     group: 'Data',
-    whyIdle: (chosen) => (chosen('dataset') === 'own' ? null : 'only own pictures are scaled, and not the images of other data sets'),
+    whyIdle: (chosen) => (chosen('dataset') === 'own' ? null : 'only own images are scaled, and not the images of other data sets'),
     wrong: ({ dataset, pictureSize }: { dataset: string; pictureSize: number }) =>
       dataset === 'own' || pictureSize === pictureSizes[0]
         ? null
-        : `allowed: ${pictureSizes[0]}; only own pictures are scaled, and those of ${dataset} are not`,
+        : `allowed: ${pictureSizes[0]}; only own images are scaled, and those of ${dataset} are not`,
   },
   trainImages: {
     schema: z
@@ -130,13 +130,13 @@ export const data = {
       .describe('Number of training images, divided among the workers. Your own images and texts are repeated to reach this number'),
     group: 'Data',
     label: 'Training set',
-    unit: 'pictures',
+    unit: 'images',
   },
   testImages: {
     schema: z.int().min(10).max(MAX_TEST_IMAGES).default(500).describe('Number of test images'),
     group: 'Data',
     label: 'Test set',
-    unit: 'pictures',
+    unit: 'images',
     whyIdle: (chosen) => (isShared(chosen) || isText(chosen('dataset')) ? null : setAside(chosen('dataset'))),
     isAsked: (chosen) => !isPositive(chosen('heldOutImages')),
   },
@@ -151,7 +151,7 @@ export const data = {
       ),
     group: 'Data',
     label: 'Held-out images',
-    unit: 'pictures',
+    unit: 'images',
     whyIdle: (chosen) => (isShared(chosen) ? null : setAside(chosen('dataset'))),
     wrong: ({ dataset, trainImages, heldOutImages }: { dataset: string; trainImages: number; heldOutImages: number }) => {
       if (heldOutImages > trainImages / 2) return `allowed: at most half of the ${trainImages} training pictures`
@@ -243,7 +243,7 @@ export const data = {
       .default('none')
       .describe('Feature skew: how the images of each worker look different from those of the others, although their classes are the same'),
     group: 'Data',
-    label: 'Images look different',
+    label: 'Feature skew',
     whyIdle: (chosen) =>
       isText(chosen('dataset')) || isTable(chosen) ? `${insteadOfImages(chosen)}, and has no looks that could differ; allowed: none` : null,
     idleValues: ['none'],
@@ -263,7 +263,7 @@ export const data = {
         'A canary: a made-up sentence with a code that is put into the texts of the first worker only, to find out whether the model that all have trained gives it away. Everyone in the room can read this setting',
       ),
     group: 'Data',
-    label: 'Secret of the first worker',
+    label: 'Canary of the first worker',
     whyIdle: (chosen) =>
       canHoldCanary(chosen('dataset')) ? null : 'only the texts of --dataset speeches can contain a secret; allowed: none',
     idleValues: ['none'],

@@ -44,10 +44,10 @@ export const hasTrainedStart = ({ dataset, model, pictureSize, whitening }: Star
   dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && !whitening
 
 function wrongForPhotos({ dataset, shift, whitening }: StartChoice & { shift: string }): string | Issue[] | null {
-  if (isText(dataset) || hasRows({ dataset })) return `allowed with ${dataset}: scratch; the photo network looks at pictures`
-  if (whitening) return [{ field: 'whitening', message: 'allowed with the photo network: false; its rows have no pixels to whiten' }]
+  if (isText(dataset) || hasRows({ dataset })) return `allowed with ${dataset}: scratch; the pretrained backbone looks at pictures`
+  if (whitening) return [{ field: 'whitening', message: 'allowed with the pretrained backbone: false; its rows have no pixels to whiten' }]
   if (dataset !== 'own' || shift === 'none') return null
-  return [{ field: 'shift', message: 'allowed with own pictures and the photo network: none; it sees them before they are divided' }]
+  return [{ field: 'shift', message: 'allowed with own images and the pretrained backbone: none; it sees them before they are divided' }]
 }
 
 /** What a run asks of its network beside the network's own layers. */
@@ -115,7 +115,7 @@ export const model = {
         const { imageShape, classNames } = imagesOf(run)
         const { normalizes } = ownLayers({ imageShape, classes: Math.max(2, classNames.length) }, extrasOf(run))
         return normalizes && !['none', 'masks'].includes(run.privacy.id)
-          ? 'allowed with noise: no batch-norm, which mixes the pictures of a batch'
+          ? 'allowed with differential privacy: no batch-norm, which mixes the images of a batch'
           : null
       } catch (error) {
         if (error instanceof LabError) return error.message
@@ -141,7 +141,7 @@ export const model = {
       .default(false)
       .describe('Identity (Dirac) initialization: 3x3 convolutions begin by passing on their input, instead of mixing it at random'),
     group: 'Training',
-    label: 'Begin as identity',
+    label: 'Identity initialization',
     whyIdle: unlessImages,
     idleValues: ['false'],
   },
@@ -162,13 +162,13 @@ export const model = {
         whitening: chosen('whitening') === 'true',
       })
         ? null
-        : 'a trained model is there for own pictures only, with --model cnn, --picture-size 32 and without --whitening; allowed: scratch, photos',
+        : 'a trained model is there for own images only, with --model cnn, --picture-size 32 and without --whitening; allowed: scratch, photos',
     idleValues: ['scratch'],
     wrong: (run: StartChoice & { startFrom?: string; shift: string }) => {
       if (run.startFrom === 'photos') return wrongForPhotos(run)
       return run.startFrom !== 'cifar10' || hasTrainedStart(run)
         ? null
-        : `allowed: scratch, photos; cifar10 is for own pictures of ${pictureSizes[0]} x ${pictureSizes[0]} pixels with the model ${trainedModels.join(', ')}`
+        : `allowed: scratch, photos; cifar10 is for own images of ${pictureSizes[0]} x ${pictureSizes[0]} pixels with the model ${trainedModels.join(', ')}`
     },
   },
 } satisfies Record<string, Setting>

@@ -4,7 +4,7 @@ import { privacyIssues, privacySchema } from '../privacy.ts'
 import { isText } from '../text-runs.ts'
 import type { Setting } from './setting.ts'
 
-/* Workers that misbehave, and what protects the others from them and from each other's curiosity. */
+/* Byzantine attacks, robust aggregation against them, and privacy. */
 
 export const protection = {
   attack: {
@@ -34,6 +34,7 @@ export const protection = {
       .default('none')
       .describe('Robust aggregation: how workers combine vectors, so that a few Byzantine ones cannot do much harm'),
     group: 'Communication',
+    label: 'Robust aggregation',
     wrong: (run: RobustRun) => attackIssues(run),
   },
   defendAgainst: {
@@ -44,7 +45,7 @@ export const protection = {
         'How many Byzantine vectors robust aggregation expects. attackers: as many as there are attackers, and a run that cannot withstand them does not begin. fixed-share: a quarter for the trimmed mean, almost half for Krum and multi-Krum, unchecked, as in runs of earlier versions',
       ),
     group: 'Communication',
-    label: 'Defend against',
+    label: 'Byzantine bound',
     // Only settings of earlier versions have the other choice.
     isAsked: (chosen) => chosen('defence') !== 'none' && chosen('defendAgainst') !== 'attackers',
   },

@@ -21,8 +21,8 @@ export type Chosen = (path: string) => string
  *
  *     shift: {
  *       schema: z.enum(shiftNames).default('none').describe('How the images of each worker look different …'),
- *       label: 'Images look different',
- *    *       whyIdle: (chosen) => (isText(chosen('dataset')) ? 'texts have no looks that could differ; allowed: none' : null),
+ *       label: 'Feature skew',
+ *       whyIdle: (chosen) => (isText(chosen('dataset')) ? 'texts have no looks that could differ; allowed: none' : null),
  *       wrong: ({ dataset, shift }: { dataset: string; shift: string }) => …
  *     }
  */
@@ -38,7 +38,7 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   isBasic?: boolean
   /** Why runs with these choices have no use for it; null if they have. The form then leaves it out, and its flag is refused with this reason. */
   whyIdle?(chosen: Chosen): string | null
-  /** What its flag may say even where it is idle: the value that such runs have anyway, or anything, so that one command can be tried with many methods. */
+  /** What its flag may say even where it is idle: the value that such runs have anyway, or anything, so that one command can be tried with many algorithms. */
   idleValues?: 'any' | readonly string[]
   /** Whether the dashboard asks for it, if it is not idle. In a room, workers are real; with "Simulated here" they are not. */
   isAsked?(chosen: Chosen, simulated: boolean): boolean

@@ -64,7 +64,7 @@ export const training = {
     wrong: (run: Length & { privacy: { id: string } }) => {
       const most = Math.floor(MAX_COUNTED / Math.max(1, run.clients))
       if (run.privacy.id === 'none' || run.clients === 0 || stepsOf(run) <= most) return null
-      return `allowed with noise and ${run.clients} clients: at most ${most} rounds. For epsilon, the lab counts how often each client takes part`
+      return `allowed with differential privacy and ${run.clients} clients: at most ${most} rounds. For epsilon, the lab counts how often each client takes part`
     },
   },
   epochs: {
@@ -155,7 +155,7 @@ export const training = {
         'Learning rate of the biases of normalization layers, as a multiple of that of the other weights. 64 makes short runs better, with SGD and a small rate',
       ),
     group: 'Training',
-    label: 'Speed of biases',
+    label: 'Rate of biases',
     unit: 'times',
     whyIdle: (chosen) =>
       unlessImages(chosen) ??
@@ -214,7 +214,7 @@ export const training = {
   cropBy: {
     schema: z.int().min(0).max(8).default(4).describe('By how many pixels images are shifted at most'),
     group: 'Data',
-    label: 'Crop by',
+    label: 'Crop padding',
     unit: 'pixels',
     whyIdle: unlessAugmented,
     idleValues: 'any',
@@ -225,7 +225,7 @@ export const training = {
       .default('black')
       .describe('Padding of the random crop. With whitened images, black would look like the sharpest of all edges'),
     group: 'Data',
-    label: 'Beyond the edge',
+    label: 'Padding mode',
     whyIdle: unlessAugmented,
     idleValues: 'any',
   },
@@ -256,7 +256,7 @@ export const training = {
       ),
     group: 'Training',
     label: 'Test own models on',
-    unit: 'pictures',
+    unit: 'images',
     whyIdle: unlessImages,
     idleValues: ['0'],
   },
@@ -268,7 +268,7 @@ export const training = {
         'How often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test',
       ),
     group: 'Training',
-    label: 'Views of a test image',
+    label: 'Test-time augmentation',
     whyIdle: unlessImages,
     idleValues: ['1'],
   },

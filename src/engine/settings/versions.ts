@@ -1,5 +1,5 @@
 /*
- * Settings are stored in config.json, recordings, saved runs, links, lessons and sweeps, each with its version. Only this file knows what older
+ * Settings are stored in config.json, recordings, checkpoints, links, lessons and sweeps, each with its version. Only this file knows what older
  * versions meant. Everything else sees settings as they are today.
  */
 

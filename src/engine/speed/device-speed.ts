@@ -29,7 +29,7 @@ export interface EngineSpeed {
   imagesPerSecond: number | null
   /** why it cannot be measured */
   problem: string | null
-  /** whether the engine has compared itself with the processor, as it does on graphics cards */
+  /** whether the engine has compared itself with the CPU, as it does on GPUs */
   tested: boolean
 }
 
@@ -37,7 +37,7 @@ export interface EngineSpeed {
 export interface StepLimits {
   /** speed of convolutions and matrix products, as a share of `peakGflops` */
   shareOfPeak: number
-  /** speed of reading and writing, as a share of `memoryGBs`; null on the processor, where most of it goes through caches */
+  /** speed of reading and writing, as a share of `memoryGBs`; null on the CPU, where most of it goes through caches */
   shareOfMemory: number | null
   /** the kernels that take the most time, and their share of it */
   slowest: (Pick<KernelTime, 'kernel' | 'size'> & { share: number })[]
@@ -64,7 +64,7 @@ const MAX_KERNELS = 3
 /** for each kernel */
 const KERNEL_SECONDS = 0.03
 
-/** The engines to compare on this device: the lab's own and TensorFlow.js, on its graphics card if it has one. */
+/** The engines to compare on this device: the lab's own and TensorFlow.js, on its GPU if it has one. */
 export async function enginesHere(): Promise<BackendName[]> {
   const { hardware } = await chooseBackend('auto', true)
   if (!hardware) return ['simd', 'wasm']
@@ -225,6 +225,6 @@ export function speedLine({ adapter, batch, models, peakGflops, memoryGBs }: Dev
   })
   const peak = peakGflops === null ? [] : [`${rateText(peakGflops)} GFLOP/s`]
   const memory = memoryGBs === null ? [] : [`${rateText(memoryGBs)} GB/s`]
-  const facts = [...peak, ...memory, adapter ?? 'no graphics card', place]
+  const facts = [...peak, ...memory, adapter ?? 'no GPU', place]
   return `Tabswarm speed, images/s in batches of ${batch}: ${speeds.join('; ')} (${facts.join(', ')})`.replace(/\s+/g, ' ')
 }

@@ -53,7 +53,7 @@ export function tableRecipe(
     schedule: 'cosine',
     evaluateEvery: steps / 10,
     evaluateAveraged: 'always',
-    // Graphics cards are no faster with so few weights, and round differently.
+    // GPUs are no faster with so few weights, and round differently.
     backend: 'simd',
   }
 }

@@ -7,7 +7,7 @@ import { base2Length, base2Pairs } from './base-2.ts'
 /** The workers that each worker sends to. This is symmetric except in graphs with one-way links. */
 export type Graph = number[][]
 
-/** A communication round of a run, counted from 0. It determines changing graphs, together with the run's seed. */
+/** A communication round of a run, counted from 0. It determines time-varying topologies, together with the run's seed. */
 export interface GossipRound {
   seed: number
   round: number
@@ -16,7 +16,7 @@ export interface GossipRound {
 interface TopologyDefinition {
   /** Returns the graph of n workers in a round. All peers must get the same one, so only whole numbers are used. */
   graph(n: number, at: GossipRound): Graph
-  /** For graphs that change every round: the number of rounds after which they begin again. Infinity if they are drawn at random. */
+  /** For time-varying topologies: the number of rounds after which they begin again. Infinity if they are drawn at random. */
   period?(n: number): number
   /** whether a worker can send to another without receiving from it */
   hasOneWayLinks?: true

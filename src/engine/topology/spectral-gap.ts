@@ -34,7 +34,7 @@ function circulantSizes(row: number[]): number[] {
 }
 
 /**
- * Returns the share of disagreement that a round of gossip removes. For fixed graphs this is the spectral gap. For changing graphs it is 1 -
+ * Returns the share of disagreement that a round of gossip removes. For fixed graphs this is the spectral gap. For time-varying topologies it is 1 -
  * rho, where rho is the mean factor by which a round shrinks the distance to the mean.
  *  - one-peer exponential: rho^p = ||W_(p-1) ... W_0 - J|| over the p rounds in which every hop has its turn. It is 0 for 2^p workers, who
  *    then all have the exact mean.

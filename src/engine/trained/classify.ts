@@ -9,7 +9,7 @@ import type { TrainedModel } from './trained-model.ts'
 const TOGETHER = 16
 
 /**
- * Classifies images on the processor. Resolves with a probability for each image and class, [count, classes]. Works in a page, a worker and
+ * Classifies images on the CPU. Resolves with a probability for each image and class, [count, classes]. Works in a page, a worker and
  * Node.
  * @param images as in `LabeledImages`, in the model's shape
  * @throws LabError `model` if the model learns text

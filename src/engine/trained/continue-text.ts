@@ -28,7 +28,7 @@ const NEW_LINE = 10
 const texts = Array.from({ length: 256 }, (_, token) => textOf(Uint8Array.of(token)))
 
 /**
- * Continues a text with a trained model, on the processor. Beyond what it reads at a time, the model goes on from the last half of that. Yields one character after the other, without end, until the caller stops. An empty
+ * Continues a text with a trained model, on the CPU. Beyond what it reads at a time, the model goes on from the last half of that. Yields one character after the other, without end, until the caller stops. An empty
  * beginning is continued like a new line.
  * @throws LabError `model` if the model learns images, or the temperature is not possible
  * @example for await (const character of continueText(trained, 'My fellow citizens, ')) { text += character; if (text.length > 500) break }

@@ -18,7 +18,7 @@ export interface OpenModel {
   dispose(): void
 }
 
-/** Opens a trained model on the processor. Works in a page, a worker and Node. */
+/** Opens a trained model on the CPU. Works in a page, a worker and Node. */
 export async function openOnCpu(trained: TrainedModel): Promise<OpenModel> {
   opened ??= open()
   const backend = await opened

@@ -1,6 +1,6 @@
 /*
- * Computes a model of text one token at a time, to write with it. What attention needs of earlier tokens is kept, so a token takes as long as one
- * row of a batch. Plain numbers are fast enough for that, and give the same bits on every device.
+ * Computes a model of text one token at a time, to write with it. A KV cache keeps the keys and values of earlier tokens, so a token takes as long as one
+ * row of a batch. Plain numbers are fast enough for that, and give bitwise equal results on every device.
  */
 
 import erfc from '@stdlib/math-base-special-erfc'

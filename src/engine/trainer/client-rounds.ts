@@ -1,10 +1,10 @@
 /*
- * A round with many clients, of which a worker plays one after the other. Each begins with the common model, learns from its own images, and adds what it
+ * A round of cross-device federated learning has many clients, of which a worker plays one after the other. Each begins with the common model, learns from its own images, and adds what it
  * would send to a sum, so that 10,000 clients need no more memory than 10.
  *
- * A method is the same object as without clients. Where it asks for an average, a client's turn is over: what it wanted to average goes into the sum, and
- * the method's memory becomes what it was before the turn. In the end, the method takes one more step, as a worker that rests, and gets the average over
- * the clients of all workers. The sums are whole numbers, so the model has the same bits however many workers there are.
+ * An algorithm is the same object as without clients. Where it asks for an average, a client's turn is over: what it wanted to average goes into the sum, and
+ * the algorithm's memory becomes what it was before the turn. In the end, the algorithm takes one more step, as a worker that rests, and gets the average over
+ * the clients of all workers. The sums are whole numbers, so the model is bitwise equal however many workers there are.
  */
 
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
@@ -20,7 +20,7 @@ import type { StepContexts } from './step-contexts.ts'
 import type { Tally } from './tally.ts'
 import type { TrainerParts } from './trainer.ts'
 
-/** How many steps a round has for a method with clients, and their numbers: one inside a client's turn, and its last one. */
+/** How many steps a round has for an algorithm with clients, and their numbers: one inside a client's turn, and its last one. */
 export const STEPS_IN_TURN = 2
 const [INSIDE, LAST] = [0, 1]
 

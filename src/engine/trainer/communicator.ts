@@ -65,10 +65,10 @@ export interface Communicator {
    * like mix.
    */
   average(arrays: RoundArray[], of?: readonly number[]): Promise<void>
-  /** Returns the values for which the sums over all workers stand. They have the same bits in any order. Rejects like mix. */
+  /** Returns the values for which the sums over all workers stand. They are bitwise equal in any order. Rejects like mix. */
   addWhole(parts: readonly WholeArray[]): Promise<Float32Array[]>
   /**
-   * Returns the sum of all workers' messages in rank order, divided by their number, with the same bits on every worker. Sparse messages give a
+   * Returns the sum of all workers' messages in rank order, divided by their number, with bitwise equal results on every worker. Sparse messages give a
    * sparse one at the union of their positions. Blocks, which all have the same start and length, give a block. All others give a dense message.
    * Rejects like mix.
    */

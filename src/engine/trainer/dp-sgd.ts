@@ -10,7 +10,7 @@ import { hasClients, imagesPerWorker, type RunConfig } from '../settings/index.t
 import type { Vector } from '../vector.ts'
 
 /*
- * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is shortened to at most `clip`, and the sum
+ * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is clipped to at most `clip`, and the sum
  * gets noise with a standard deviation of `noise` times `clip`. So nobody can tell from it whether an image was in the batch.
  */
 

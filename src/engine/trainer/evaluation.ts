@@ -363,7 +363,7 @@ const notAveraged = {
 const PRINT_BYTES = 8
 
 /**
- * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like models after an exact average, are not sent.
+ * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like models after a global average, are not sent.
  * To find them, workers average a few bytes of each array's hash: N whole numbers x are equal if N (sum of x^2) = (sum of x)^2. Resolves with
  * false, without averaging, if evaluations would send too much; all workers decide by the mean of what they have `sent`.
  */

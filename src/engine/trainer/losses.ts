@@ -1,4 +1,4 @@
-/* The loss says how wrong a model still is. A graphics card reports it late, so training goes on meanwhile. */
+/* The loss says how wrong a model still is. A GPU reports it late, so training goes on meanwhile. */
 
 /** A gradient step whose loss is not reported yet, because a GPU may still be computing it. */
 interface UnreportedStep {

@@ -21,7 +21,7 @@ import type { Snapshot } from './worker-state.ts'
 export class StepContexts {
   /** time taken by the rounds of this step */
   times = { exchangeMs: 0, sendMs: 0, waitMs: 0 }
-  /** the model after the last exact average, kept only for runs with masks; null before the first */
+  /** the model after the last global average, kept only for runs with masks; null before the first */
   averaged: Snapshot | null = null
   private readonly copied = new Map<VectorKind, Float32Array>()
   /** Ends a mixing that has begun. This must happen before anything else is exchanged; calling it again does nothing. */

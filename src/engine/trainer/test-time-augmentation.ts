@@ -5,7 +5,7 @@ import type { EvaluationResult, ModelRunner } from '../backends/types.ts'
 import type { StoredImages } from '../data/stored-images.ts'
 import type { Vector } from '../vector.ts'
 
-/** How often the network can see each test image: as it is, with its mirror image, or both of them shifted too. */
+/** Test-time augmentation: how often the network can see each test image: as it is, with its mirror image, or both of them shifted too. */
 export const viewCounts = [1, 2, 6] as const
 export type ViewCount = (typeof viewCounts)[number]
 

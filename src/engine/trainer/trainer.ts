@@ -1,5 +1,5 @@
 /*
- * The loop in which one worker learns: take a step, exchange with the others when the method says so, evaluate now and then, and go on if somebody
+ * The loop in which one worker learns: take a step, exchange with the others when the algorithm says so, evaluate now and then, and go on if somebody
  * leaves. The trainer gets a model, a shard, an algorithm and a communicator, and emits metric events.
  */
 

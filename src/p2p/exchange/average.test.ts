@@ -60,7 +60,7 @@ describe('dense arrays', () => {
   )
 
   test.each([...SIZES, 17, 40, 65])(
-    '%i workers: to evaluate, the same bits come in shares, for the bytes of 2 arrays up to 8 workers, of 3 up to 64',
+    '%i workers: to evaluate, bitwise equal results come in shares, for the bytes of 2 arrays up to 8 workers, of 3 up to 64',
     async (size) => {
       const length = size * 100
       const uniform = uniformFrom(size)
@@ -76,16 +76,19 @@ describe('dense arrays', () => {
     },
   )
 
-  test.each(AGGREGATIONS)('%s with float16: the same bits everywhere, near the mean; all-gather and server agree', async (aggregation) => {
-    const arrays = arraysOf(5)
-    await averaged(5, aggregation, arrays, true)
-    for (const own of bitsOfArrays(arrays)) expect(own).toEqual(bitsOfArrays(arrays)[0])
-    const rounded = arraysOf(5).map((own) => own.map(({ kind, values }) => ({ kind, values: fromFloat16(toFloat16(values)) })))
-    const means = expectedMeans(rounded)
-    if (aggregation === 'ring')
-      arrays[0].forEach(({ values }, a) => values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 1)))
-    else expect(bitsOfArrays(arrays)[0]).toEqual(means.map(valueBits))
-  })
+  test.each(AGGREGATIONS)(
+    '%s with float16: bitwise equal results everywhere, near the mean; all-gather and server agree',
+    async (aggregation) => {
+      const arrays = arraysOf(5)
+      await averaged(5, aggregation, arrays, true)
+      for (const own of bitsOfArrays(arrays)) expect(own).toEqual(bitsOfArrays(arrays)[0])
+      const rounded = arraysOf(5).map((own) => own.map(({ kind, values }) => ({ kind, values: fromFloat16(toFloat16(values)) })))
+      const means = expectedMeans(rounded)
+      if (aggregation === 'ring')
+        arrays[0].forEach(({ values }, a) => values.forEach((value, k) => expect(value).toBeCloseTo(means[a][k], 1)))
+      else expect(bitsOfArrays(arrays)[0]).toEqual(means.map(valueBits))
+    },
+  )
 
   test.each(AGGREGATIONS)('%s: the bytes are those of the formula', async (aggregation) => {
     const N = 4

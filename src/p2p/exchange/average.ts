@@ -1,5 +1,5 @@
 /*
- * The mean of all workers' vectors, which must have the same bits on every worker. There are several ways to send them around, for few or many
+ * The mean of all workers' vectors, which must be bitwise equal on every worker. There are several ways to send them around, for few or many
  * workers.
  */
 
@@ -18,8 +18,8 @@ import { averageInShares } from './shares.ts'
  * How the mean over all workers is computed.
  *  - `all-gather`: every worker receives the arrays of all others (gather.ts) and computes the mean.
  *  - `server`: all workers send to rank 0, which computes the mean and sends it back with float32 values. It is sparse if all messages were sparse.
- *    The result has the same bits as with all-gather.
- *  - `ring`: ring all-reduce for dense arrays. The result differs from the others by rounding, but has the same bits on all workers. All must average
+ *    The result is bitwise equal to with all-gather.
+ *  - `ring`: ring all-reduce for dense arrays. The result differs from the others by rounding, but is bitwise equal on all workers. All must average
  *    the same kind of message in a round. Messages that are not dense, and means over only some workers, use all-gather.
  *
  * In a mean over only some workers, the others send nothing of their own. In an all-gather of more than eight, they forward what they have received.
@@ -27,7 +27,7 @@ import { averageInShares } from './shares.ts'
  * A mean contains only parts that the guard admits. All workers decide this alike, or rank 0 decides it. In a ring, sums are only checked for values
  * that are not finite.
  *
- * Vectors for evaluations are always averaged in shares (shares.ts), which gives the same bits as all-gather for fewer bytes.
+ * Vectors for evaluations are always averaged in shares (shares.ts), which gives bitwise the same result as all-gather for fewer bytes.
  */
 export type Aggregation = 'all-gather' | 'server' | 'ring'
 

@@ -1,5 +1,5 @@
 /*
- * The arithmetic of a round. Every worker, in a tab or simulated, must get the same bits, so the order of the sums and
+ * The arithmetic of a round. Every worker, in a tab or simulated, must get bitwise equal results, so the order of the sums and
  * the place of each rounding are fixed here. For every element k on its own:
  *
  *     acc = 0                                      a float32

@@ -21,7 +21,7 @@ import type { Exchange } from './exchange.ts'
 vi.setConfig({ testTimeout: 60_000 })
 
 describe('any order of delivery', () => {
-  test('gives the same bits: 300 interleavings', async () => {
+  test('gives bitwise equal results: 300 interleavings', async () => {
     const rounds = ['mix', 'mix', 'average', 'mix', 'average', 'mix'] as const
     const matrix = (size: number, round: number) => (round % 2 === 0 ? ringMatrix(size) : directedRingMatrix(size))
     const start = randomVectors(4, 3)
@@ -69,7 +69,7 @@ describe('any order of delivery', () => {
     },
   )
 
-  test.each(['server', 'ring'] as const)('gives the same bits by %s, of arrays and of messages', async (aggregation) => {
+  test.each(['server', 'ring'] as const)('gives bitwise equal results by %s, of arrays and of messages', async (aggregation) => {
     const start = randomVectors(4, 5)
     const messages = start.map((_, i) => randomMessage('sparse', 20, 0.3, uniformFrom(i)))
     const run = async (seed: number) => {

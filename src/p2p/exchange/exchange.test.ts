@@ -121,7 +121,7 @@ describe('mix', () => {
 })
 
 describe('average', () => {
-  test('is the mean, the same bits on every member, each time', async () => {
+  test('is the mean, bitwise equal results on every member, each time', async () => {
     const vectors = randomVectors(5)
     const { exchanges } = swarm(5)
     const arrays = vectors.map((vector) => model(...vector))

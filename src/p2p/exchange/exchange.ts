@@ -40,7 +40,7 @@ export interface ExchangeOptions extends RoundsOptions {
   defence?: RobustAggregator
   /**
    * Hides what each worker contributes to an average (secure-aggregation.ts). Must be the same on all workers. Nobody can check the contributions then, so this is
-   * not allowed with a defence or with `ring`.
+   * not allowed with a defense or with `ring`.
    */
   masked?: boolean
   /** Factor for everything that this worker sends for training, with which it misbehaves on purpose; default 1. */

@@ -7,7 +7,10 @@ import { averageRobustly, mixRobustly, type RobustAggregator } from './robust-ag
 
 const rules = ['clipping', 'trimmed-mean', 'median', 'krum', 'multi-krum', 'geometric-median'] as const
 
-const against = (expectedFalse: number, rule: RobustAggregator['rule']): RobustAggregator => ({ rule, expectedFalse: () => expectedFalse })
+const against = (expectedByzantine: number, rule: RobustAggregator['rule']): RobustAggregator => ({
+  rule,
+  expectedByzantine: () => expectedByzantine,
+})
 
 /** Returns workers of which the last one multiplies what it sends, and a list of who refused whom. */
 function attacked(size: number, factor: number, options: SwarmOptions = {}) {

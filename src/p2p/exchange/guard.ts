@@ -69,7 +69,7 @@ export class Guard {
   }
 
   /**
-   * Forgets the norms of averages, because new workers do not know earlier rounds. Methods that average begin a roster with the model, whose norm
+   * Forgets the norms of averages, because new workers do not know earlier rounds. Algorithms that average begin a roster with the model, whose norm
    * then limits the others.
    */
   changeRoster(): void {

@@ -8,7 +8,7 @@ import { denseArray, expectLike, type Round, toEach, valuesOf } from './round.ts
  * means do. Each worker sends 2 (N - 1) chunks of about D / N values, which is 2 D (N - 1) / N in all if N divides D.
  *
  * Chunk c, the elements from floor(c D / N) on, is summed in the order of ranks c, c + 1, ..., c - 1: float32(received + own) at each hop, then
- * float32(sum / N) at rank c - 1. So all workers get the same bits, which may differ slightly from those of a sum in rank order. With float16 arrays,
+ * float32(sum / N) at rank c - 1. So all workers get bitwise equal results, which may differ slightly from those of a sum in rank order. With float16 arrays,
  * partial sums and means are rounded at every hop.
  *
  * If a sum or mean is not finite, the worker uses its own values of the chunk instead and passes them on, so all workers after it get the same.

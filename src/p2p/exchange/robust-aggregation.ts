@@ -1,4 +1,4 @@
-/* One worker that sends nonsense can spoil a mean. These replacements for the mean bear that, as long as most workers are honest. */
+/* Robust aggregation. One Byzantine worker can spoil a mean. These replacements for the mean withstand that, as long as most workers are honest. */
 
 import type { Message } from '../../engine/index.ts'
 import { addMessage, mean } from './combine.ts'
@@ -8,7 +8,7 @@ import { addMessage, mean } from './combine.ts'
  * roots, in rank order, so the bits are the same everywhere.
  *  - `clipping`: vectors further away than the median distance are pulled in to that distance (He, Karimireddy, Jaggi 2022). Distances are measured
  *    from this worker's own vector in gossip, and from the median vector in an average, where all workers must get the same result.
- *  - `trimmed-mean`: the mean of each coordinate without its largest and smallest values, as many of each as can be false (Yin et al. 2018).
+ *  - `trimmed-mean`: the mean of each coordinate without its largest and smallest values, as many of each as can be Byzantine (Yin et al. 2018).
  *  - `median`: the median of each coordinate (Yin et al. 2018).
  *  - `krum`: the vector that is nearest to the others, and `multi-krum`: the mean of those that are nearest, without as many as can be false
  *    (Blanchard et al. 2017).
@@ -19,7 +19,7 @@ type Rule = 'clipping' | 'trimmed-mean' | 'median' | 'krum' | 'multi-krum' | 'ge
 export interface RobustAggregator {
   rule: Rule
   /** How many of the combined vectors can be false. Trimmed mean, Krum and multi-Krum need to know it. */
-  expectedFalse(combined: number): number
+  expectedByzantine(combined: number): number
 }
 
 /** Used in gossip. Mixes this worker's own vector with those of its neighbors, which have these weights in W. */
@@ -31,7 +31,7 @@ export function mixRobustly(
 ): Float32Array {
   return defence.rule === 'clipping'
     ? clip(own, others, weights)
-    : centerOf([own, ...others], defence.rule, defence.expectedFalse(others.length + 1))
+    : centerOf([own, ...others], defence.rule, defence.expectedByzantine(others.length + 1))
 }
 
 /**
@@ -41,7 +41,7 @@ export function mixRobustly(
 export function averageRobustly(messages: readonly Message[], size: number, defence: RobustAggregator): Message {
   const plain = mean(messages, size)
   const vectors = messages.map((message) => valuesLike(plain, message))
-  const center = centerOf(vectors, defence.rule === 'clipping' ? 'median' : defence.rule, defence.expectedFalse(vectors.length))
+  const center = centerOf(vectors, defence.rule === 'clipping' ? 'median' : defence.rule, defence.expectedByzantine(vectors.length))
   const share = 1 / messages.length
   const values =
     defence.rule === 'clipping'
@@ -54,16 +54,16 @@ export function averageRobustly(messages: readonly Message[], size: number, defe
   return { ...plain, values } as Message
 }
 
-function centerOf(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clipping'>, expectedFalse: number): Float32Array {
+function centerOf(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clipping'>, expectedByzantine: number): Float32Array {
   switch (rule) {
     case 'trimmed-mean':
-      return middleMean(vectors, expectedFalse)
+      return middleMean(vectors, expectedByzantine)
     case 'median':
       return median(vectors)
     case 'krum':
-      return nearest(vectors, 1, expectedFalse)
+      return nearest(vectors, 1, expectedByzantine)
     case 'multi-krum':
-      return nearest(vectors, vectors.length - expectedFalse, expectedFalse)
+      return nearest(vectors, vectors.length - expectedByzantine, expectedByzantine)
     case 'geometric-median':
       return geometricMedian(vectors)
     default:
@@ -75,8 +75,8 @@ function centerOf(vectors: readonly Float32Array[], rule: Exclude<Rule, 'clippin
  * Returns the mean of the `most` vectors with the smallest sums of squared distances to their nearest neighbors, as many as are left without the
  * attackers, the vector itself and one more.
  */
-function nearest(vectors: readonly Float32Array[], most: number, expectedFalse: number): Float32Array {
-  const others = Math.max(1, vectors.length - expectedFalse - 2)
+function nearest(vectors: readonly Float32Array[], most: number, expectedByzantine: number): Float32Array {
+  const others = Math.max(1, vectors.length - expectedByzantine - 2)
   const distances = vectors.map(() => new Array<number>(vectors.length).fill(0))
   for (let i = 1; i < vectors.length; i++) for (let j = 0; j < i; j++) distances[i][j] = distances[j][i] = distance(vectors[i], vectors[j])
   const scores = distances.map((row, i) =>
@@ -87,7 +87,7 @@ function nearest(vectors: readonly Float32Array[], most: number, expectedFalse: 
       .reduce((sum, far) => sum + far * far, 0),
   )
   const chosen = [...vectors.keys()].sort((i, j) => scores[i] - scores[j] || i - j).slice(0, Math.max(1, most))
-  // Adding in rank order gives the same bits wherever the vectors have the same ranks.
+  // Adding in rank order gives bitwise equal results wherever the vectors have the same ranks.
   return weightedMean(
     vectors,
     vectors.map((_, i) => (chosen.includes(i) ? 1 : 0)),

@@ -1,5 +1,5 @@
 /*
- * Averages in which nobody sees what a single worker sent (Bonawitz et al. 2017, Practical secure aggregation). Each two partners agree on a key,
+ * Secure aggregation: averages in which nobody sees what a single worker sent (Bonawitz et al. 2017, Practical secure aggregation). Each two partners agree on a key,
  * from which both compute the same random numbers, the mask. The lower rank adds the mask to what it sends; the higher one subtracts it. So one
  * worker's part looks like noise, and in the sum of all parts the masks cancel out.
  *

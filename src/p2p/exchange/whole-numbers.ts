@@ -1,5 +1,5 @@
 /*
- * Values as whole numbers, round(2^32 v), whose sum has the same bits in any order. Sums are modulo 2^64, in two halves of 32 bits, of which the lower one
+ * Values as whole numbers, round(2^32 v), whose sum is bitwise equal in any order. Sums are modulo 2^64, in two halves of 32 bits, of which the lower one
  * comes first. Rounding changes a value by at most 2^-33.
  */
 

@@ -22,7 +22,7 @@ async function together(count: number, first?: TabStorage): Promise<Room[]> {
 }
 
 describe('handing over', () => {
-  it('makes another member host: it has the rights and the front desk, and nobody changes places', async () => {
+  it('makes another member host: it has the rights and the rendezvous id, and nobody changes places', async () => {
     const [first, second, third] = await together(3)
     first.setLocked(true)
     first.handOver(third.selfId)
@@ -125,7 +125,7 @@ describe('handing over', () => {
       world.end()
       await run(1_000)
     }
-    // Between two hosts, a newcomer finds nobody at the desk. It founds a room of its own, and is then sent from one host to the next.
+    // Between two hosts, a newcomer finds nobody at the rendezvous id. It founds a room of its own, and is then sent from one host to the next.
     const sentOn: [Step[], number[]] = [
       [
         { type: 'join', who: 0, waitMs: 89 },

@@ -17,7 +17,7 @@ import type { PeerSession } from './session.ts'
 const PATIENCE_S = 5
 /** Seconds after a change of host in which all tabs must find the new one. */
 const MOVING_S = 15
-/** A room may be founded while another exists whose host had lost the front desk. It finds out before it is this many seconds old. */
+/** A room may be founded while another exists whose host had lost the rendezvous id. It finds out before it is this many seconds old. */
 const YOUNG_S = 30
 /** Shortest time between two messages about changes. It grows with the room, because all tabs receive them. */
 const TELL_EVERY_MS = 50

@@ -1,5 +1,5 @@
 /*
- * When the host is gone, the first remaining tab in order of admission is next. It takes over when it has lost the host itself and at least half
+ * Leader election. When the host is gone, the first remaining tab in order of admission is next. It takes over when it has lost the host itself and at least half
  * of the tabs linked to it report the same. Tabs follow only the one that they have asked, never one that declares itself host.
  */
 

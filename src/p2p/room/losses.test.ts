@@ -50,7 +50,7 @@ describe('losing members', () => {
     expect(world.losses[0]).toEqual(['Tab 3 is gone: its connection is lost.'])
   })
 
-  it('follows a host that falls silent, and takes the front desk when the server gives it free', async () => {
+  it('follows a host that falls silent, and takes the rendezvous id when the server gives it free', async () => {
     await together(3)
     world.vanish(0)
     await run(15_000)

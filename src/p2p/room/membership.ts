@@ -137,7 +137,7 @@ export class Membership {
 
   // --- joining ---
 
-  /** Called when this page holds the front desk, where newcomers ask. */
+  /** Called when this page holds the rendezvous id, where newcomers ask. */
   private onDesk(): void {
     const { self, called, errors, onChange } = this.options
     errors.delete('desk')

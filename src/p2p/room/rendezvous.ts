@@ -1,5 +1,5 @@
 /*
- * How a room is found by its name. Its host holds a second, well-known id on the signaling server, the front desk. A page that looks for the room
+ * Rendezvous: how a room is found by its name. Its host holds a second, well-known id on the signaling server, the rendezvous id. A page that looks for the room
  * tries to take that id. If it succeeds, it is host; otherwise it asks the holder to be admitted. The server gives an id to only one page, so two
  * pages that come at once cannot both found a room.
  */
@@ -12,16 +12,16 @@ import type { Registration, Signaling } from './signaling.ts'
 const CLAIM_TIMEOUT_MS = 5_000
 const FIRST_BACKOFF_MS = 200
 const MAX_BACKOFF_MS = 4_000
-/** Time to open a channel to the tab at the desk, and again for its answer: the host of a large room collects newcomers before it tells them. */
+/** Time to open a channel to the tab at the rendezvous id, and again for its answer: the host of a large room collects newcomers before it tells them. */
 const ASK_TIMEOUT_MS = 10_000
 
 export interface RendezvousOptions {
   signaling: Signaling
   id: PeerId
   links: Links
-  /** Returns whether this page is still looking for the desk. */
+  /** Returns whether this page is still looking for the rendezvous id. */
   wanted(): boolean
-  /** Called when this page holds the desk, where newcomers will find it. */
+  /** Called when this page holds the rendezvous id, where newcomers will find it. */
   onHeld(): void
   /** Asks over this open channel to be admitted. */
   ask(session: PeerSession): void
@@ -45,7 +45,7 @@ export class Rendezvous {
     return this.asking?.session ?? null
   }
 
-  /** Tries to get the desk until it is held or no longer wanted. */
+  /** Tries to get the rendezvous id until it is held or no longer wanted. */
   seek(): void {
     if (this.seeking || this.held) return
     this.seeking = true
@@ -54,7 +54,7 @@ export class Rendezvous {
     })
   }
 
-  /** Gives up the desk. It can be sought again. */
+  /** Gives up the rendezvous id. It can be sought again. */
   release(): void {
     this.registration?.release()
     this.registration = null
@@ -174,11 +174,11 @@ export async function isAnybodyIn(signaling: Signaling, room: string, secret: st
       })
       const deadline = setTimeout(() => settle(null), CLAIM_TIMEOUT_MS)
     })
-  // The signpost stands for all spellings of the name, but appears a moment after the front desk.
+  // The signpost stands for all spellings of the name, but appears a moment after the rendezvous id.
   return (await isTaken(roomKey(room, secret).rendezvous)) || isTaken(signpostOf(room, secret))
 }
 
 const SILENT_RENDEZVOUS =
-  'The front desk of this room does not answer. Nobody new can join until the signaling server has noticed the loss of its host; trying again.'
+  'The host of this room does not answer. Nobody new can join until the signaling server has noticed the loss of its host; trying again.'
 
 const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))

@@ -49,7 +49,7 @@ export interface RoomOptions {
   /** Leaves the room when aborted. */
   signal?: AbortSignal
   maxTabs?: number
-  /** Number of partners dialed at a time, which should be lower if very many tabs share a processor. */
+  /** Number of partners dialed at a time, which should be lower if very many tabs share a CPU. */
   maxDialing?: number
 }
 

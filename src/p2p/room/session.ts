@@ -39,7 +39,7 @@ export interface SessionHandlers {
 export interface SessionOptions {
   self: PeerId
   key: Uint8Array
-  /** The peer at the other end; null at the front desk, whose holder will say who it is. */
+  /** The peer at the other end; null at the rendezvous id, whose holder will say who it is. */
   expected: PeerId | null
   outgoing: boolean
   handlers: SessionHandlers
@@ -231,7 +231,7 @@ export interface RoomKey {
 
 export function roomKey(room: string, secret: string): RoomKey {
   const digest = (purpose: string) => sha256(utf8ToBytes(JSON.stringify(['tabswarm', purpose, room, secret])))
-  return { rendezvous: `tabswarm-desk-${bytesToHex(digest('front desk')).slice(0, 32)}`, key: digest('key') }
+  return { rendezvous: `tabswarm-desk-${bytesToHex(digest('rendezvous id')).slice(0, 32)}`, key: digest('key') }
 }
 
 /** A room's name without its letter case. */

@@ -57,7 +57,7 @@ describe.each(SEEDS)('honest tabs (seed %i)', (seed) => {
     expectTogether([...pupils, again], again)
   })
 
-  it.each([1, 3])('keep their room if the teacher and a latecomer are at the front desk first; pupils: %i', async (count) => {
+  it.each([1, 3])('keep their room if the teacher and a latecomer are at the rendezvous id first; pupils: %i', async (count) => {
     for (const teacherIsFirst of [true, false]) {
       const pupils = await pupilsOf(count, seed)
       world.close(0)

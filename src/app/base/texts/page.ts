@@ -18,7 +18,7 @@ export const pageTexts = {
     workers: 'Workers',
     class: 'Class',
     runs: 'Runs',
-    method: 'Method',
+    method: 'Update rule',
     assignment: 'Assignment',
     loading: 'Loading…',
   },

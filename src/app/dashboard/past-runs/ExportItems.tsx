@@ -220,7 +220,7 @@ async function pngOf({ svg, width, height }: DrawnFile): Promise<Blob> {
     canvas.height = SCALE * height
     canvas.getContext('2d')?.drawImage(image, 0, 0, canvas.width, canvas.height)
     const png = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, 'image/png'))
-    if (!png) throw new Error('This browser could not draw the picture. Export it as SVG.')
+    if (!png) throw new Error('This browser could not draw the image. Export it as SVG.')
     return png
   } finally {
     URL.revokeObjectURL(url)

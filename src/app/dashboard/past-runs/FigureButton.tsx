@@ -42,7 +42,7 @@ const texts = {
 interface Props {
   /** for the names of the files */
   name: string
-  /** Returns what to draw, a line for each method. It is called when the button is pressed. */
+  /** Returns what to draw, a line for each algorithm. It is called when the button is pressed. */
   find(): readonly Method[]
   /** default: that of all buttons */
   size?: ButtonProps['size']

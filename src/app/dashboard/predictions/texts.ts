@@ -1,19 +1,19 @@
 export const predictionTexts = {
   title: 'Predictions',
-  help: 'What this worker’s model and the averaged model see in the test pictures, and some of the pictures that the worker learns from.',
-  empty: 'When a run starts, test pictures and the models’ answers appear here.',
-  emptyWatching: 'This tab is not taking part in the run. Pictures and predictions stay in the tabs that train.',
+  help: 'What this worker’s model and the averaged model see in the test images, and some of the images that the worker learns from.',
+  empty: 'When a run starts, test images and the models’ answers appear here.',
+  emptyWatching: 'This tab is not taking part in the run. Images and predictions stay in the tabs that train.',
   emptyRecording:
-    'This recording has no pictures or predictions. They stay in the browser that did the training, and are not part of metrics files.',
+    'This recording has no images or predictions. They stay in the browser that did the training, and are not part of metrics files.',
   whose: 'Whose predictions',
   after: (at: string) => `after ${at}`,
   noneYet: 'no evaluation yet',
   averaged: 'the averaged model',
   averagedShort: 'avg',
-  strip: 'Test pictures',
+  strip: 'Test images',
   stripUnit: 'the same for all workers',
   stripHelp:
-    'No worker trains on these pictures. Below each one: the answer of this worker’s model, then that of the averaged model, and how sure each is. ✓ is correct, ✗ is wrong.',
+    'No worker trains on these images. Below each one: the answer of this worker’s model, then that of the averaged model, and how sure each is. ✓ is correct, ✗ is wrong.',
   picture: (name: string) => `picture of class ${name}`,
   right: 'right',
   wrong: 'wrong',
@@ -21,16 +21,16 @@ export const predictionTexts = {
   confusion: 'Confusion matrix',
   confusionOf: 'Whose confusion matrix',
   confusionHelp:
-    'Each row stands for the test pictures of one class, each column for an answer of the model. Correct answers are on the diagonal; a dark cell elsewhere is a common mistake.',
-  matrix: 'Test pictures by actual and predicted class; use the arrow keys to move between cells',
+    'Each row stands for the test images of one class, each column for an answer of the model. Correct answers are on the diagonal; a dark cell elsewhere is a common mistake.',
+  matrix: 'Test images by actual and predicted class; use the arrow keys to move between cells',
   map: 'map of a matrix',
   takenForAxis: 'said →',
   actualAxis: 'actual ↓',
   mapAxes: 'Rows: the true class. Columns: what the model says.',
   cell: (count: string, total: string, actual: string, predicted: string) =>
     actual === predicted
-      ? `${count} of ${total} pictures of class ${actual} are recognized`
-      : `${count} of ${total} pictures of class ${actual} are mistaken for ${predicted}`,
+      ? `${count} of ${total} images of class ${actual} are recognized`
+      : `${count} of ${total} images of class ${actual} are mistaken for ${predicted}`,
   cellHint: 'Point at a cell, or use the arrow keys to move between cells.',
   mistakes: 'Most frequent mistakes',
   noMistakes: 'None.',
@@ -38,5 +38,5 @@ export const predictionTexts = {
   of: (count: string, total: string) => `${count} of ${total}`,
   own: (name: string) => `Pictures of ${name}`,
   ownUnit: (count: number, total: string) => `${count} of ${total}, chosen at random`,
-  ownHelp: 'Some of the pictures that this worker trains on, with their labels. They never leave its tab.',
+  ownHelp: 'Some of the images that this worker trains on, with their labels. They never leave its tab.',
 } as const

@@ -8,7 +8,7 @@ export const recordTexts = {
     `${(100 * accuracy).toFixed(2)} % after ${formatCount(steps)} steps, ${formatBytes(bytes)} and ${formatCount(images)} images`,
   entry: 'It qualifies for the tables “fewest bytes” and “fewest images”.',
   noEntry: 'Why it does not qualify for the tables “fewest bytes” and “fewest images”',
-  unrepeatable: 'Nobody could repeat this run to the last bit, so it makes no record:',
+  unrepeatable: 'This run is not bitwise reproducible, so it makes no record:',
   name: 'Your name',
   save: 'Save record',
   check: 'Run it again',

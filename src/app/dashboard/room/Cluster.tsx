@@ -93,7 +93,7 @@ function SimulationNote({
   recorded: boolean
   detailed: boolean
 }) {
-  // A graphics card does the work of all cores.
+  // A GPU does the work of all cores.
   const cores = useLab((state) => (backend && isOnGpu(backend.name) ? null : state.coresInUse))
   return (
     <Stack gap={4} mt={6} className="small">
@@ -120,7 +120,7 @@ const FaultInjection = memo(function FaultInjection() {
   }, [open])
   const isOn = faults.slowMs > 0 || faults.lossRate > 0
   return (
-    <div className="misbehave small">
+    <div className="fault-injection small">
       <UnstyledButton className="more" aria-expanded={open} aria-controls={id} onClick={() => setOpen(!open)}>
         {swarmTexts.faults.title}
       </UnstyledButton>

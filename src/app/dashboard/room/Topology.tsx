@@ -137,7 +137,7 @@ function waySentence(run: ShownRun | null, links: LinkBytes[], metrics: MetricsS
 
 const linkKey = (i: number, j: number) => `${i} ${j}`
 
-/** Empty unless neighbors gossip: an exact average reaches every worker at once. */
+/** Empty unless neighbors gossip: a global average reaches every worker at once. */
 
 function exchangeLabel(config: RunConfig): string {
   const graph = exchangeGraph(config)
@@ -303,7 +303,7 @@ function describeLink(
   return { key, ranks: [i, j], text: `You and ${other.name}${way}: ${bytes}`, direct }
 }
 
-/** Bytes to and from every other tab, even without a link in the topology: exact averages and evaluations need links between all. */
+/** Bytes to and from every other tab, even without a link in the topology: global averages and evaluations need links between all. */
 function LinkTable() {
   const [open, setOpen] = useState(false)
   const anyLinks = useLab((state) => state.links.length > 0)

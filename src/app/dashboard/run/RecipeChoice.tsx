@@ -29,7 +29,7 @@ export function RecipeChoice() {
   )
 }
 
-/** Says before the start how long the photo network will take. Own pictures have their rows already. */
+/** Says before the start how long the backbone will take. Own pictures have their rows already. */
 function EmbeddingTime() {
   const draft = useLab((state) => state.draft)
   const cores = useLab((state) => Math.min(state.cores, MAX_EMBEDDING_THREADS))

@@ -160,12 +160,12 @@ const percent = (fraction: number) => String(Math.round(100 * fraction))
 const [LEAST, MOST] = [-2, 2]
 const alphaAt = (power: number) => Number((10 ** power).toPrecision(2))
 
-/** A slider for the Dirichlet parameter, from lopsided shards on the left to even ones on the right. */
+/** A slider for the Dirichlet parameter, from strong label skew on the left to nearly IID shards on the right. */
 function AlphaSlider({ alpha, onSlide }: { alpha: number; onSlide(alpha: number): void }) {
   return (
     <div className="alpha-slider">
       <span className="number">{words.alpha(formatNumber(alpha))}</span>
-      <span className="dim">{words.lopsided}</span>
+      <span className="dim">{words.skewed}</span>
       <Slider
         min={LEAST}
         max={MOST}

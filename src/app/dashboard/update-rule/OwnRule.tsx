@@ -23,7 +23,7 @@ export function OwnRule({ text }: { text: string }) {
   )
 }
 
-/** Distance to the optimum on a problem that takes milliseconds, against the method from which the rule was made. */
+/** Distance to the optimum on a problem that takes milliseconds, against the algorithm from which the rule was made. */
 function TrialCard({ text }: { text: string }) {
   const changedFrom = useLab((state) => state.changedFrom)
   const chosen = useLab((state) => state.draft.topology)

@@ -39,7 +39,7 @@ import { ruleFrom } from './trial.ts'
 type Notation = 'letters' | 'numbers'
 
 /**
- * The equations of the run on screen, with letters or numbers, and the meanings of the letters. Once another method is chosen in the form, they are
+ * The equations of the run on screen, with letters or numbers, and the meanings of the letters. Once another algorithm is chosen in the form, they are
  * those of the next run, and a switch leads back.
  */
 export default function UpdateRule() {

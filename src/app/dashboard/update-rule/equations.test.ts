@@ -91,7 +91,7 @@ it('writes numbers as TeX', () => {
   expect([0.9, 624, 0.1 + 0.2, 2.5e-7].map(texNumber)).toEqual(['{0.9}', '{624}', '{0.3}', String.raw`{2.5 \cdot 10^{-7}}`])
 })
 
-it('averages over clients, who take as many steps as their pictures need', () => {
+it('averages over clients, who take as many steps as their images need', () => {
   const config = parseRunConfig({ algorithm: { id: 'scaffold' }, clients: 100, clientsPerRound: 5 })
   expect(symbolValues(config, null)).toEqual({ learningRate: 0.01, weightDecay: 0.0001, workers: 5 })
 })

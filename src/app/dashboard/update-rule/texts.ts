@@ -1,7 +1,7 @@
 import { formatCount } from '../../base/format.ts'
 
 export const updateRuleTexts = {
-  title: 'Method',
+  title: 'Update rule',
   help: 'What each worker i does. Marked lines use what other workers send, which costs bytes. All other lines run on the worker alone.',
   reconstructed: (from: string) => `The paper’s formulas were not available, so these are reconstructed from ${from}.`,
   invalid: 'Some settings are not valid yet. The equations appear once they are.',
@@ -27,7 +27,7 @@ export const updateRuleTexts = {
   ownNumber: (line: number) => `Set in line ${line} of your rule`,
   trial: 'Distance to the best model',
   trialHelp:
-    'Six workers whose optima differ, on a problem with six numbers that is computed at once. A rule that stays away from the optimum is pulled apart by differing data. The dashed line is the method that you began with.',
+    'Six workers whose optima differ, on a problem with six numbers that is computed at once. A rule that stays away from the optimum is pulled apart by differing data. The dashed line is the algorithm that you began with.',
   trialEmpty: 'The curve appears once the rule has no mistakes.',
   sends: 'exchanges',
   sent: 'Sent:',
@@ -41,7 +41,7 @@ export const updateRuleTexts = {
   workers: 'Number of workers',
   clients: 'Number of clients in a round',
   clientSteps: 'Number of steps that the client takes in a round',
-  loss: (batchSize: number, who: string) => `Cross-entropy on a mini-batch of ${formatCount(batchSize)} pictures from ${who} i’s own shard`,
+  loss: (batchSize: number, who: string) => `Cross-entropy on a mini-batch of ${formatCount(batchSize)} images from ${who} i’s own shard`,
   mixing: (topology: string) => `Weight of worker j’s vector at worker i in gossip; 0 unless they are neighbors (${topology})`,
   compressor: (name: string, share: string | null) =>
     share ? `What is sent of a vector v: ${name}, ${share} of its entries` : `What is sent of a vector v: ${name}`,

@@ -58,12 +58,12 @@ function matrixOf(topology: TopologyName, round: number): number[][] {
   return matrix
 }
 
-/** The box of a method, as a rule; null if the notation cannot express it. */
+/** The box of an algorithm, as a rule; null if the notation cannot express it. */
 export function ruleFrom(algorithm: AlgorithmConfig): string | null {
   const definition = findAlgorithm(algorithm)
   const { id: _, ...hyperparameters } = algorithm
   if (!definition || definition.equations) return null
   const text = ruleTextOf(definition, hyperparameters)
-  // The mixing matrix of such a method is (I + W) / 2.
+  // The mixing matrix of such an algorithm is (I + W) / 2.
   return definition.mixesLazily ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2') : text
 }

@@ -40,7 +40,7 @@ export function Workers() {
 }
 
 /**
- * Which workers have waited for which others since the start. Left out for simulated workers: they take turns on one processor, so it would only show
+ * Which workers have waited for which others since the start. Left out for simulated workers: they take turns on one CPU, so it would only show
  * their order.
  */
 function Waits() {

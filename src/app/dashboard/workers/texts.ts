@@ -10,7 +10,7 @@ export const workerTexts = {
     /** in place of the loss of texts */
     bits: 'Bits',
     units: {
-      accuracy: '% of test pictures',
+      accuracy: '% of test images',
       loss: 'nats',
       distanceToMean: 'distance to the mean model',
       distanceFromStart: 'distance from the first model',
@@ -29,7 +29,7 @@ export const workerTexts = {
   parts: { compute: 'compute', encode: 'encode', send: 'send', wait: 'wait', exchange: 'exchange' } satisfies Record<TimePart, string>,
   part: (name: string, ms: string, share: string) => `${name} ${ms} ms (${share})`,
   ms: (ms: string) => `${ms} ms`,
-  sharedCpu: 'Simulated workers share a processor: while one waits, another one computes.',
+  sharedCpu: 'Simulated workers share a CPU: while one waits, another one computes.',
   waits: 'Who waits for whom',
   waitsUnit: 'since the start',
   waitsHelp:
@@ -38,8 +38,8 @@ export const workerTexts = {
   waited: 'waited for others',
   mostlyFor: (percent: number, name: string) => `, ${percent} % of the time for ${name}`,
   keptWaiting: 'kept others waiting',
-  invariants: 'Health of the method',
-  invariantsHelp: 'Numbers that show whether the assumptions behind the method’s proof hold.',
+  invariants: 'Health of the algorithm',
+  invariantsHelp: 'Numbers that show whether the assumptions behind the algorithm’s proof hold.',
   invariantsEmpty: 'These numbers appear with the first evaluation.',
   consensusMeans: 'How far the models are from their mean; 0 means full agreement.',
   trackerError: 'Tracker error',
@@ -51,5 +51,5 @@ export const workerTexts = {
   weightsMean:
     'The weights that a worker gives and the weights that it gets each sum to 1, so gossip does not change the mean of the models.',
   noTrackers: 'no trackers',
-  noTrackersMeans: 'This method does not track gradients; GT-DSUM, DSGT, K‑GT and momentum tracking do.',
+  noTrackersMeans: 'This algorithm does not track gradients; GT-DSUM, DSGT, K‑GT and momentum tracking do.',
 } as const

@@ -18,7 +18,7 @@ export interface OwnPicture {
   bytes: Uint8Array
 }
 
-/** The photo network sees more than the models that learn from pixels. Halving this size gives theirs. */
+/** The backbone sees more than the models that learn from pixels. Halving this size gives theirs. */
 const SHARPER = 2 * largestPicture
 
 /** Returns the middle of a picture at the largest size that is of use. A picture with fewer pixels gets a smaller size, because it has nothing more to show. */

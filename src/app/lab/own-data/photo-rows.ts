@@ -1,4 +1,4 @@
-/* The photo network in this page: gets it when it is first needed, and lets a thread turn pictures into rows. Rows stay in this tab, like the pictures. */
+/* The backbone in this page: gets it when it is first needed, and lets a thread turn pictures into rows. Rows stay in this tab, like the pictures. */
 
 import { proxy } from 'comlink'
 import { create } from 'zustand'

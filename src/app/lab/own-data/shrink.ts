@@ -34,7 +34,7 @@ function drawn(source: CanvasImageSource, part: Part, width: number, height: num
 }
 
 function contextOf(canvas: HTMLCanvasElement): CanvasRenderingContext2D {
-  // The pixels are read back at once, so drawing on the graphics card would only slow it down.
+  // The pixels are read back at once, so drawing on the GPU would only slow it down.
   const context = canvas.getContext('2d', { willReadFrequently: true })
   if (!context) throw new Error('This browser cannot draw pictures: it has no canvas.')
   return context

@@ -8,7 +8,7 @@ export const pastRunTexts = {
     import: 'Open run…',
     sweep: 'Results of a sweep',
     importHint:
-      'Opens a file from “Save run” to continue that run, a metrics.jsonl file to replay it, a config.json or summary.json for its settings, a lesson, a record, or what a student has handed in. You can also drop the file onto the page',
+      'Opens a file from “Save checkpoint” to continue that run, a metrics.jsonl file to replay it, a config.json or summary.json for its settings, a lesson, a record, or what a student has handed in. You can also drop the file onto the page',
     tookSettings: (file: string) => `The settings of ${file} are in the form. Start repeats that run; its metrics.jsonl has the curves.`,
     isSweep: 'these are the results of a sweep. Open them under Runs, “Results of a sweep”',
     loading: 'Reading the list…',
@@ -50,7 +50,7 @@ export const pastRunTexts = {
   },
   checkpoint: {
     section: 'To continue later',
-    save: 'Save run (.npz)',
+    save: 'Save checkpoint (.npz)',
     unsaveable: 'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',
     opened: (file: string, at: string) => `Continuing ${file} after ${at}.`,
   },
@@ -66,7 +66,7 @@ export const pastRunTexts = {
     dataMissing: (things: string, before: number, now: number) =>
       `This run learned from ${formatCount(before)} ${things === 'passages' ? 'passages of text' : things} of your own, and this tab has ${formatCount(now)}. Bring back the same ones to continue it.`,
     notStored: (why: string) =>
-      `This run will be lost if you close or reload this page, because it could not be stored: ${why}. “Save run” in the “Export” menu writes it to a file.`,
+      `This run will be lost if you close or reload this page, because it could not be stored: ${why}. “Save checkpoint” in the “Export” menu writes it to a file.`,
   },
   /** what plays in the charts before the first run of a browser */
   example: {

@@ -121,7 +121,7 @@ describe('what a training worker shows', () => {
 describe('Confusion', () => {
   const confusion = new Confusion(Uint32Array.of(6, 2, 0, 1, 3, 4, 0, 0, 0))
 
-  it('tells each cell with the pictures of its class', () => {
+  it('tells each cell with the images of its class', () => {
     expect(confusion.at(1, 2)).toEqual({ actual: 1, predicted: 2, count: 4, total: 8 })
     expect(shareOf(confusion.at(1, 2))).toBe(0.5)
     expect(shareOf(confusion.at(2, 0))).toBe(0)

@@ -7,12 +7,12 @@ export const swarmTexts = {
   title: 'Swarm',
   cardHelp: {
     topology:
-      'Who exchanges with whom: neighbors when gossiping, everyone when the method averages over all workers. The spectral gap, under “Latest numbers”, says how fast information spreads: with 1 it reaches everyone in one round, near 0 it takes many rounds. If the links change, it is the mean over the rounds, and 1 means that everyone agrees after a few of them.',
+      'Who exchanges with whom: neighbors when gossiping, everyone when the algorithm averages over all workers. The spectral gap, under “Latest numbers”, says how fast information spreads: with 1 it reaches everyone in one round, near 0 it takes many rounds. If the links change, it is the mean over the rounds, and 1 means that everyone agrees after a few of them.',
     swarm:
       'The workers in the run, and every tab in this room. The rank is a worker’s number in the run. The host is the first tab that joined, unless it has made another tab host; it manages the room’s runs.',
   },
   topologyOf: (label: string, workers: number) => `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
-  /** the graph of an exact average */
+  /** the graph of a global average */
   averagedOver: { complete: 'average of all', star: 'average through worker 0', ring: 'average around a ring' } as Record<string, string>,
   noExchange: 'no communication',
   noExchangeHint: 'Each worker learns only from its own shard.',
@@ -23,7 +23,7 @@ export const swarmTexts = {
   aloneHint: 'There is only one worker. Open another tab to give it a neighbor.',
   nextRun: 'next run',
   nextRunHint: 'The topology that the next run will use.',
-  cores: (count: number) => `${count} ${count === 1 ? 'processor core' : 'processor cores'}`,
+  cores: (count: number) => `${count} ${count === 1 ? 'CPU core' : 'CPU cores'}`,
   simulationNote: (cores: string | null) =>
     `All workers are simulated in this tab${cores ? `, on ${cores}` : ''}. Nothing leaves the tab; bytes are counted as if they were sent.`,
   /** how vectors go from tab to tab */
@@ -45,8 +45,7 @@ export const swarmTexts = {
   },
   howFast: 'How fast?',
   selfTestPassed: 'self-test passed',
-  selfTest: (gradient: number) =>
-    `Self-test passed: the GPU’s gradient differs from the processor’s by at most ${gradient.toExponential(0)}`,
+  selfTest: (gradient: number) => `Self-test passed: the GPU’s gradient differs from the CPU’s by at most ${gradient.toExponential(0)}`,
   gpu: {
     why: 'Why not on the GPU?',
     open: 'Open',
@@ -90,16 +89,16 @@ export const swarmTexts = {
       `Tabs find each other through ${host === '0.peerjs.com' ? `the public PeerJS server, ${host}, which others run` : `the PeerServer at ${host}`}; after that, models go directly from tab to tab.`,
   },
   faults: {
-    title: 'Make this tab misbehave',
+    title: 'Inject faults into this tab',
     help: 'See how the swarm copes with a slow or badly connected worker. Runs take longer, but the results stay the same.',
     slow: 'Each gradient takes',
     slowBy: (ms: number) => (ms === 0 ? 'no extra time' : ms < 1_000 ? `${ms} ms longer` : `${ms / 1_000} s longer`),
     loss: 'Messages it sends',
     lossRate: (rate: number) => (rate === 0 ? 'all arrive' : `${100 * rate} % get lost, and are sent again`),
-    on: 'This tab misbehaves on purpose.',
+    on: 'Faults are injected into this tab.',
   },
   attacks: 'attacks',
-  attacksHint: 'This worker misbehaves on purpose, as the run’s settings have it.',
+  attacksHint: 'This worker is Byzantine: the run’s settings make it attack.',
   refused: {
     reasons: { 'not-finite': 'numbers that are not finite', 'too-large': 'numbers far too large' } satisfies Record<
       RefusedEvent['reason'],

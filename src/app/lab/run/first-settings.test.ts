@@ -30,7 +30,7 @@ it('brings the fast CNN with its recipe for CIFAR, of which everything can be ch
   expect(checkDraft(withField({ 'privacy.id': 'noise' }, 'dataset', 'cifar10')).issues).toEqual({})
 })
 
-it('keeps the photo network for other pictures, and drops it for text', () => {
+it('keeps the pretrained backbone for other images, and drops it for text', () => {
   const photos = withRecipe(withField({}, 'dataset', 'cifar10'), 'photos')
   expect(photos).toEqual({ dataset: 'cifar10', ...recipes.photos })
   expect(withField(photos, 'dataset', 'cifar100')).toEqual({ ...photos, dataset: 'cifar100' })

@@ -5,9 +5,9 @@ import { formatRate } from '../../base/format.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
 
-/** Drawing takes processor time from the training workers. The browser needs about three times as much again as is measured here. */
+/** Drawing takes CPU time from the training workers. The browser needs about three times as much again as is measured here. */
 const LIVE = { shortestPauseMs: 250, longestPauseMs: 2_000, rest: 60 }
-/** A recording has the processor to itself, and must follow the slider. Slow devices draw it less often, so that the page still answers. */
+/** A recording has the CPU to itself, and must follow the slider. Slow devices draw it less often, so that the page still answers. */
 const REPLAY = { shortestPauseMs: 100, longestPauseMs: 500, rest: 5 }
 /** The example for first visitors plays while the page is still opening, so it leaves most of the time to that. */
 const EXAMPLE = { shortestPauseMs: 250, longestPauseMs: 1_000, rest: 20 }

@@ -77,7 +77,7 @@ export class SimulatedRun implements Run {
    */
   continue({ run, step }: InterruptedRun, release: () => void): void {
     const [before] = run.backends
-    // The processor gives the same bits, but `auto` might choose a graphics device this time. Such a device may be gone, so it is chosen anew.
+    // The CPU gives bitwise equal results, but `auto` might choose a GPU this time. Such a device may be gone, so it is chosen anew.
     const backend = run.config.backend === 'auto' && before && !isOnGpu(before.name) ? before.name : run.config.backend
     this.begin(run.id, run.config, { config: { ...run.config, backend }, saved: step, ownPictures: dealtImages(run.config) })
     this.release = release

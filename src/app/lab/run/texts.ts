@@ -6,8 +6,8 @@ export const runTexts = {
     label: 'Where the workers run',
     tabs: 'Tabs of this room',
     simulated: 'Simulated here',
-    help: 'Either each tab in the room is a worker, or this tab simulates a whole cluster by itself. Both give the same numbers. Simulated workers share one processor, so more of them take longer. Meanwhile, this tab takes no part in runs of other tabs.',
-    cores: 'Processor cores',
+    help: 'Either each tab in the room is a worker, or this tab simulates a whole cluster by itself. Both give the same numbers. Simulated workers share one CPU, so more of them take longer. Meanwhile, this tab takes no part in runs of other tabs.',
+    cores: 'CPU cores',
     allCores: (count: number) => `all ${count}`,
     coresHelp:
       'The most cores that this tab may use. Tabs in the same browser share them. The number of cores does not change the results.',
@@ -24,8 +24,8 @@ export const runTexts = {
   },
   recipe: {
     label: 'Recipe',
-    options: { usual: 'Simple', fast: 'Fast on photos', photos: 'Good start' },
-    help: 'Sets the network and how it is trained. The fast one learns most from photos in little time; the simple one is easier to understand and to compare. With a good start, a published network (DINOv2 by Meta AI, Apache License 2.0) looks at the pictures first, and workers train only a small model behind it. You can change each of the settings afterwards',
+    options: { usual: 'Simple', fast: 'Fast CNN', photos: 'Linear probe' },
+    help: 'Sets the network and how it is trained. The fast CNN reaches the most accuracy in little time; the simple one is easier to understand and to compare. With a linear probe, a frozen pretrained backbone (DINOv2 by Meta AI, Apache License 2.0) embeds the images, and workers train only a linear head. You can change each of the settings afterwards',
   },
   length: {
     label: 'Length of the run',
@@ -45,8 +45,8 @@ export const runTexts = {
   advanced: (changed: number) => (changed === 0 ? 'Advanced' : `Advanced (${changed} changed)`),
   batchTooLarge: (most: number) =>
     most === 0
-      ? 'There are fewer training pictures than workers. Choose a larger training set.'
-      : `Each worker has only ${formatCount(most)} ${most === 1 ? 'picture' : 'pictures'}. Choose a batch size of at most ${formatCount(most)}.`,
+      ? 'There are fewer training images than workers. Choose a larger training set.'
+      : `Each worker has only ${formatCount(most)} ${most === 1 ? 'image' : 'images'}. Choose a batch size of at most ${formatCount(most)}.`,
   datasetMissing: 'not available',
   drop: (files: string[]) => `To use it in this browser, drop ${inWords(files)} anywhere on this page.`,
   moreInArchive: 'Its ZIP file has more data sets: choose one under “Data set”, and drop the file again.',

@@ -25,7 +25,7 @@ const PIECE_BYTES = 4_000_000
 const STORED_MS = 10_000
 const stored = <T>(writing: Promise<T>) => answered(writing, STORED_MS)
 
-/** The same shelf for the page, which offers to continue what is on it. */
+/** The same store for the page, which offers to continue what is in it. */
 export interface BrowserCheckpointStore extends CheckpointStore {
   /** newest first */
   list(): Promise<StoredFile[]>

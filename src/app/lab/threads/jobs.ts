@@ -68,7 +68,7 @@ const jobs = {
     return transfer(tables, [...new Set(cells.map(({ buffer }) => buffer))])
   },
 
-  /** Gets the photo network and opens it for `look`. Tells of each percent of a download. */
+  /** Gets the backbone and opens it for `look`. Tells of each percent of a download. */
   async openPhotos(datasetsUrl: string, tell: (got: number, bytes: number) => unknown) {
     let told: unknown
     let percent = -1

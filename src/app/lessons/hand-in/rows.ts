@@ -38,7 +38,7 @@ export function rowsOf(lesson: Lesson): readonly Row[] {
 const ofSeveral = new Set(['alpha', 'participation'].map((path) => fieldLabel(path)))
 
 /**
- * The settings in which the rows differ, those with the most different values first. One that only some methods have says nothing if it is the same for
+ * The settings in which the rows differ, those with the most different values first. One that only some algorithms have says nothing if it is the same for
  * all of these.
  */
 export const settingsAmong = (rows: readonly Pick<Row, 'config'>[]): ComparedField[] =>

@@ -66,7 +66,7 @@ it('draws with one finger, however fast it moves and whatever else touches the p
   point('move', 1, 160, 40)
   point('up', 2, 100, 180)
   expect(shown, 'the line goes on').toBeNull()
-  // Beyond the edge, the line leaves the paper.
+  // Padding mode, the line leaves the paper.
   point('move', 1, 260, 40)
   point('up', 1, 260, 40)
   expect(shown).toEqual(picture([[20, 20], [60, 100], [160, 40], [260, 40]])) // biome-ignore format: a line is easier to read in one line

@@ -6,7 +6,7 @@ import { useLab } from '../../lab/store.ts'
 
 const { photos: words } = teachTexts
 
-/** Says how far this tab is with getting the photo network, or why it has none. Nothing once it is there. */
+/** Says how far this tab is with getting the backbone, or why it has none. Nothing once it is there. */
 export function PhotoNote() {
   const network = usePhotos((state) => state.network)
   const onServer = useLab(({ datasets }) => datasets[backbone.folder])

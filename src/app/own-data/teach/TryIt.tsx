@@ -36,7 +36,7 @@ export function TryIt({ camera, onCamera }: Props) {
   // Another model may need images of another shape.
   const shape = models ? pictureShapeOf(models.together) : undefined
   const hasPhotos = models?.together.rowsFrom !== undefined
-  // The photo network takes any size.
+  // The backbone takes any size.
   const picture = shape && (hasPhotos || taken?.length === imageBytes(shape)) ? taken : null
   const lacksNetwork = usePhotos(({ network }) => hasPhotos && network.phase === 'missing')
   const answers = useAnswers(lacksNetwork ? null : models, picture)

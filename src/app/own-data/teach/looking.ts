@@ -6,7 +6,7 @@ import { useOwnPictures } from '../../lab/own-data/own-pictures.ts'
 import { openPhotos, rowOf, rows, usePhotos } from '../../lab/own-data/photo-rows.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 
-/** Shows this tab's pictures to the photo network as they come, so that training can begin at once. Nothing is downloaded before somebody teaches. */
+/** Shows this tab's pictures to the backbone as they come, so that training can begin at once. Nothing is downloaded before somebody teaches. */
 export function keepLooking(): void {
   let isLooking = false
   const look = async (): Promise<void> => {
@@ -18,7 +18,7 @@ export function keepLooking(): void {
     const isTeaching = mayUsePhotos(room) && (waiting.length > 0 || (screen === 'teach' && room.classes.length > 1))
     // The state of the network says what has failed.
     if (isTeaching && network.phase === 'unasked') return openPhotos().then(look, () => {})
-    // A run needs the processor more.
+    // A run needs the CPU more.
     if (isLooking || network.phase !== 'ready' || waiting.length === 0 || isActive(run)) return
     isLooking = true
     await rowOf(waiting[0]).catch(() => {})
@@ -46,7 +46,7 @@ function withoutRows(): Uint8Array[] {
 /** Beside the neat drawings of simulated friends, the network would also tell by the hand who has drawn something, and do no better than pixels. */
 export const mayUsePhotos = (room: LabState['room']): boolean => friendsIn(room).length === 0
 
-/** What this tab tells the room about its photo network. */
+/** What this tab tells the room about its backbone. */
 export function photosSaid({ network: { phase }, waiting } = usePhotos.getState()): NonNullable<About['photos']> {
   if (phase === 'missing' || (phase === 'unasked' && waiting === 0)) return 'missing'
   return phase === 'ready' && waiting === 0 ? 'ready' : 'busy'

@@ -27,7 +27,7 @@ export interface DroppedPictures {
 /** The mark at the end of a JPEG file. Browsers show a file that lacks it, but make no bitmap of it. */
 const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
 
-/** Of more pictures, the versions for the photo network would take too much memory: 49 KB each. */
+/** Of more pictures, the versions for the backbone would take too much memory: 49 KB each. */
 const MAX_SHARPER = 1_000
 
 type Shrink = (source: CanvasImageSource, width: number, height: number) => Uint8Array

@@ -26,14 +26,14 @@ export const teachingRun = (classNames: string[], workers: number, pictureSize: 
   evaluateAveraged: 'always',
 })
 
-/** The same behind the photo network. Pictures are large for tabs that have to look at theirs when the run begins. */
+/** The same behind the backbone. Pictures are large for tabs that have to look at theirs when the run begins. */
 export const photoRun = (classNames: string[], workers: number): RunConfigInput => ({
   ...teachingRun(classNames, workers, 64),
   startFrom: 'photos',
   model: 'logistic',
 })
 
-/** Whether the room's next run can start from the photo network. */
+/** Whether the room's next run can start from the backbone. */
 export interface PhotoAdvice {
   /** the other tabs that stand in the way */
   lacking: string[]

@@ -89,7 +89,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
       const large = parseRunConfig({ ...teachingRun(['one', 'another'], 1, 64), workers: 1, backend: 'simd' })
       inThread((jobs) => jobs.measurePace(large, true)).then(
         ({ speed }) => coordinator.say({ largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage }),
-        // A device that cannot train on its processor says nothing about its speed.
+        // A device that cannot train on its CPU says nothing about its speed.
         () => {},
       )
     }
@@ -172,7 +172,7 @@ interface KeptPictures {
   /** the room that has the classes */
   room: string
   classes: readonly TaughtClass[]
-  /** `row` is absent until the photo network has seen the picture */
+  /** `row` is absent until the backbone has seen the picture */
   pictures: readonly { key: string; bytes: Uint8Array; row?: Uint8Array }[]
   /** undefined before the first model */
   models?: KeptModels

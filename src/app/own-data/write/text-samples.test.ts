@@ -51,7 +51,7 @@ it('lets the models of evaluations write, as long as that takes little of the ti
   await vi.advanceTimersByTimeAsync(2 * WRITING_MS)
   expect(written().at(-1)).toEqual([50, null, 'model 5'])
 
-  // After the run, nothing else needs the processor.
+  // After the run, nothing else needs the CPU.
   evaluate(60, 6, 6)
   useLab.setState(({ run }) => ({ run: run && { ...run, phase: 'finished' } }))
   await vi.advanceTimersByTimeAsync(2 * WRITING_MS)

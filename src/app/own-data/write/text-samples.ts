@@ -16,7 +16,7 @@ const beginningFor = ({ dataset, secret }: RunConfig) =>
 const CHARACTERS = 160
 /** The same for all samples and tabs: what changes between two samples is the model. */
 const SEED = 1
-/** During a run, writing rests this many times as long as the last sample took, because training needs the processor as well. */
+/** During a run, writing rests this many times as long as the last sample took, because training needs the CPU as well. */
 const REST = 9
 
 /**

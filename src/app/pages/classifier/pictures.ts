@@ -52,7 +52,7 @@ export function addRows(
   }
 }
 
-/** Opens the photo network that is written into the page, and names its makers. */
+/** Opens the backbone that is written into the page, and names its makers. */
 function openNetwork(base64: string): Promise<Embed> {
   const { credit, page, license } = backbone
   find('#network').textContent = `A published network looks at each picture first: ${credit}. ${page} ${license}`

@@ -19,7 +19,7 @@ interface Props {
   shown: ShownCurve[]
 }
 
-/** The paths of the methods over the contour lines of the global objective. */
+/** The paths of the algorithms over the contour lines of the global objective. */
 export function PlaneCard({ problem, k, shown }: Props) {
   const [view, setView] = useState<PlaneView>('whole')
   const [chosen, setChosen] = useState<number | null>(null)
@@ -83,7 +83,7 @@ function Drawing({ problem, curves, view, width, height }: DrawingProps) {
             // biome-ignore lint/suspicious/noArrayIndexKey: contours have no other identity
             <ellipse key={i} className="contour" cx={cx} cy={cy} rx={a * (ux - cx)} ry={b * (ux - cx)} />
           ))}
-          {/* The first methods in the list settle nearest to the optimum, so they are drawn on top. */}
+          {/* The first algorithms in the list settle nearest to the optimum, so they are drawn on top. */}
           {curves.toReversed().map((shown) => (
             <Way key={shown.curve.method} shown={shown} frame={frame} view={view} />
           ))}

@@ -94,7 +94,7 @@ function isSame(a: Props, b: Props): boolean {
   return a.k === b.k && before.length === after.length && before.every((shown, i) => shown === after[i])
 }
 
-/** Distance to the optimum over the steps, for all methods with the same k. */
+/** Distance to the optimum over the steps, for all algorithms with the same k. */
 const DistanceCard = memo(function DistanceCard(props: Props) {
   const { rows, lines } = chartOf(ofK(props))
   return (

@@ -19,7 +19,7 @@ export const texts = {
     'The constants are chosen to show this, because the paper’s are lost. That GMC is also faster, as the paper says, does not show: where k is very small it settles nearest but comes near later than DGC.',
   settings: 'Experiment',
   results: 'Results',
-  methods: 'Methods',
+  methods: 'Algorithms',
   presets: { plane: 'Plane', large: '100 dimensions' } satisfies Record<QuadraticPreset, string>,
   presetHelp: {
     plane: '2 workers, 2 dimensions: the ways can be drawn.',
@@ -27,7 +27,7 @@ export const texts = {
   } satisfies Record<QuadraticPreset, string>,
   fields: {
     preset: 'Problem',
-    methods: 'Methods',
+    methods: 'Algorithms',
     k: 'k, entries sent',
     beta: 'Momentum β',
     learningRate: 'Learning rate',
@@ -38,7 +38,7 @@ export const texts = {
   reset: 'Defaults',
   plane: 'Ways to the optimum',
   planeHelp:
-    'The lines are contours of the objective of all workers together: equal height on each. Every method begins at the start; its marks stand at a few of its steps, the largest at the last.',
+    'The lines are contours of the objective of all workers together: equal height on each. Every algorithm begins at the start; its marks stand at a few of its steps, the largest at the last.',
   view: 'Part of the plane',
   views: { whole: 'Whole way', near: 'Second half, close up' },
   drawnK: 'k that is drawn',
@@ -51,7 +51,7 @@ export const texts = {
   figures: 'Figures',
   figuresHelp:
     'Tail: mean distance over the last 10 % of the steps. Near at: the first step that ends within 20 % of the distance at the start.',
-  columns: { method: 'Method', k: 'k', end: 'At the end', tail: 'Tail', near: 'Near at' },
+  columns: { method: 'Algorithm', k: 'k', end: 'At the end', tail: 'Tail', near: 'Near at' },
   all: 'all',
   never: 'never',
   diverged: 'diverged',

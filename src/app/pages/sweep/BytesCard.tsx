@@ -65,7 +65,7 @@ function Drawing({ curves, size, area }: { curves: SweepCurve[]; size: Size; are
         const places = points.map(({ sentBytes, mean }) => [x(sentBytes / 1e6), y(mean)] as const)
         const end = places[places.length - 1]
         const interval = row.accuracy?.interval
-        // Intervals are drawn side by side, because those of methods that send the same amount would cover each other.
+        // Intervals are drawn side by side, because those of algorithms that send the same amount would cover each other.
         const beside = end[0] + 2 * (i - (curves.length - 1) / 2)
         return (
           <g key={rank} stroke={workerColor(rank)} fill="none">

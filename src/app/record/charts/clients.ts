@@ -14,8 +14,8 @@ export const clients: Chart = {
   name: 'clients',
   of: 'clients',
   title: 'Accuracy of the clients',
-  unit: 'of their own pictures',
-  help: 'How many of their own pictures the common model names right for a tenth, half and nine tenths of the clients. Where the lines are far apart, some people are served worse than others.',
+  unit: 'of their own images',
+  help: 'How many of their own images the common model names right for a tenth, half and nine tenths of the clients. Where the lines are far apart, some people are served worse than others.',
   format: formatPercent,
   formatTick: (value) => `${Math.round(100 * value)} %`,
   fromZero: true,
@@ -26,5 +26,6 @@ export const clients: Chart = {
   },
   lines: () => lines.map((line) => ({ ...line, rank: null, color: 'var(--accent)', width: line.faint ? 1 : 2 })),
   summary: 'clientsMedian',
-  whyEmpty: ({ config }) => (differentialPrivacyOf(config) ? 'Not shown with noise: it would reveal something about the clients' : null),
+  whyEmpty: ({ config }) =>
+    differentialPrivacyOf(config) ? 'Not shown with differential privacy: it would reveal something about the clients' : null,
 }

@@ -31,6 +31,6 @@ export const consensus: Chart = {
       return 'Measured once training has sent enough to afford it, and at the end'
     return partnersOf(config) === 'neighbors'
       ? 'All models are equal after each round, because every worker is a neighbor of every other. With four workers on a ring they differ.'
-      : 'All models are equal after each round, because this method averages over all workers.'
+      : 'All models are equal after each round, because this algorithm averages over all workers.'
   },
 }

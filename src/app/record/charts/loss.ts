@@ -13,7 +13,7 @@ export const loss: Chart = {
   of: 'images',
   title: 'Training loss',
   unit: 'nats',
-  help: 'How wrong a worker is about the pictures it trains on (cross-entropy). With ten classes, guessing gives 2.3; a perfect model gives 0.',
+  help: 'How wrong a worker is about the images it trains on (cross-entropy). With ten classes, guessing gives 2.3; a perfect model gives 0.',
   format: formatNumber,
   noisy: true,
   follows: 'steps',
@@ -21,7 +21,7 @@ export const loss: Chart = {
   lines,
   summary: 'mean',
   whyEmpty: ({ config }) =>
-    differentialPrivacyOf(config) ? 'Not shown with noise: the loss would reveal something about the pictures' : null,
+    differentialPrivacyOf(config) ? 'Not shown with differential privacy: the loss would reveal something about the images' : null,
 }
 
 /** The same for text, in bits for each character. */
@@ -39,5 +39,5 @@ export const trainingBits: Chart = {
   lines,
   summary: 'mean',
   whyEmpty: ({ config }) =>
-    differentialPrivacyOf(config) ? 'Not shown with noise: the loss would reveal something about the texts' : null,
+    differentialPrivacyOf(config) ? 'Not shown with differential privacy: the loss would reveal something about the texts' : null,
 }

@@ -57,7 +57,7 @@ it('finds the only setting in which two runs differ, and begins a sentence with 
   const gmc = { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.05 } } as const
   expect(change(gmc, { algorithm: { id: 'd-sum', localSteps: 8 }, topology: 'torus' })).toBe('With GMC instead of D-SUM')
   expect(change({ partition: 'iid' }, { partition: 'classes' })).toBe('With partition “even” instead of “a fixed number of classes each”')
-  expect(change({ shift: 'rotation' }, {})).toBe('With “Images look different” set to rotation instead of none')
+  expect(change({ shift: 'rotation' }, {})).toBe('With “Feature skew” set to rotation instead of none')
   // 2 epochs of 2,500 images in batches of 32 are 156 steps.
   expect(change({ epochs: 2 }, {})).toBe('With 156 steps instead of 200')
   expect(change({ epochs: 2 }, { steps: 156 })).toBeNull()

@@ -99,8 +99,8 @@ const counted: Record<string, [one: string, more: string]> = {
   localEpochs: ['epoch on each client', 'epochs on each client'],
   rounds: ['round', 'rounds'],
   steps: ['step', 'steps'],
-  trainImages: ['training picture', 'training pictures'],
-  heldOutImages: ['held-out picture', 'held-out pictures'],
+  trainImages: ['training image', 'training images'],
+  heldOutImages: ['held-out image', 'held-out images'],
   classesPerWorker: ['class for each worker', 'classes for each worker'],
   attackers: ['attacker', 'attackers'],
   warmupEpochs: ['warm-up epoch', 'warm-up epochs'],
@@ -188,7 +188,7 @@ export function namesAmong(configs: readonly RunConfig[]): string[] {
   const named = sideBySide(configs)
     .filter(({ path, fields, values }) => {
       if (path === 'seed' || ofLooking.has(path) || ofMachines.has(path)) return false
-      // Methods that have the usual hyperparameters are named without them, though these may differ.
+      // Algorithms that have the usual hyperparameters are named without them, though these may differ.
       const areUsual = path.startsWith('algorithm.') && path !== 'algorithm.id' && fields.every((field) => field?.value === field?.usual)
       return !areUsual && new Set(values).size > 1
     })

@@ -107,7 +107,7 @@ function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'
 const mapOf = <K extends string, V>(keys: readonly K[], value: (key: K) => V) =>
   Object.fromEntries(keys.map((key) => [key, value(key)])) as Record<K, V>
 
-/** The compared runs for a figure. Those that differ only in their seeds are one method. Runs of text are left out if the first is of images. */
+/** The compared runs for a figure. Those that differ only in their seeds are one algorithm. Runs of text are left out if the first is of images. */
 export function comparedMethods(runs: readonly EarlierRun[]): Method[] {
   const hasText = isText(runs[0]?.config.dataset)
   const alike = runs.filter(({ config }) => isText(config.dataset) === hasText)

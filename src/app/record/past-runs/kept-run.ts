@@ -79,7 +79,7 @@ export function runTitle(config: RunConfig): string {
   return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), ...(dataset === 'own-table' ? [] : [shards])].join(', ')
 }
 
-/** The title of a method, or the name that somebody has given a typed rule. */
+/** The title of an algorithm, or the name that somebody has given a typed rule. */
 export function methodOf(algorithm: string | AlgorithmConfig): string {
   const { id, rule = '' } = typeof algorithm === 'string' ? { id: algorithm } : (algorithm as { id: string; rule?: string })
   return nameOfRule(rule).trim() || (findAlgorithm(id)?.title ?? id)

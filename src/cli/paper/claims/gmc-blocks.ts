@@ -14,7 +14,7 @@ export const gmcBlocks: Claim = {
   isReconstructed: true,
   says: 'With random blocks training fails at lambda 0, where gradients are taken at the model itself, and GMC+ is ahead of DEF-A',
   sweeps: {
-    // All methods use one learning rate. The larger scales search the best one for each.
+    // All algorithms use one learning rate. The larger scales search the best one for each.
     minutes: [
       {
         base: {

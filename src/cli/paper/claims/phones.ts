@@ -117,7 +117,7 @@ export const femnist: Claim = {
 export const fedavgCifar10: Claim = {
   name: 'fedavg-cifar10',
   paper: 'FedAvg, CIFAR-10',
-  says: 'A hundred clients, of which ten learn in each round, five times from each picture',
+  says: 'A hundred clients, of which ten learn in each round, five times from each image',
   sweeps: {
     full: [
       {

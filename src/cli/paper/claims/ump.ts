@@ -3,7 +3,7 @@ import { type Claim, type ClaimMap, type Comparison, full, minutes, night, type 
 const row = (algorithm: string, alpha: number, topology = 'ring') => ({ algorithm, alpha, topology })
 const tracking = { id: 'gt-dsum', localSteps: 8, momentumChanges: 'each-round' }
 const plain = { id: 'd-sum', localSteps: 8 }
-/** These methods have no local steps, so they communicate eight times as often. */
+/** These algorithms have no local steps, so they communicate eight times as often. */
 const withMomentum = ['d-psgd-m', 'qg-dsgdm']
 /** K-GT has no momentum, so it needs about ten times the learning rate of the others. */
 const kGt = { id: 'k-gt', localSteps: 8 }
@@ -61,7 +61,7 @@ export const ump: Claim = {
   isReconstructed: true,
   says: 'GT-DSUM holds its accuracy as data gets more skewed, and on time-varying topologies',
   sweeps: {
-    // All methods use one learning rate. The larger scales search the best one for each.
+    // All algorithms use one learning rate. The larger scales search the best one for each.
     minutes: [
       { base: ofMinutes, axes: { topology: 'ring', alpha: [100, 0.1], algorithm: [tracking, plain] } },
       { base: ofMinutes, axes: { topology: 'one-peer-exponential', alpha: 0.1, algorithm: [tracking, plain] } },

@@ -115,7 +115,7 @@ export function convContract(target: Target): void {
       }),
     )
 
-    // The processor's fast algorithm takes outputs whose sides and channels are multiples of 4. The last two cases have more tiles than it computes at once.
+    // The CPU's fast algorithm takes outputs whose sides and channels are multiples of 4. The last two cases have more tiles than it computes at once.
     const fast = [
       // height, width, channels, out, pad, batch
       [4, 4, 4, 4, 1, 1],
@@ -145,7 +145,7 @@ export function convContract(target: Target): void {
         }),
     )
 
-    // The processor reads so many weights only once.
+    // The CPU reads so many weights only once.
     it.skipIf(isWgsl(target.name)).each([3, 4])('a dense layer of %i rows with more than a million weights', (width) =>
       check({
         batch: 1,
@@ -163,7 +163,7 @@ export function convContract(target: Target): void {
       }),
     )
 
-    // Graphics cards compute multiples of 16 channels in tiles. Here the last rows and columns of tiles are incomplete.
+    // GPUs compute multiples of 16 channels in tiles. Here the last rows and columns of tiles are incomplete.
     it.each([
       // height, width, channels, out, kernel, stride, batch
       [5, 7, 16, 48, 3, 1, 2],

@@ -261,7 +261,7 @@ export function normalizationContract(target: Target): void {
             { terms: 1 },
           )
         }),
-        // Graphics cards have a faster kernel for columns that are a multiple of 64.
+        // GPUs have a faster kernel for columns that are a multiple of 64.
         { ...settings, numRuns: 8, examples: [[{ rows: 18, columns: 64, gap: 4 }]] },
       ))
 

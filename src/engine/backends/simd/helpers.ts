@@ -1,6 +1,6 @@
 /*
- * Lets other threads compute parts of a batch for this one. The parts and the order in which they are added up are fixed, so the result has the same
- * bits with any number of helpers.
+ * Lets other threads compute parts of a batch for this one. The parts and the order in which they are added up are fixed, so the result is bitwise equal
+ * with any number of helpers.
  */
 
 import { buildModel, type ModelName } from '../../models/index.ts'

@@ -1,4 +1,4 @@
-/* The step between a plan and the processor: for each operation of a plan, which compiled function to call, and with which addresses. */
+/* The step between a plan and the CPU: for each operation of a plan, which compiled function to call, and with which addresses. */
 
 import { dropoutOf } from '../../models/dropout.ts'
 import type { AttentionMask } from '../../models/types.ts'

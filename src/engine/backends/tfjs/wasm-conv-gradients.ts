@@ -5,7 +5,7 @@ import * as tf from '@tensorflow/tfjs'
 type Filter = [kernelHeight: number, kernelWidth: number, inChannels: number, outChannels: number]
 
 /**
- * Gives the wasm backend gradients of convolutions that are convolutions themselves, which run nearly at the processor's full speed. tfjs has no
+ * Gives the wasm backend gradients of convolutions that are convolutions themselves, which run nearly at the CPU's full speed. tfjs has no
  * filter gradient on wasm, so models with convolutions could not be trained, and its input gradient is a plain loop.
  */
 export function registerConvGradients(): void {

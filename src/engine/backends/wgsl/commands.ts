@@ -1,5 +1,5 @@
 /*
- * Talking to a graphics card costs more time than many of its computations. So dispatches, copies and uploads are recorded here, and submitted
+ * Talking to a GPU costs more time than many of its computations. So dispatches, copies and uploads are recorded here, and submitted
  * together when a result is read: a training step is one submission. Buffers for uploads and results are created once and reused.
  */
 
@@ -60,10 +60,10 @@ export class Commands {
 
   constructor(readonly device: GPUDevice) {
     device.addEventListener('uncapturederror', ({ error }) => {
-      this.failure ??= `the graphics device reports: ${error.message.split('\n')[0]}`
+      this.failure ??= `the GPU reports: ${error.message.split('\n')[0]}`
     })
     void device.lost.then(({ message }) => {
-      this.failure = `the graphics device was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
+      this.failure = `the GPU was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
     })
     this.uploads = this.buffer(ARENA_BYTES, GPUBufferUsage.COPY_SRC | GPUBufferUsage.STORAGE | GPUBufferUsage.UNIFORM, 'uploads')
   }
@@ -146,7 +146,7 @@ export class Commands {
         } catch (cause) {
           // The reason for a loss can arrive later than the errors that it causes.
           if (this.usable) await Promise.race([this.device.lost, sleep(REASON_MS)])
-          this.failure ??= `the graphics device gives no result: ${(cause as Error).message}`
+          this.failure ??= `the GPU gives no result: ${(cause as Error).message}`
           throw new LabError('backend', this.failure, { cause })
         } finally {
           clearInterval(nudging)

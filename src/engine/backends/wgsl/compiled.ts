@@ -1,4 +1,4 @@
-/* Prepares a plan for the graphics card: memory for its values, and a compiled program for each of its operations. */
+/* Prepares a plan for the GPU: memory for its values, and a compiled program for each of its operations. */
 
 import { LabError } from '../../errors.ts'
 import type { NetworkPlan } from '../../plan/index.ts'

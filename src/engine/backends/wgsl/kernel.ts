@@ -1,5 +1,5 @@
 /*
- * A kernel is a small program that thousands of threads of a graphics card run at once. Here is how the lab describes one, and how that becomes a
+ * A kernel is a small program that thousands of threads of a GPU run at once. Here is how the lab describes one, and how that becomes a
  * shader.
  */
 

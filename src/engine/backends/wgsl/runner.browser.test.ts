@@ -63,7 +63,7 @@ describe('training on wgsl', () => {
     runner.dispose()
   })
 
-  it('passes its own test with the kernels that graphics cards get for ResNet20', async () => {
+  it('passes its own test with the kernels that GPUs get for ResNet20', async () => {
     const onHardware = await openBackend({ ...(await chooseBackend('wgsl')), hardware: true })
     const runner = onHardware.runner(buildModel('resnet20-gn', shapes10.manifest))
     const found = await runner.prepare(2, () => {})
@@ -198,7 +198,7 @@ describe('training on wgsl', () => {
     [32, 32, 3],
     // The bytes of these images do not fill a whole number of words.
     [5, 9, 1],
-  ])('crops, mirrors and normalizes stored images of %i x %i x %i to the bit as the processor does', async (...imageShape) => {
+  ])('crops, mirrors and normalizes stored images of %i x %i x %i to the bit as the CPU does', async (...imageShape) => {
     const random = randomStream(1, 'images')
     const runner = backend.runner(new ModelBuilder(imageShape).build('images themselves'))
     const x = runner.space.zeros()
@@ -252,7 +252,7 @@ describe.runIf(await hasHalves())('training on wgsl-f16', () => {
     return losses
   }
 
-  it.each<ModelName>(['cnn-tiny', 'cnn', 'resnet20-gn'])('%s learns as fast as with float32 on the processor', async (name) => {
+  it.each<ModelName>(['cnn-tiny', 'cnn', 'resnet20-gn'])('%s learns as fast as with float32 on the CPU', async (name) => {
     const [expected, found] = [await learn(await openBackend(await chooseBackend('simd')), name), await learn(halves, name)]
     expect(expected[23]).toBeLessThan(expected[0] / 2)
     const different = found.map((loss, step) => Math.abs(loss - expected[step]))

@@ -1,4 +1,4 @@
-/* Trains and evaluates a model on the graphics card. */
+/* Trains and evaluates a model on the GPU. */
 
 import { initialState } from '../../models/index.ts'
 import type { Mode, Model } from '../../models/types.ts'

@@ -1,4 +1,4 @@
-/* Finds out whether this graphics card can be trusted, and is worth using. */
+/* Finds out whether this GPU can be trusted, and is worth using. */
 
 import { byteTable, imageBytes, textFormat } from '../../data/index.ts'
 import { LabError } from '../../errors.ts'
@@ -15,7 +15,7 @@ interface Rounding {
   tolerance: number
   /**
    * Deep networks amplify rounding errors. So the error of the gradient may be `times` the effect that relative changes of this size in all
-   * parameters have on the processor.
+   * parameters have on the CPU.
    */
   nudge: number
   times: number

@@ -1,5 +1,5 @@
 /*
- * Several simulated workers can share one graphics card. If a plan has room for several networks, their training steps wait for each other, and each
+ * Several simulated workers can share one GPU. If a plan has room for several networks, their training steps wait for each other, and each
  * kernel runs once for all of them.
  */
 

@@ -1,4 +1,4 @@
-/* Long lists of numbers that stay on the graphics card, such as all weights of a model, and the arithmetic with them that training methods need. */
+/* Long lists of numbers that stay on the GPU, such as all weights of a model, and the arithmetic with them that training algorithms need. */
 
 import { decode, eachValue, type Message, positionsIn } from '../../message.ts'
 import type { Entries, Vector } from '../../vector.ts'

@@ -81,7 +81,7 @@ describe('prepareImages', () => {
       /train\.bin: expected 50000 records .*--part/,
     )
     const { manifest } = await prepareImages(cifar100, files, { partial: true, source: 'x' })
-    expect(manifest.source).toBe('x (a part: 1 training and 1 test pictures); by Alex Krizhevsky, Vinod Nair and Geoffrey Hinton')
+    expect(manifest.source).toBe('x (a part: 1 training and 1 test images); by Alex Krizhevsky, Vinod Nair and Geoffrey Hinton')
     expect(manifest.classNames).toHaveLength(100)
   })
 })

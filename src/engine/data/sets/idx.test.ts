@@ -28,7 +28,7 @@ it('prepares all 70,000 images, sorted by class', async () => {
 it('takes a part, when told', async () => {
   const { manifest } = await prepare(idxFiles(mnist, few), true)
   expect(manifest.trainClassCounts).toEqual(few.train)
-  expect(manifest.source).toMatch(/^this test \(a part: 7 training and 2 test pictures\)/)
+  expect(manifest.source).toMatch(/^this test \(a part: 7 training and 2 test images\)/)
 })
 
 const [right, other] = [idxFiles(mnist), idxFiles(fashion)]

@@ -19,7 +19,7 @@ const OTHER_FILES: [RegExp, string][] = [
   [/^%PDF-/, `is a PDF file. Ask for the spreadsheet that it was made from, saved as ${EXPECTED}`],
   [
     /^(?:\x89PNG|\xff\xd8\xff|GIF8[79]a|RIFF.{4}WEBP|.{4}ftyp(?:hei|mif|avif))/s,
-    `is a picture. Choose the table itself, saved as ${EXPECTED}`,
+    `is an image. Choose the table itself, saved as ${EXPECTED}`,
   ],
   [/^(?:.\x8b.\W|BZh\d1AY|\xfd7zXZ|Rar!|7z\xbc\xaf)/s, 'is packed. Unpack it first'],
   [/^(?:PAR1\W|SQLite format|ARROW1)/, 'is a file of a database. Export its table as CSV'],

@@ -294,7 +294,7 @@ it.each<[string, () => string | Uint8Array]>([
   ['is an OpenDocument file', () => zipSync({ 'content.xml': strToU8('<a/>') })],
   ['is a file of Numbers', () => zipSync({ 'Index/Document.iwa': strToU8('a') })],
   ['is a PDF file', () => '%PDF-1.7'],
-  ['is a picture', () => Uint8Array.of(0xff, 0xd8, 0xff, 0xe0)],
+  ['is an image', () => Uint8Array.of(0xff, 0xd8, 0xff, 0xe0)],
   ['is no table, and no text at all', () => Uint8Array.from({ length: 5_000 }, (_, i) => i * i * 7 + i)],
   ['is JSON', () => '[{"a": 1}]'],
   ['is damaged', () => workbook({ cut: '<row><c'.concat(' r="ZZZZ1"/></row>') })],

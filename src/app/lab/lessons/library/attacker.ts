@@ -54,7 +54,7 @@ export const attacker: LessonInput = {
       trials: [{ label: 'Worker 7 sends the opposite', config: { attack: 'sign-flip' } }],
     },
     {
-      title: 'A defence',
+      title: 'A defense: robust aggregation',
       text: [
         'Comparing neighbors gives worker 7 away. With clipping, a worker moves toward each neighbor’s model, but no further toward the more distant one than toward the closer one.',
         'With the median, each number in the model becomes the middle one of three: the worker’s own and its two neighbors’.',
@@ -67,9 +67,9 @@ export const attacker: LessonInput = {
       ],
     },
     {
-      title: 'What a defence costs',
+      title: 'What a defense costs',
       text: [
-        'Now everyone is honest again, but the defence stays on. The shards differ, so honest models differ too, and a defence cannot tell a worker that knows something different from one that lies.',
+        'Now everyone is honest again, but the defense stays on. The shards differ, so honest models differ too, and a defense cannot tell a worker that knows something different from one that lies.',
       ],
       watch: 'the accuracy, compared with the very first run. There is no attack in either.',
       seen: 'The median reaches 60 to 75 % instead of 90 %, because it discards what only one of three workers knows, attack or not. Clipping reaches about 90 %, so here it costs nothing. But that is not always so: with GT-DSUM, which tracks gradients, it reduces the accuracy of honest workers from more than 90 % to about 40 %.',
@@ -84,7 +84,7 @@ export const attacker: LessonInput = {
         'The last attacker computes and sends everything honestly, but its labels are wrong: it swaps the first class with the last, and so on. This also happens by accident.',
       ],
       watch: 'the accuracy of the others, and that of worker 7.',
-      seen: 'About 80 % without a defence, and 80 to 90 % with clipping. Worker 7 itself reaches 70 %, because its neighbors correct it. Its messages look like any other model, so none is rejected.',
+      seen: 'About 80 % without a defense, and 80 to 90 % with clipping. Worker 7 itself reaches 70 %, because its neighbors correct it. Its messages look like any other model, so none is rejected.',
       trials: [
         { label: 'Worker 7 learns wrong labels', config: { attack: 'wrong-labels' } },
         { label: 'The same, with clipping', config: { attack: 'wrong-labels', defence: 'clipping' } },
@@ -92,5 +92,5 @@ export const attacker: LessonInput = {
     },
   ],
   conclusion:
-    'Impossible numbers are easy to reject, but a single worker that sends plausible, wrong ones ruined gossip: about 30 % instead of 90 %. Clipping protected the others at almost no cost here. The median also withstood the attack, but cost accuracy even when nobody attacked. So a defence has to suit the method and the data.',
+    'Impossible numbers are easy to reject, but a single worker that sends plausible, wrong ones ruined gossip: about 30 % instead of 90 %. Clipping protected the others at almost no cost here. The median also withstood the attack, but cost accuracy even when nobody attacked. So a defense has to suit the method and the data.',
 }

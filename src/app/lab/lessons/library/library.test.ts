@@ -13,7 +13,7 @@ describe.each(allLessons())('$id', (lesson) => {
   it('runs on what is part of the lab, in a time that a class has', () => {
     for (const step of lesson.steps)
       for (const config of configsOf(lesson, step).map(parseRunConfig)) {
-        // Only real photos show what the photo network knows. The lab's server prepares both by itself.
+        // Only real photos show what the backbone knows. The lab's server prepares both by itself.
         expect(lesson.id === 'a-good-start' ? ['cifar10'] : ['shapes10', 'speeches']).toContain(config.dataset)
         expect(config.workers * config.batchSize * config.steps).toBeLessThanOrEqual(20_000)
       }

@@ -36,7 +36,7 @@ export const misbehavingTabs: LessonInput = {
     {
       title: 'A straggler',
       text: [
-        'In one of the tabs, open “Make this tab misbehave” below the swarm list, and make each gradient take 200 ms longer. Then start again with all four tabs.',
+        'In one of the tabs, open “Inject faults into this tab” below the swarm list, and make each gradient take 200 ms longer. Then start again with all four tabs.',
         'Gossip is synchronous here: a worker only continues after hearing from its neighbors. The slow tab’s neighbors wait for it, their other neighbors wait for them, and soon the whole ring moves at the same pace.',
       ],
       watch: 'the speeds in the swarm list, who is waiting for whom, and the accuracy against seconds.',

@@ -35,7 +35,7 @@ export const privacy: LessonInput = {
     {
       title: 'Masks',
       text: [
-        'Each pair of workers agrees on secret random numbers. One adds them to its gradient, the other subtracts them. Each gradient then looks like noise, but in the sum of all of them, the random numbers cancel out.',
+        'This is called secure aggregation. Each pair of workers agrees on secret random numbers. One adds them to its gradient, the other subtracts them. Each gradient then looks like noise, but in the sum of all of them, the random numbers cancel out.',
         'The sum is all that anyone needs for training.',
       ],
       trials: [{ label: 'Train behind masks', config: { privacy: { id: 'masks' } } }],
@@ -46,7 +46,7 @@ export const privacy: LessonInput = {
       title: 'Noise',
       text: [
         'The sum is still computed from pictures. With few workers, or by comparing two sums, an attacker could learn something about one of them.',
-        'So each picture’s gradient is limited to a certain length, and noise of about that length is added. The ε next to the run’s progress says how much has been revealed about any single picture. Lower is better.',
+        'So each picture’s gradient is limited to a certain length, and noise of about that length is added. This is called differential privacy. The ε next to the run’s progress says how much has been revealed about any single picture. Lower is better.',
       ],
       trials: [
         { label: 'Masks and noise', config: { privacy: { id: 'masks-and-noise' } } },

@@ -63,7 +63,7 @@ it('has every chart, the settings that were changed, the classes, the shards and
   expect(changed).toContain('<td>chain</td><td class="dim">ring</td>')
   expect(changed).not.toContain('Batch size')
   expect(html).toMatch(/Who can name what .*after step 3/)
-  expect(html).toContain('Pictures by class and worker')
+  expect(html).toContain('Images by class and worker')
   const [, encoded] = /base64,([^"]+)"/.exec(html) ?? []
   expect(Buffer.from(encoded, 'base64').toString()).toBe(metricLines(headerOf(run), metrics.sortedEvents()))
 })

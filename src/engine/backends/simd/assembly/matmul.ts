@@ -249,7 +249,7 @@ function columns(
   const nextAdded = (<usize>rowAdded) << 2
   const skipA = (<usize>skip) << 2
   if (width <= 8) {
-    // A tile of 4 x 8 results wastes less than one of 2 x 16, and gives the same bits.
+    // A tile of 4 x 8 results wastes less than one of 2 x 16, and gives bitwise equal results.
     for (let i = 0; i < m; i += 4) {
       const rows = min(4, m - i)
       fourRows(a, nextA, rows - 1, stepA, lines, skipA, b, stepB, k)

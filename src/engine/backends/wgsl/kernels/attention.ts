@@ -1,5 +1,5 @@
 /*
- * Attention on the graphics card, for models of text and of image patches, with one thread for each result. These kernels also run on software
+ * Attention on the GPU, for models of text and of image patches, with one thread for each result. These kernels also run on software
  * adapters.
  */
 

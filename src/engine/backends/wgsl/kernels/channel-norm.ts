@@ -1,5 +1,5 @@
 /*
- * What batch and group normalization have in common on the graphics card: sums over many positions, in two stages, so that many threads can share
+ * What batch and group normalization have in common on the GPU: sums over many positions, in two stages, so that many threads can share
  * the work.
  */
 

@@ -1,4 +1,4 @@
-/* Convolutions on the graphics card, in which each thread works alone. Cards whose threads can share memory use faster ones (workgroups/conv.ts). */
+/* Convolutions on the GPU, in which each thread works alone. GPUs whose threads can share memory use faster ones (workgroups/conv.ts). */
 
 import { type ConvShape, convFlops, type OperationOf } from '../../../plan/index.ts'
 import { divisorUpTo } from '../../parts.ts'

@@ -32,7 +32,7 @@ for (var c = 0; c < ${channels}; c++) {
 }
 
 /**
- * Each thread computes four values of a pixel: those of the square of 2 x 2 pixels with its lower right corner there, times the filters. Beyond the edge,
+ * Each thread computes four values of a pixel: those of the square of 2 x 2 pixels with its lower right corner there, times the filters. Padding mode,
  * pixels are the same as at the edge.
  */
 export function whiten({ shape: { batch, height, width, channels }, filters, x, y }: OperationOf<'whiten'>): Kernel {

@@ -1,4 +1,4 @@
-/* Which program of the graphics card computes which operation. There may be two: one that runs everywhere, and a faster one for real cards. */
+/* Which program of the GPU computes which operation. There may be two: one that runs everywhere, and a faster one for real GPUs. */
 
 import { type Operation, type OperationOf, pairUp, regionsOf } from '../../../plan/index.ts'
 import type { Kernel } from '../kernel.ts'

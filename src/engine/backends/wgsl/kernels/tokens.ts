@@ -1,4 +1,4 @@
-/* How an image becomes a row of tokens for a transformer, and back for the gradients, on the graphics card. */
+/* How an image becomes a row of tokens for a transformer, and back for the gradients, on the GPU. */
 
 import type { OperationOf } from '../../../plan/index.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'

@@ -1,4 +1,4 @@
-/* Fast convolutions for real graphics cards: threads work in groups, which load pixels and weights once and share them. */
+/* Fast convolutions for real GPUs: threads work in groups, which load pixels and weights once and share them. */
 
 import { type ConvShape, convFlops, type OperationOf, type Region } from '../../../../plan/index.ts'
 import { arrayOf, type Kernel, lines, widthFor } from '../../kernel.ts'
@@ -10,7 +10,7 @@ const DEPTH = 16
 const VECTORS = DEPTH / 4
 /** Each row of the shared tiles is one vector longer than its content, so that neighboring lanes read from different banks. */
 const ROW = VECTORS + 1
-/** with fewer workgroups, a large graphics card is not busy */
+/** with fewer workgroups, a large GPU is not busy */
 const ENOUGH_WORKGROUPS = 512
 
 /** What a workgroup computes: `down` x `across` lanes, each with this many pixels and vectors of output channels. */
@@ -63,7 +63,7 @@ export function convInputGradient(
 }
 
 /**
- * Multiplies the weights with a matrix that has a row for each output pixel, with the channels of all taps. That matrix is never stored: a
+ * Multiplies the weights with a matrix that has a row for each output pixel, with the channels of all taps. That im2col matrix is never stored (implicit GEMM): a
  * workgroup loads a few channels of one tap at a time into shared memory, and loads the next ones while it computes.
  */
 function product({ name, shape, input, output, weight, bias, addend, direction, gelu, geluAt }: Product): Kernel[] | null {
@@ -212,7 +212,7 @@ ${lines(vectors, (v) => store(p, v))}
   ]
 }
 
-/** Large tiles need fewer loads for the same product. Small ones keep a card busy if there is little to compute. */
+/** Large tiles need fewer loads for the same product. Small ones keep a GPU busy if there is little to compute. */
 function tileFor(rows: number, channels: number): WorkgroupTile {
   const wide = [16, 8, 4].find((vectors) => (channels / 4) % vectors === 0) as number
   const vectors = wide === 16 ? 2 : 1

@@ -1,5 +1,5 @@
 /*
- * Fast group normalization for real graphics cards: a group of threads reads its values once and keeps them, instead of reading them again for each
+ * Fast group normalization for real GPUs: a group of threads reads its values once and keeps them, instead of reading them again for each
  * sum.
  */
 

@@ -1,4 +1,4 @@
-/* Fast layer normalization for real graphics cards, in which a group of threads shares the sums of a row. */
+/* Fast layer normalization for real GPUs, in which a group of threads shares the sums of a row. */
 
 import type { OperationOf } from '../../../../plan/index.ts'
 import { arrayOf, type Kernel, lines, typeOf, widthFor } from '../../kernel.ts'
