@@ -87,3 +87,19 @@ test('the lab’s server gives nothing to a site that it was not told of', async
     )
   expect([await read('library/tabswarm.js'), await read('tabswarm.json')]).toEqual(['refused', 'refused'])
 })
+
+test('a library that was moved away from its lab takes data sets from the lab that it is told of', async ({ page }) => {
+  await page.route('**/moved/*.js', async (route) =>
+    route.fulfill({ response: await route.fetch({ url: `${lab.url}library/${route.request().url().split('/').at(-1)}` }) }),
+  )
+  await page.goto(addressOf(''))
+  test.skip(!(await fetch(`${lab.url}datasets/speeches/manifest.json`)).ok, 'set-up could not get the speeches')
+  const outcome = (lab?: string) =>
+    page.evaluate(async (lab) => {
+      const { simulate } = await import(`${location.origin}/moved/tabswarm.js`)
+      const settings = { dataset: 'speeches', workers: 2, steps: 1, batchSize: 2, trainImages: 100, testImages: 10, backend: 'simd' }
+      return simulate(settings, { lab }).then(() => 'trained', String)
+    }, lab)
+  expect(await outcome()).toMatch(/^Error: /)
+  expect(await outcome(lab.url)).toBe('trained')
+})

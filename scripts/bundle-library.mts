@@ -11,6 +11,7 @@ const throwing = (why: string) => `throw new Error(${JSON.stringify(why)})`
 const replaced: [RegExp, string][] = [
   [/\/tfjs\/backend\.ts$/, throwing('backend: the library has no TensorFlow.js in browsers; allowed: auto, wgsl, wgsl-f16, simd, fma')],
   [/^(chardet|saxen|csv-parse\/|@zip\.js\/)|\/examples\/|\/(csv|workbook)\.ts$/, throwing('the library reads no files')],
+  [/\/kernels-file\.ts$/, `export function readKernels() { ${throwing('this build of the library is for browsers')} }`],
   // Few runs need it. The name of a worker ends with the address of the lab's data sets.
   [/\/cifar10-model-url\.ts$/, `export const modelUrl = new URL('../library/${STARTING_MODEL}', self.name.split(' ').at(-1)).href`],
 ]

@@ -38,7 +38,14 @@ await runScript(async () => {
     banner: { js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);" },
   })
   writeFileSync(path.join(lib, 'licenses.txt'), licensesOf(Object.keys(metafile.inputs)))
+  for (const file of ['src/library/tabswarm.d.ts', 'src/library/schema-settings.d.ts', 'scripts/playwright.d.mts']) copyForRequire(file)
 })
+
+/** Before version 5.8, TypeScript lets CommonJS use only types whose file says that they are CommonJS. */
+function copyForRequire(file) {
+  const types = readFileSync(path.join(projectFolder, file), 'utf8').replaceAll(/from '\..*\/([\w-]+)\.d\.ts'/g, "from './$1.d.cts'")
+  writeFileSync(path.join(lib, path.basename(file).replace(/m?ts$/, 'cts')), types)
+}
 
 /** The licenses of all packages to which these files belong. */
 function licensesOf(files) {

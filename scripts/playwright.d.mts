@@ -3,8 +3,6 @@
  * docs/guides/playwright.md has an example. This file imports only what is part of the package too.
  */
 
-/// <reference lib="esnext.disposable" />
-
 import type { Browser, Page } from 'playwright'
 import type { Model, RunEvent, Settings } from '../src/library/tabswarm.d.ts'
 
@@ -44,7 +42,7 @@ export interface LaunchOptions {
   args: string[]
 }
 
-export interface Cluster extends AsyncDisposable {
+export interface Cluster {
   /** the address that the tabs have opened */
   readonly url: string
   /** the tabs that are open, by rank. Each has `window.lab` */
@@ -55,6 +53,8 @@ export interface Cluster extends AsyncDisposable {
   screenshot(options?: { path?: string; fullPage?: boolean }): Promise<Buffer>
   /** Closes the tabs, and the lab if the cluster has started it. The browser stays open. */
   close(): Promise<void>
+  /** The same, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void>
 }
 
 /** `await` gives the result, and `for await` what happens until then. Leaving that loop stops the run like its signal. */

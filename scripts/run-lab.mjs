@@ -1,6 +1,8 @@
 // Runs the command line from a bundle of a few files, because Node takes four times as long to load hundreds of sources.
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { filesIn, hashOf, projectFolder, SetupError } from './setup.mjs'
@@ -33,7 +35,15 @@ export async function load(entry) {
   return import(pathToFileURL(path.join(await bundleFolder(), `${entry}.js`)).href)
 }
 
-async function bundleFolder() {
+/** The same for `require`, which cannot wait: in a checkout, another process builds the bundle. */
+export function loadNow(entry) {
+  const program = `import(${JSON.stringify(import.meta.url)}).then(async (lab) => process.stdout.write(await lab.bundleFolder()))`
+  const isPacked = existsSync(packed) && !existsSync(inProject(entryPoints.main))
+  const folder = isPacked ? packed : execFileSync(process.execPath, ['--eval', program], { encoding: 'utf8' })
+  return createRequire(import.meta.url)(path.join(folder, `${entry}.js`))
+}
+
+export async function bundleFolder() {
   if (existsSync(inProject(entryPoints.main))) return freshBundle()
   if (existsSync(packed)) return packed
   throw new SetupError(

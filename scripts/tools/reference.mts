@@ -1,4 +1,4 @@
-// Writes the manual's reference of commands and settings: npx tsx scripts/tools/reference.mts
+// Writes the manual's reference of commands and settings, and the library's types of settings: npx tsx scripts/tools/reference.mts
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { projectFolder } from '../../src/cli/paths.ts'

@@ -111,7 +111,7 @@ it('is as short as possible, and asks for the GPU that a browser has taken by it
   const named = checkDraft({ ...withRecipe({ dataset: 'cifar10' }, 'fast'), model: 'vit', clipNorm: '0' }).config as RunConfig
   expect(copied(named)).toBe('lab simulate --recipe fast --dataset cifar10 --model vit')
   expect(copied(parseRunConfig({ dataset: 'cifar10', model: 'vit' }))).toBe('lab simulate --dataset cifar10 --model vit')
-  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe('lab simulate --recipe photos --train-images 10000 --test-images 500')
+  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe('lab simulate --recipe linear-probe --train-images 10000 --test-images 500')
   const names = parseRunConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] })
   expect(copied(names)).toBe(`lab simulate --dataset folder:PATH --class-names='Ana'"’"'s, Bo'"'"'s $(cat)'`)
 })

@@ -107,7 +107,9 @@ describe('flags', () => {
     await expect(parse('--dataset', 'speeches', '--augment', 'true')).rejects.toThrow(
       /^--augment: got true, but .* neither cropped nor mirrored/,
     )
-    await expect(parse('--dataset', 'speeches', '--shift', 'blur')).rejects.toThrow(/^--shift: got blur, but --dataset speeches is text/)
+    await expect(parse('--dataset', 'speeches', '--shift', 'blur')).rejects.toThrow(
+      /^--feature-skew: got blur, but --dataset speeches is text/,
+    )
   })
 
   it('take epochs in place of steps', async () => {
@@ -134,10 +136,7 @@ describe('flags', () => {
     ['--algorithm d-psgd --beta 0.9', /^--beta: got 0.9, but --algorithm d-psgd has no such hyperparameter; it has none$/],
     ['--algorithm cser --slow-lr 1', /has no such hyperparameter; it has --beta, --nesterov, --reset-interval$/],
     ['--algorithm own-rule --beta 0.5', /it has --rule, whose lines set its numbers$/],
-    [
-      '--algorithm gt-dsum --max-stale-rounds 2',
-      /^--max-stale-rounds: got 2, but --algorithm gt-dsum needs the vectors of all from the same/,
-    ],
+    ['--algorithm gt-dsum --max-stale-rounds 2', /^--max-staleness: got 2, but --algorithm gt-dsum needs the vectors of all from the same/],
     ['--compressor topk', /^--compressor: got topk, but --algorithm d-sum sends without compression$/],
     ['--algorithm gmc --reset-compressor byte', /^--reset-compressor: got byte, but --algorithm gmc has no error reset$/],
     ['--optimizer adam', /^--optimizer: got adam, but --algorithm d-sum has a momentum or correction of its own, which is made for sgd$/],

@@ -7,12 +7,16 @@ import {
   ConfigError,
   type ConfigIssue,
   DEFAULT_ALGORITHM,
+  isPrivacySwitch,
   parseJsonText,
   parseRunConfig,
+  privacySwitches,
   type RunConfig,
   readAllowed,
   settings,
   shown,
+  standardValue,
+  switchedPrivacy,
   TextError,
   upToDate,
 } from '../engine/index.ts'
@@ -20,6 +24,7 @@ import {
   activeFields,
   algorithmFields,
   allFields,
+  asFlag,
   correctedDefaults,
   type Draft,
   draftOf,
@@ -39,8 +44,9 @@ import {
   withNumbers,
   withoutModelRecipe,
 } from '../form/index.ts'
+import { AliasedOption, withValueAliases } from './aliased-option.ts'
 import { defaultOf, groupOf, helpOf } from './flag-help.ts'
-import { offering, parseNumber } from './flag-values.ts'
+import { offering, oneOf, parseNumber } from './flag-values.ts'
 import { readTextFile } from './read-files.ts'
 
 /** Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha, `algorithm.localSteps` becomes --local-steps. */
@@ -49,16 +55,21 @@ export function addConfigFlags(command: Command): Command {
   addDefaultsFlag(command)
   const recipe = new Option(
     '--recipe <name>',
-    'settings that belong together, for what other flags leave out. Without this flag, ResNets, ViTs and the fast CNNs bring a recipe of their own; usual: the plain defaults; fast: most accuracy in little time, on photos; photos: a small head on a pretrained backbone, which --start-from photos also chooses',
+    'settings that belong together, for what other flags leave out. Without this flag, ResNets, ViTs and the fast CNNs bring a recipe of their own; usual: the plain defaults; fast: most accuracy in little time, on images; linear-probe: a linear head on a pretrained backbone, which --start-from backbone also chooses',
   )
-  command.addOption(offering(recipe.default(undefined, recipeNames[0]), [...recipeNames]))
+  command.addOption(withValueAliases('recipe', offering(recipe.default(undefined, recipeNames[0]), [...recipeNames])))
   const seen = new Set<string>()
   for (const field of allFields(runFields)) {
     if (seen.has(flagOf(field))) continue
     seen.add(flagOf(field))
-    const option = new Option(usageOf(field), helpOf(field)).default(undefined, defaultOf(field)).helpGroup(groupOf(field))
+    const option = new AliasedOption(field.path, usageOf(field), helpOf(field))
+      .default(undefined, defaultOf(field))
+      .helpGroup(groupOf(field))
     if (field.kind === 'switch') command.addOption(offering(option, ['true', 'false']))
-    else command.addOption('options' in field ? offering(option, field.options) : option)
+    else command.addOption('options' in field ? withValueAliases(field.path, offering(option, field.options)) : option)
+    if (field.path === 'privacy.id')
+      for (const [name, help] of Object.entries(privacySwitches))
+        command.addOption(oneOf(new Option(`${asFlag(name)} [boolean]`, help).helpGroup(groupOf(field)), ['true', 'false']))
   }
   return command
 }
@@ -80,6 +91,13 @@ export function tellCorrected(draft: Draft): void {
     process.stderr.write(`the model's recipe sets ${recipe.join(' ')}; --recipe usual has the plain defaults of earlier releases\n`)
 }
 
+/** These two names suggest the lab's own engine, and mean TensorFlow.js. */
+function tellFasterBackend(backend: unknown): void {
+  if (backend === 'webgpu') process.stderr.write('--backend webgpu is TensorFlow.js; the fast engine on WebGPU is --backend wgsl\n')
+  if (backend === 'cpu')
+    process.stderr.write('--backend cpu is TensorFlow.js in plain JavaScript; the fast engine on the CPU is --backend simd\n')
+}
+
 /**
  * The run that the flags describe. They change the configuration that --config names, or else the defaults.
  * @param options the options that commander parsed, by camel-case name
@@ -88,7 +106,7 @@ export function tellCorrected(draft: Draft): void {
  */
 export async function configOfFlags(options: Record<string, unknown>, beneath?: (chosen: Draft) => Draft): Promise<RunConfig> {
   const base = typeof options.config === 'string' ? await readConfigFile(options.config) : {}
-  const flags = await withLines(flagsDraft(options))
+  const flags = await withLines(flagsDraft(options, base))
   const chosen: Draft = { ...base, ...namedRecipe(options, base), ...('steps' in flags && { epochs: '0' }), ...flags }
   const given = { ...beneath?.(chosen), ...chosen }
   const draft = options.recipe === undefined ? given : withoutModelRecipe(given)
@@ -100,6 +118,7 @@ export async function configOfFlags(options: Record<string, unknown>, beneath?: 
     const { defaults } = options
     const config = parseRunConfig(toInput(scriptDraft(draft, defaults as number | undefined)))
     if (defaults === undefined) tellCorrected(draft)
+    tellFasterBackend(flags.backend)
     for (const [path, value] of Object.entries(flags)) {
       const note = numberNote(path, value)
       if (note) process.stderr.write(`${flagOf({ path })}: ${note}\n`)
@@ -115,7 +134,8 @@ function namedRecipe({ startFrom, ...options }: Record<string, unknown>, base: D
   // Other defaults would keep the backbone busy for a quarter of an hour.
   const { recipe = startFrom === 'photos' && base.startFrom !== 'photos' ? 'photos' : recipeNames[0] } = options
   const name = recipeNames.find((known) => known === recipe)
-  if (!name) throw new ConfigError([{ field: '--recipe', message: `got ${shown(recipe)}; ${allowedNames(recipe, recipeNames)}` }])
+  const allowed = recipeNames.map((known) => standardValue('recipe', known))
+  if (!name) throw new ConfigError([{ field: '--recipe', message: `got ${shown(recipe)}; ${allowedNames(recipe, allowed)}` }])
   return recipes[name]
 }
 
@@ -124,7 +144,7 @@ export async function refuseChanges(options: Record<string, unknown>, config: Ru
   const saved = draftOf(config)
   const { config: file, defaults, recipe } = options
   const flags = Object.entries({
-    ...(await withLines(flagsDraft(options))),
+    ...(await withLines(flagsDraft(options, saved))),
     ...(typeof file === 'string' && { config: file }),
     ...(defaults !== undefined && { defaults: String(defaults) }),
     ...(recipe !== undefined && { recipe: String(recipe) }),
@@ -133,12 +153,13 @@ export async function refuseChanges(options: Record<string, unknown>, config: Ru
     .filter(([path, value]) => value !== saved[path] && (numberIn(path, value) ?? Number.NaN) !== Number(saved[path]))
     .map(([path, value]) => ({
       field: flagOf({ path }),
-      message: `got ${value}, but a run that is resumed keeps its settings; this one has ${saved[path] ?? 'none'}`,
+      message: `got ${standardValue(path, value)}, but a run that is resumed keeps its settings; this one has ${standardValue(path, saved[path] ?? 'none')}`,
     }))
   if (issues.length > 0) throw new ConfigError(issues)
 }
 
-function flagsDraft(options: Record<string, unknown>): Draft {
+/** @param base the settings that the flags change; a switch for one half of its privacy leaves the other half on */
+function flagsDraft(options: Record<string, unknown>, base: Draft): Draft {
   const draft: Record<string, string | boolean> = {}
   for (const field of allFields(runFields)) {
     const value = options[nameOf(field)]
@@ -146,6 +167,10 @@ function flagsDraft(options: Record<string, unknown>): Draft {
     const text = value === true ? 'true' : value
     if (typeof text !== 'string') continue
     draft[field.path] = field.kind === 'switch' && (text === 'true' || text === 'false') ? text === 'true' : text
+  }
+  for (const name of Object.keys(options).filter(isPrivacySwitch)) {
+    const id = switchedPrivacy(draft['privacy.id'] ?? base['privacy.id'], name, options[name] !== 'false')
+    if (id !== undefined) draft['privacy.id'] = id
   }
   return draft
 }
@@ -207,6 +232,7 @@ function reasonOf(path: string, draft: Draft): string {
   const [head] = path.split('.')
   const reason = whyIdle(path, draft) ?? whyIdle(head, draft)
   if (reason !== null) return reason
+  if (head === 'privacy') return 'differential privacy is off; add --differential-privacy'
   if (head !== 'algorithm') return `${flagOf({ path: head })} ${draft[`${head}.id`]} has no such hyperparameter`
   const algorithm = String(draft['algorithm.id'] ?? DEFAULT_ALGORITHM)
   const own = algorithmFields()[algorithm].map(flagOf)

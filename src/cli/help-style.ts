@@ -1,5 +1,6 @@
 import type { Argument, Command, HelpConfiguration, Option } from 'commander'
 import { shortened } from '../engine/index.ts'
+import { olderNamesOf } from './aliased-option.ts'
 
 /** Lists choices and defaults in the same way as errors and the dashboard's form do. */
 const helpStyle: HelpConfiguration = {
@@ -20,6 +21,7 @@ export function styled(command: Command): Command {
   const names = command.commands.map((one) => one.name()).join(', ')
   return command
     .configureHelp(helpStyle)
+    .addHelpText('after', olderNamesOf(command))
     .configureOutput({ outputError: (message, write) => write(shortLines(message)) })
     .showHelpAfterError(`${names ? `commands: ${names} ` : ''}(--help says more)`)
 }

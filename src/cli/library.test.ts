@@ -1,3 +1,5 @@
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { simulate as simulateHere } from '../cluster/index.ts'
@@ -34,7 +36,21 @@ it('has the names that it promises, and no others', () => {
   expect(Object.keys(library).sort()).toEqual(['ConfigError', 'join', 'loadModel', 'simulate'])
 })
 
+it('is the same module with require and with import', async () => {
+  const program = "const { simulate } = require('tabswarm'); import('tabswarm').then((all) => console.log(all.simulate === simulate))"
+  expect((await promisify(execFile)(process.execPath, ['--input-type=commonjs', '--eval', program])).stdout).toContain('true')
+})
+
 describe('simulate', () => {
+  it('keeps the algorithm of tables if only a hyperparameter is given', async () => {
+    const trained = async (settings: object) => (await simulate({ steps: 6, ...settings }, { data: [rows(40), rows(50)] })).toFile()
+    expect(await trained({ localSteps: 2 })).toEqual(await trained({ algorithm: { id: 'fedavgm', localSteps: 2, outerBeta: 0.8 } }))
+  })
+
+  it('takes data sets from no lab', async () => {
+    await expect(simulate({}, { lab: 'http://127.0.0.1/' })).rejects.toThrow('allowed: none outside of a page')
+  })
+
   it('gives the bits of the lab’s own simulation, with progress and all events', async () => {
     const settings = { workers: 3, steps: 6, batchSize: 8, trainImages: 300, testImages: 30 }
     const events: RunEvent[] = []

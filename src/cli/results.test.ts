@@ -184,7 +184,7 @@ describe('results on disk', () => {
     await expect(readInterrupted(stopped)).rejects.toThrow(/ ended before it was first saved. To begin anew: .* --config .*config.json$/)
     await expect(readInterrupted(root)).rejects.toThrow(/which is no folder of a run: it has no summary.json$/)
     await expect(readInterrupted(path.join(root, 'none'))).rejects.toThrow(/which does not exist; expected the folder of a run$/)
-    await expect(readInterrupted(path.join(finished, 'config.json'))).rejects.toThrow(/config.json is no saved run/)
+    await expect(readInterrupted(path.join(finished, 'config.json'))).rejects.toThrow(/config.json is no checkpoint/)
     await writeFile(path.join(stopped, 'saved-run.npz'), 'PK')
     await expect(readInterrupted(stopped)).rejects.toThrow(/saved-run.npz is damaged, or was cut off/)
   })

@@ -7,12 +7,13 @@ import { expect, it, onTestFinished } from 'vitest'
 import { labScript } from './paths.ts'
 import { hasWideVectors } from './wide-vectors.ts'
 
-const machine = { arch: 'x64', version: 'v24.11.0', env: {} } as const
+const machine = { arch: 'x64', version: 'v24.11.0', env: {}, config: { variables: { v8_enable_wasm_simd256_revec: 1 } } } as const
 
 it('is used on x86 with a tested Node, unless it is turned off', () => {
   expect(hasWideVectors(machine)).toBe(true)
   for (const other of [
     { arch: 'arm64' as const },
+    { config: { variables: {} } },
     { version: 'v20.19.0' },
     { version: 'v240.0.0' },
     { env: { TABSWARM_WIDE_VECTORS: '0' } },

@@ -219,7 +219,7 @@ it.each<[RunConfigInput, string]>([
   [{ clipClients: 5, privacy: { id: 'noise' } }, 'clipClients: got 5; allowed with differential privacy: 0'],
   [{ participation: 0.5 }, 'participation: got 0.5; allowed: 1 with clients'],
   [{ attack: 'nan', workers: 3 }, 'attack: got "nan"; allowed: none with clients'],
-  [{ privacy: { id: 'masks' }, workers: 3 }, 'privacy.id: got "masks"; allowed with clients: none, noise'],
+  [{ privacy: { id: 'masks' }, workers: 3 }, 'privacy.id: got "secure-aggregation"; allowed with clients: none, dp'],
   [
     { privacy: { id: 'noise' }, algorithm: { id: 'scaffold' } },
     'allowed with SCAFFOLD and clients: none. Its clients send more than a model',

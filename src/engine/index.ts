@@ -66,7 +66,10 @@ export {
   withName as withRuleName,
   withNumber,
 } from './rules/index.ts'
+export { inBrowser } from './runtime.ts'
+export * from './settings/aliases.ts'
 export * from './settings/index.ts'
+export { pathOfName, withStoredNames } from './settings/stored-names.ts'
 export {
   CONFIG_VERSION,
   isVersion,

@@ -47,10 +47,12 @@ test('what does not go with masks or noise is refused, and says why', () => {
     'compressor.id': expect.stringContaining('got "top-k"; allowed with secure aggregation: block, identity'),
   })
   for (const id of ['d-sum', 'relay-sgd', 'cser', 'local'])
-    expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain('none, noise')
+    expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain('none, dp')
   expect(issuesOf({ privacy: { id: 'noise' }, model: 'resnet20-bn' })).toHaveProperty('model')
   expect(issuesOf({ privacy: { id: 'noise' }, whitening: true })).toHaveProperty('whitening')
-  expect(issuesOf({ privacy: { id: 'noise' }, dataset: 'own', classNames: ['cat', 'dog'] })['privacy.id']).toContain('none, masks')
+  expect(issuesOf({ privacy: { id: 'noise' }, dataset: 'own', classNames: ['cat', 'dog'] })['privacy.id']).toContain(
+    'none, secure-aggregation',
+  )
   for (const uneven of [{ sizeAlpha: 1 }, { partition: 'classes' }, { partition: 'dirichlet-uneven' }])
     expect(issuesOf({ privacy: { id: 'noise' }, ...uneven })['privacy.id']).toContain('Small shards are repeated')
 })

@@ -84,16 +84,16 @@ export function privacyIssues(config: Checked): Issue[] {
   if (differentialPrivacyOf(config) && isOwnData(config.dataset))
     refuse(
       'privacy.id',
-      `allowed with own ${ownThings(config.dataset)}: none, masks. They are repeated during an epoch, which epsilon does not account for yet`,
+      `allowed with own ${ownThings(config.dataset)}: none, secure-aggregation. They are repeated during an epoch, which epsilon does not account for yet`,
     )
   if (dpSgdOf(config) && hasUnevenShards(config))
     refuse(
       'privacy.id',
-      'allowed if shards may differ in size: none, masks. Small shards are repeated during an epoch, which epsilon does not account for yet',
+      'allowed if shards may differ in size: none, secure-aggregation. Small shards are repeated during an epoch, which epsilon does not account for yet',
     )
   if (config.clients > 0) {
     if (hasSecureAggregation(config))
-      refuse('privacy.id', 'allowed with clients: none, noise. Workers add up what clients send before they send it')
+      refuse('privacy.id', 'allowed with clients: none, dp. Workers add up what clients send before they send it')
     if (differentialPrivacyOf(config) && findAlgorithm(algorithm)?.clientsSendMore)
       refuse(
         'privacy.id',
@@ -104,7 +104,7 @@ export function privacyIssues(config: Checked): Issue[] {
   if (!hasSecureAggregation(config)) return issues
 
   const { title, partners, compressors = 0, whyNoSecureAggregation = whyNot[partners] } = findAlgorithm(algorithm) as AlgorithmDefinition
-  if (whyNoSecureAggregation) refuse('privacy.id', `allowed with ${title}: none, noise. ${whyNoSecureAggregation}`)
+  if (whyNoSecureAggregation) refuse('privacy.id', `allowed with ${title}: none, dp. ${whyNoSecureAggregation}`)
   if (workers < 3)
     refuse('workers', 'allowed with secure aggregation: at least 3. Of two workers each could subtract its own part from the sum')
   if (defence !== 'none')

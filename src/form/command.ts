@@ -9,6 +9,8 @@ import {
   parseRunConfig,
   type RunConfig,
   readLayout,
+  standardName,
+  standardValue,
   tableRecipe,
 } from '../engine/index.ts'
 import { activeFields, type Draft, draftOf, fieldValue, isAsked, scriptDefault, scriptDraft, toInput, withoutModelRecipe } from './draft.ts'
@@ -54,7 +56,7 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
     const flag = flagOf({ path })
     if (value === true) return [flag]
     if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
-    return PLAIN.test(String(value)) ? [flag, String(value)] : [`${flag}=${value}`]
+    return PLAIN.test(String(value)) ? [flag, String(standardValue(path, value))] : [`${flag}=${value}`]
   })
   return { words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words], note: noteOn(run, draft) }
 }
@@ -64,9 +66,9 @@ export function sweepOf(run: PastRun): string {
   const draft = settingsOf(run, true)
   const { seed: _, ...base } = tableFlagsFor(run.config, draft) ?? flagsBeside({}, draft)
   const lines = Object.entries(base).map(([path, value]) => {
-    const text = path === 'dataset' ? datasetFlagOf(String(value)) : value
+    const text = path === 'dataset' ? datasetFlagOf(String(value)) : standardValue(path, value)
     // A text in JSON's quotes means the same in YAML.
-    return `  ${path.replace(/\.id$/, '')}: ${PLAIN.test(String(text)) ? text : JSON.stringify(text)}\n`
+    return `  ${standardName(path) ?? path.replace(/\.id$/, '')}: ${PLAIN.test(String(text)) ? text : JSON.stringify(text)}\n`
   })
   const { seed } = run.config
   const seeds = seed > 2 ? [seed - 2, seed - 1, seed] : [seed, seed + 1, seed + 2]

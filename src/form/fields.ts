@@ -1,7 +1,7 @@
 /* The settings of a run as fields of a form, and the flag that stands for each. */
 
 import { z } from 'zod'
-import { type NumberRange, runConfigSchema } from '../engine/index.ts'
+import { type NumberRange, runConfigSchema, standardName } from '../engine/index.ts'
 
 /** How a field of the schema is edited. */
 export type FieldSpec = {
@@ -103,10 +103,11 @@ export function nameOf({ path }: PlacedFlag): string {
   return head === 'algorithm' ? last : `${head}${last[0].toUpperCase()}${last.slice(1)}`
 }
 
-/** `algorithm.localSteps` -> --local-steps */
-export function flagOf(field: PlacedFlag): string {
-  return `--${nameOf(field).replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
-}
+/** `localSteps` -> --local-steps */
+export const asFlag = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
+
+/** The flag by its standard name: `algorithm.localSteps` -> --local-steps, `privacy.noise` -> --noise-multiplier */
+export const flagOf = (field: PlacedFlag): string => asFlag(standardName(field.path) ?? nameOf(field))
 
 /** The flag and what it takes: `--local-steps <number>` */
 export function usageOf(field: FieldSpec): string {

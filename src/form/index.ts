@@ -23,6 +23,6 @@ export {
   whyIdle,
   withoutModelRecipe,
 } from './draft.ts'
-export { algorithmFields, type FieldSpec, fieldsOf, flagOf, isHyperparameter, nameOf, runFields, usageOf } from './fields.ts'
+export { algorithmFields, asFlag, type FieldSpec, fieldsOf, flagOf, isHyperparameter, nameOf, runFields, usageOf } from './fields.ts'
 export { fieldAdvice, fieldNote, issueText, numberIn, numberNote, withNumbers } from './issue-text.ts'
 export * from './recipes.ts'

@@ -15,9 +15,9 @@ export const libraryIn = (environment: Environment): Omit<typeof tabswarm, 'Conf
 export { wrong } from './data.ts'
 export type { Environment } from './environment.ts'
 export { HeadlessWorker } from './headless-worker.ts'
-export { type JoinedRoom, LINK_EXPECTED, roomAt } from './room-link.ts'
+export { type JoinedRoom, LINK_EXPECTED, labAddress, roomAt } from './room-link.ts'
 export { runOf, unlessAborted } from './run.ts'
-export { writtenOut } from './settings.ts'
+export { withSettings } from './settings.ts'
 export { simulateIn } from './simulate.ts'
 
 export type * from './tabswarm.d.ts'

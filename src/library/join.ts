@@ -20,7 +20,7 @@ import { HeadlessWorker } from './headless-worker.ts'
 import { modelFrom } from './model.ts'
 import { type JoinedRoom, roomAt } from './room-link.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { forPictures, forTables, writtenOut } from './settings.ts'
+import { forPictures, forTables, withSettings } from './settings.ts'
 import type * as tabswarm from './tabswarm.d.ts'
 
 const JOIN_LIMIT_MS = 60_000
@@ -148,7 +148,7 @@ class ProgramInRoom implements tabswarm.Room {
   train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
     return runOf(async (tell, signal) => {
       const { coordinator } = this.tab
-      const config = await this.configOf(writtenOut(settings), signal)
+      const config = await withSettings(settings, (given) => this.configOf(given, signal))
       signal.throwIfAborted()
       const before = coordinator.getState().run?.id
       await coordinator.start(config)

@@ -1,5 +1,6 @@
 import { ConfigError, type ConfigIssue } from '../engine/index.ts'
 import { connectionOf, DEFAULT_ROOM, type LabSettings, readRoomPlace, type SignalingServer } from '../p2p/index.ts'
+import { wrong } from './data.ts'
 
 /** The room that a link leads to, and how to reach it. */
 export interface JoinedRoom {
@@ -39,4 +40,11 @@ export function roomAt(page: URL, settings: LabSettings, field: string): JoinedR
     datasetsUrl: new URL('datasets/', page).href,
     ...(own && secret === '' && room === DEFAULT_ROOM && { announcedAt: page.href }),
   }
+}
+
+/** Checks the option `lab`. @throws ConfigError */
+export function labAddress(lab: string | URL): URL {
+  const address = URL.canParse(lab) ? new URL(lab) : null
+  if (address?.protocol === 'http:' || address?.protocol === 'https:') return address
+  throw wrong('lab', lab, 'the http or https address of a running lab, such as http://localhost:5173/')
 }

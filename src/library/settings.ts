@@ -1,20 +1,43 @@
 /* Turns the settings that a program writes into those of a run: short forms are written out, and own data brings its usual settings along. */
 
-import { parseRunConfig, type RunConfig, type RunConfigInput, type TableLayout, tableRecipe } from '../engine/index.ts'
+import {
+  ConfigError,
+  isPrivacySwitch,
+  overlaid,
+  parseRunConfig,
+  pathOfName,
+  type RunConfig,
+  type RunConfigInput,
+  type TableLayout,
+  tableRecipe,
+  withStoredNames,
+} from '../engine/index.ts'
 import { wrong } from './data.ts'
 import type { Settings } from './tabswarm.d.ts'
 
-/** Settings that are a choice with settings of its own, for which its name is enough. */
-const WITH_ID = ['algorithm', 'compressor', 'resetCompressor', 'optimizer', 'privacy']
+/** Lets `plan` make a run of a program's settings. @throws ConfigError whose issues name the fields as the program has written them */
+export async function withSettings<Plan>(
+  settings: Settings | undefined,
+  plan: (given: RunConfigInput) => Plan | Promise<Plan>,
+): Promise<Plan> {
+  const given = writtenOut(settings)
+  try {
+    return await plan(given)
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    // Programs expect the mistakes of a rule under `algorithm.rule`.
+    const names = Object.keys(settings ?? {}).filter((name) => name !== 'rule')
+    const written = new Map(names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : pathOfName(name), name]))
+    throw new ConfigError(error.issues.map(({ field, message }) => ({ field: written.get(field) ?? field, message })))
+  }
+}
 
-/** @throws ConfigError */
-export function writtenOut(settings: Settings = {}): RunConfigInput {
+function writtenOut(settings: Settings = {}): RunConfigInput {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) throw wrong('settings', settings, 'an object')
   const { rule, ...all }: Record<string, unknown> = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
-  for (const name of WITH_ID) if (typeof all[name] === 'string') all[name] = { id: all[name] }
   if (rule !== undefined && all.algorithm !== undefined) throw wrong('rule', rule, 'either a rule or an algorithm')
   if (rule !== undefined) all.algorithm = { id: 'own-rule', rule }
-  return Array.isArray(all.model) ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) } : all
+  return withStoredNames(Array.isArray(all.model) ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) } : all)
 }
 
 /** Each worker goes through at least this many pictures in an epoch; fewer are repeated. */
@@ -29,7 +52,7 @@ export function forPictures(given: RunConfigInput, classNames: string[], picture
 
 /** The settings for tables. Masks give way to what does not go together with them. @throws ConfigError */
 export function forTables(given: RunConfigInput, layout: TableLayout, workers: number, masks: boolean): RunConfig {
-  const config = (masks: boolean) => parseRunConfig({ ...tableRecipe(layout, workers, masks), ...withoutDataset(given), workers })
+  const config = (masks: boolean) => parseRunConfig({ ...overlaid(tableRecipe(layout, workers, masks), withoutDataset(given)), workers })
   try {
     return config(masks)
   } catch {

@@ -16,20 +16,24 @@ import {
 import { classesAmong, imagesFor, type OwnData, type OwnPictures, type OwnRows, ownData, wrong } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { modelFrom } from './model.ts'
+import { labAddress } from './room-link.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { forPictures, forTables, writtenOut } from './settings.ts'
+import { forPictures, forTables, withSettings } from './settings.ts'
 import type { Data, Run, Settings } from './tabswarm.d.ts'
 
 interface Options {
   data?: Data | readonly Data[]
+  lab?: string | URL
   signal?: AbortSignal
 }
 
 /** Trains simulated workers in a training worker that ends with the run. */
-export function simulateIn(environment: Environment, settings?: Settings, { data, signal }: Options = {}): Run {
+export function simulateIn(environment: Environment, settings?: Settings, { data, lab, signal }: Options = {}): Run {
   return runOf(async (tell, signal) => {
-    const { config, ownPictures } = planned(writtenOut(settings), data)
-    const datasetsUrl = environment.lab ? new URL('datasets/', environment.lab).href : ''
+    const { config, ownPictures } = await withSettings(settings, (given) => planned(given, data))
+    if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
+    const source = lab === undefined ? environment.lab : labAddress(lab)
+    const datasetsUrl = source ? new URL('datasets/', source).href : ''
     let worker: StartedWorker | undefined
     const averaged = new Promise<Float32Array>((resolve, reject) => {
       let [weights, finished]: [Float32Array, number] = [new Float32Array(), 0]

@@ -1,7 +1,9 @@
 /*
  * Everything that `import … from 'tabswarm'` gives, in Node and in browsers. It is a promise to users: what works with it works in every later release.
- * docs/guides/library.md has examples. This file imports nothing, because it is part of the package as it is.
+ * docs/guides/library.md has examples. It is part of the package as it is, and must compile with TypeScript 5.0.
  */
+
+import type { SchemaSettings } from './schema-settings.d.ts'
 
 /** Trains simulated workers on all cores, with the same numbers as `lab simulate` and as real tabs. */
 export function simulate(
@@ -9,6 +11,8 @@ export function simulate(
   options?: {
     /** one for each worker, or one that is divided among them */
     data?: Data | readonly Data[]
+    /** only in a page: address of the lab that serves the data sets. Default: the lab from which the library was loaded */
+    lab?: string | URL
     signal?: AbortSignal
   },
 ): Run
@@ -38,28 +42,28 @@ export class ConfigError extends Error {
   readonly issues: { field: string; message: string }[]
 }
 
-/** The settings of a run. All flags of `lab simulate --help` that describe a run are allowed, in camel case; these are the usual ones. */
-export interface Settings {
-  /** shapes10 is built in; cifar10, mnist and others are downloaded. Leave it out with `data` */
-  dataset?: string
-  workers?: number
-  /** how different the workers' shards are: 100 is nearly even, 0.1 gives each only a few classes */
-  alpha?: number
+/** Every setting of a run, with exactly its values. `{ … } satisfies StrictSettings` makes the compiler refuse a misspelled name or value. */
+export interface StrictSettings extends Omit<SchemaSettings, 'model'> {
   /** the name of a network, or layers of your own. resnet20-bn, vit and their relatives bring tuned hyperparameters for what you leave out */
-  model?: string | readonly Layer[]
-  /** the name of an algorithm, with its settings if it has any: `{ id: 'fedavg', localSteps: 5 }` */
-  algorithm?: string | { id: string; [setting: string]: unknown }
-  /** an update rule of your own, in place of `algorithm`; see docs/guides/own-algorithm.md */
-  rule?: string
-  compressor?: string | { id: string; [setting: string]: unknown }
-  topology?: string
-  steps?: number
-  batchSize?: number
-  learningRate?: number
-  evaluateEvery?: number
-  seed?: number
+  model?: NonNullable<SchemaSettings['model']> | readonly Layer[]
+}
+
+/** The settings of a run: the flags of `lab simulate` in camel case. Editors complete all names and values, and the run checks them when it starts. */
+export interface Settings
+  extends Pick<StrictSettings, Exact>,
+    Widened<Pick<StrictSettings, Named>, AnyName>,
+    Widened<Pick<StrictSettings, WithId>, AnyName | { id: AnyName; [setting: string]: unknown }>,
+    Widened<Omit<StrictSettings, Exact | Named | WithId>, NonNullable<unknown> | null | undefined> {
   [setting: string]: unknown
 }
+
+// `Settings` accepts all that it did in 0.1.0, which checked only these.
+type Exact = 'workers' | 'alpha' | 'rule' | 'steps' | 'batchSize' | 'learningRate' | 'evaluateEvery' | 'seed'
+type Named = 'dataset' | 'model' | 'topology'
+type WithId = 'algorithm' | 'compressor'
+type Widened<Some, Also> = { [Name in keyof Some]: Some[Name] | Also }
+/** Unlike `string`, this does not hide the known names from editors. */
+type AnyName = string & {}
 
 /** A layer of a network. It takes the layer before it, unless `from` names another. The lab adds the last one, which gives the classes. */
 export type Layer = { name?: string; from?: string } & (
@@ -73,13 +77,14 @@ export type Layer = { name?: string; from?: string } & (
 )
 
 /**
- * A picture, with 3 or 4 bytes for each pixel like ImageData; or a row of a table, as numbers or as cells by the name of their column. Null and NaN are
- * missing cells.
+ * An image, with 3 or 4 bytes for each pixel like ImageData; or a row of a table, as numbers or as cells by the name of their column. A cell is a
+ * number, string, boolean or Date. Null and NaN are missing cells.
  */
 export type Input =
   | { width: number; height: number; data: Uint8Array | Uint8ClampedArray }
   | ArrayLike<number>
-  | Readonly<Record<string, number | string | boolean | Date | null | undefined>>
+  // biome-ignore lint/suspicious/noExplicitAny: with any other type of cell, TypeScript refuses rows that an `interface` describes
+  | Readonly<Record<string, any>>
 
 export interface Data {
   inputs: readonly Input[]
@@ -105,7 +110,7 @@ export interface Model {
   /** `value` is the likeliest class, or the number; for a number, there are no probabilities. */
   predict(input: Input): Promise<{ value: string | number; probabilities: Record<string, number> }>
   /** Returns a safetensors file, which `loadModel`, `lab predict` and `lab export` read. */
-  toFile(): Uint8Array<ArrayBuffer>
+  toFile(): ReturnType<Uint8Array['slice']>
 }
 
 export interface Room {

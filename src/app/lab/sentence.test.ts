@@ -27,7 +27,7 @@ it('says what to do before a run', () => {
 it.each([
   [
     { 'privacy.id': 'masks', 'algorithm.id': 'own-rule', 'algorithm.rule': 'x = mix(x - eta g)' },
-    'Fix before starting: Protection. Allowed with Your own rule: none, noise.',
+    'Fix before starting: Protection. Allowed with Your own rule: none, dp.',
   ],
   [{ alpha: '-1' }, 'Fix before starting: Dirichlet α. Enter a number from 0.001 to 1,000,000.'],
   [{ alpha: '-1', steps: '0' }, 'Fix before starting: Dirichlet α, Steps per worker.'],
@@ -123,7 +123,7 @@ it('speaks of gossip only where neighbors gossip', () => {
   const config = parseRunConfig({ algorithm: { id: 'fedavg' }, clients: 1_000, clientsPerRound: 50 })
   const many = { room: room(2), metrics: none, draft: {}, simulated: false }
   expect(sentence({ ...many, run: { ...run('running'), config } })).toMatch(
-    /^In each round, 50 of 1,000 clients learn from their own pictures/,
+    /^In each round, 50 of 1,000 clients learn from their own images/,
   )
   expect(sentence({ ...many, run: { ...run('paused'), config } })).toMatch(/stopped at the same round/)
   const { workers } = run('finished')

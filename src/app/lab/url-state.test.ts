@@ -7,6 +7,16 @@ import { parseUrl, separateBadFields, writeUrl } from './url-state.ts'
 const base = new URL('http://localhost:8080/')
 
 describe('parseUrl', () => {
+  it('reads standard names like stored ones, and says if noise would not be added', () => {
+    const read = (query: string) => parseUrl(new URL(`?v=6&${query}`, base))
+    const standard = read('algorithm=fedavg&localSteps=3&secureAggregation=true&privacy=dp&noiseMultiplier=2&featureSkew=blur')
+    expect(standard).toEqual(read('algorithm.id=fedavg&algorithm.localSteps=3&privacy.id=masks-and-noise&privacy.noise=2&shift=blur'))
+    expect(standard.problems).toEqual([])
+    expect(read('noiseMultiplier=2').problems).toEqual([
+      { field: 'noiseMultiplier', message: 'allowed only with differentialPrivacy=true' },
+    ])
+  })
+
   it('takes the defaults from an empty address', () => {
     expect(parseUrl(base)).toEqual({
       draft: {},
@@ -67,12 +77,12 @@ describe('parseUrl', () => {
   })
 
   it('says what was likely meant', () => {
-    const messages = parseUrl(new URL('?algorithm=gmc&topology=rng&lernrate=1&nonsense=1&lesson=gossip', base)).problems.map(
+    const messages = parseUrl(new URL('?algo=gmc&topology=rng&lernrate=1&nonsense=1&lesson=gossip', base)).problems.map(
       ({ field, message }) => `${field}: ${message}`,
     )
     expect(messages).toEqual([
       expect.stringMatching(/^lesson: got "gossip"; allowed: .*\. Did you mean what-gossip-averaging-does or invent-gossip\?$/),
-      expect.stringMatching(/^algorithm: not a field of a run; left out\. Did you mean algorithm\.id or /),
+      expect.stringMatching(/^algo: not a field of a run; left out\. Did you mean algorithm\.id or /),
       'lernrate: not a field of a run; left out. Did you mean learningRate?',
       'nonsense: not a field of a run; left out',
       expect.stringMatching(/^topology: got "rng"; allowed: .*base-2\. Did you mean ring\?$/),

@@ -1,11 +1,17 @@
 import {
+  aliases,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
   didYouMean,
+  isPrivacySwitch,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
+  pathOfName,
+  privacySwitches,
   RECIPES_VERSION,
+  storedValue,
+  switchedPrivacy,
   versionOfNew,
 } from '../../engine/index.ts'
 import { allFields, changedFields, checkDraft, type Draft, draftUpToDate, fieldValue, recipeOf, runFields } from '../../form/index.ts'
@@ -56,13 +62,14 @@ export function parseUrl(link: URL): UrlState {
 
 function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
   const kinds = new Map(allFields(runFields).map((field) => [field.path, field.kind]))
-  const names = [...kinds.keys(), ...OTHER_PARAMETERS]
+  const names = [...kinds.keys(), ...Object.keys({ ...aliases.settings, ...privacySwitches }), ...OTHER_PARAMETERS]
   const draft: Record<string, string | boolean> = {}
-  for (const [path, text] of query) {
+  for (const [name, text] of query) {
     if (problems.length >= MAX_PROBLEMS) break
-    if (OTHER_PARAMETERS.has(path)) continue
+    if (OTHER_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
+    const path = kinds.has(`${name}.id`) ? `${name}.id` : pathOfName(name)
     const kind = kinds.get(path)
-    if (!kind) problems.push({ field: path.slice(0, 60), message: `not a field of a run; left out${didYouMean(path, names)}` })
+    if (!kind) problems.push({ field: name.slice(0, 60), message: `not a field of a run; left out${didYouMean(name, names)}` })
     else if (ONLY_SIMULATED.has(path) && !simulated)
       problems.push({ field: path, message: 'the tabs of the room are the workers; allowed only with simulated=true' })
     else if (kind === 'names' && text.length > MAX_NAMES_LENGTH)
@@ -73,13 +80,24 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
     else if (kind === 'names') draft[path] = text
     else if (kind === 'lines' || path === 'layers') draft[path] = text
     else if (kind === 'text') draft[path] = text.slice(0, 200)
-    else if (kind !== 'switch') draft[path] = withoutTail(text).slice(0, 60)
+    else if (kind !== 'switch') draft[path] = storedValue(path, withoutTail(text).slice(0, 60))
     else {
       const on = parseSwitch(path, text, problems)
       if (on !== null) draft[path] = on
     }
   }
-  return withoutBadFields(draft, problems)
+  return withoutBadFields(withPrivacySwitches(query, draft, problems), problems)
+}
+
+function withPrivacySwitches(query: URLSearchParams, draft: Draft, problems: ConfigIssue[]): Draft {
+  let id = draft['privacy.id']
+  for (const name of new Set([...query.keys()].filter(isPrivacySwitch))) {
+    const isOn = parseSwitch(name, query.get(name) ?? '', problems)
+    if (isOn !== null) id = switchedPrivacy(id, name, isOn)
+  }
+  for (const field of ['noiseMultiplier', 'dpClipNorm'])
+    if (query.has(field) && !String(id).includes('noise')) problems.push({ field, message: 'allowed only with differentialPrivacy=true' })
+  return id === undefined ? draft : { ...draft, 'privacy.id': id }
 }
 
 /** A field that a link omits keeps the default from when the link was made. */

@@ -22,7 +22,7 @@ export const shardTexts = {
   namedLabel: 'Test accuracy by class and worker',
   alpha: (alpha: string) => `α = ${alpha}`,
   skewed: 'non-IID',
-  even: 'even',
+  even: 'IID',
   slider: 'Dirichlet α of the next run: left is strong label skew, right is nearly IID',
   cell: (name: string, count: number, worker: string) => `${name}: ${formatCount(count)} images at ${worker}`,
   namedCell: (percent: string, whose: string) => `${percent} named right by ${whose}`,

@@ -7,7 +7,7 @@ import {
   trainedIn,
   writeSafetensors,
 } from '../../cluster/index.ts'
-import { type BackendChoice, leftToRecipe, parseRunConfig, type RunConfig, upToDate } from '../../engine/index.ts'
+import { type BackendChoice, leftToRecipe, parseRunConfig, type RunConfig, upToDate, withStoredNames } from '../../engine/index.ts'
 import type { ShownRun } from '../base/state.ts'
 import { leaveFront } from '../lab/page-actions.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
@@ -68,9 +68,9 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
 }
 
 /** Settings that name no version mean what they meant in the first release, but a new run gets its model's recipe. */
-function readScripted(settings: object): RunConfig {
+function readScripted(settings: Record<string, unknown>): RunConfig {
   const today = upToDate(settings) as object
-  return parseRunConfig('version' in settings ? today : { ...today, ...leftToRecipe(settings) })
+  return parseRunConfig('version' in settings ? today : { ...today, ...leftToRecipe(withStoredNames(settings)) })
 }
 
 /** What each worker computes with, by rank. */

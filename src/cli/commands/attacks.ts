@@ -21,6 +21,7 @@ import {
   topologyNames,
   upToDate,
 } from '../../engine/index.ts'
+import { AliasedOption, withValueAliases } from '../aliased-option.ts'
 import { addDefaultsFlag, tellCorrected } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { listOf, parseNumber, parseWholeFrom1 } from '../flag-values.ts'
@@ -71,7 +72,7 @@ const common = {
 }
 const realAttacks = attackNames.filter((name) => name !== 'none')
 
-/** Compared unless `--defences` names others. */
+/** Compared unless `--aggregators` names others. */
 const defaultAggregators = ['none', 'clipping', 'trimmed-mean', 'median']
 
 /** `lab attacks`: measures how much accuracy attackers cost, how much of it each defense saves, and what the defenses cost without an attack. */
@@ -84,12 +85,17 @@ export function attacksCommand(): Command {
         algorithms.map(({ id }) => id),
       ).default(['d-sum', 'gt-dsum', 'gmc'], 'd-sum,gt-dsum,gmc'),
     )
-    .addOption(listOf(new Option('--attacks <list>', 'which, with commas'), realAttacks).default(realAttacks, realAttacks.join()))
     .addOption(
-      listOf(new Option('--defences <list>', 'which, with commas'), robustAggregationNames).default(
-        [...defaultAggregators],
-        defaultAggregators.join(),
+      withValueAliases('attack', listOf(new Option('--attacks <list>', 'which, with commas'), realAttacks)).default(
+        realAttacks,
+        realAttacks.join(),
       ),
+    )
+    .addOption(
+      listOf(
+        new AliasedOption('defences', '--aggregators <list>', 'robust aggregation rules, with commas'),
+        robustAggregationNames,
+      ).default([...defaultAggregators], defaultAggregators.join()),
     )
     .addOption(
       new Option('--topology <name>', 'who gossips with whom; Krum needs at least four neighbors').choices(topologyNames).default('ring'),

@@ -1,6 +1,7 @@
 import path from 'node:path'
 import { Argument, Command } from 'commander'
 import { backbone, datasetFormats, type FormatName, fileFormatOf, formatNames, LabError, speeches } from '../../engine/index.ts'
+import { withValueAliases } from '../aliased-option.ts'
 import {
   BACKBONE,
   ensureBackbone,
@@ -29,8 +30,8 @@ const names = [...formatNames, speeches.name, BACKBONE]
 /** `lab datasets NAME`: prepares public/datasets/NAME. */
 export function datasetsCommand(): Command {
   return new Command('datasets')
-    .description('Prepare a data set or the pretrained backbone (photo-network): from a local copy, or by downloading the official files')
-    .addArgument(new Argument('<name>', 'data set').choices(names).argParser(parseOneOf(names)))
+    .description('Prepare a data set or the pretrained backbone: from a local copy, or by downloading the official files')
+    .addArgument(withValueAliases('datasets', new Argument('<name>', 'data set').choices(names).argParser(parseOneOf(names))))
     .option(
       '--from <file-or-folder>',
       'official archive, or the folder with the official files, or a folder that contains one (CIFAR: binary or Python version)',
@@ -56,7 +57,7 @@ async function showSpeeches(command: Command): Promise<void> {
 
 async function preparePhotos({ from, force, part, skipChecksum }: DatasetsOptions): Promise<void> {
   if (part || skipChecksum)
-    throw new LabError('model', `${part ? '--part' : '--skip-checksum'}: does not go with ${BACKBONE}, which must be the same everywhere`)
+    throw new LabError('model', `${part ? '--part' : '--skip-checksum'}: does not go with the backbone, which must be the same everywhere`)
   const line = progressLine(backbone.title)
   const signal = interruptSignal()
   const onProgress = ({ stage, fraction, detail }: DatasetProgress) => line.update(stage, fraction, detail)

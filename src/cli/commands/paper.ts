@@ -1,6 +1,7 @@
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import type { RunSpeed } from '../../engine/speed/index.ts'
+import { AliasedOption } from '../aliased-option.ts'
 import { oneOf, parseOneOf, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import {
@@ -72,10 +73,12 @@ export function paperCommand(): Command {
       ).default('minutes'),
     )
     .option('--seeds <number>', 'runs of each setting at first; default: 4 at minutes, else 3', parseWholeFrom1('--seeds'))
-    .option(
-      '--most-seeds <number>',
-      'add runs where a comparison is not decided, up to this many; default: --seeds, or 4 at minutes, 12 at night, 6 at full',
-      parseWholeFrom1('--most-seeds'),
+    .addOption(
+      new AliasedOption(
+        'mostSeeds',
+        '--max-seeds <number>',
+        'add runs where a comparison is not decided, up to this many; default: --seeds, or 4 at minutes, 12 at night, 6 at full',
+      ).argParser(parseWholeFrom1('--max-seeds')),
     )
     .option(
       '--out <folder>',
@@ -151,7 +154,7 @@ async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal):
   const seeds = new Seeds(first, most)
   const place = knownFolder ? ` --known ${shellWord(knownFolder)}` : ''
   const chosen = only.length > 0 ? ` --only ${shellWord(only.map((part) => part.join('=')).join(','))}` : ''
-  const again = `${shownCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --most-seeds ${most} --out ${shellWord(out)}${place}${chosen}`
+  const again = `${shownCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${shellWord(out)}${place}${chosen}`
   for (;;) {
     const known = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
     const plan = chosenPlan(claim, scale, { seeds, only, known })

@@ -20,6 +20,7 @@ import {
 } from '../../cluster/index.ts'
 import { ConfigError } from '../../engine/index.ts'
 import { flagOf } from '../../form/index.ts'
+import { AliasedOption } from '../aliased-option.ts'
 import { offering } from '../flag-values.ts'
 
 /** The results of one algorithm with one k. */
@@ -48,7 +49,12 @@ export function quadraticCommand(): Command {
         'plane',
       ),
     )
-    .addOption(offering(new Option('--methods <list>', 'which, with commas'), quadraticMethodIds).default(undefined, plane.methods))
+    .addOption(
+      offering(new AliasedOption('methods', '--algorithms <list>', 'which, with commas'), quadraticMethodIds).default(
+        undefined,
+        plane.methods,
+      ),
+    )
     .option('--k <list>', `entries that top-k keeps; separate several by commas (default ${plane.k}; large ${large.k})`)
     .option('--beta <number>', `momentum coefficient (default ${plane.beta})`)
     .option('--learning-rate <number>', `learning rate (default ${plane.learningRate})`)

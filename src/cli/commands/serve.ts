@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { backbone, cifarFormats } from '../../engine/index.ts'
 import { ICE_EXPECTED, parseIceServer } from '../../p2p/index.ts'
+import { AliasedOption } from '../aliased-option.ts'
 import { BACKBONE } from '../datasets/index.ts'
 import { parseNumber } from '../flag-values.ts'
 import { openBrowser } from '../open-browser.ts'
@@ -43,7 +44,13 @@ export function serveCommand(): Command {
       'host name of a reverse proxy in front of the lab, or of pages elsewhere that use its signaling; may be repeated',
       collectName,
     )
-    .option('--no-photo-network', 'do not download the pretrained backbone DINOv2 (88 MB, once), nor offer it to pages')
+    .addOption(
+      new AliasedOption(
+        'noPhotoNetwork',
+        '--no-backbone',
+        'do not download the pretrained backbone DINOv2 (88 MB, once), nor offer it to pages',
+      ),
+    )
     .option('--no-open', 'do not open a browser')
     .action(async (options: ServeOptions) => {
       await serve(options)

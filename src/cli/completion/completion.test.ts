@@ -69,7 +69,7 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
     ],
     [
       ['datasets', ''],
-      [...formatNames, 'speeches', 'photo-network'],
+      [...formatNames, 'speeches', 'backbone'],
     ],
     [
       ['completion', ''],

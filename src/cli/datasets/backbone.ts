@@ -54,7 +54,7 @@ async function downloaded({ onProgress, signal }: EnsureDatasetOptions): Promise
   const report = (progress: DownloadProgress) => onProgress?.(describeDownload(progress, published.bytes))
   await download({ ...published, file }, { onProgress: report, signal }).catch((cause: unknown) => {
     signal?.throwIfAborted()
-    const advice = `With a copy of its model.safetensors: ${shownCommand} datasets ${BACKBONE} --from FILE`
+    const advice = `With a copy of its model.safetensors: ${shownCommand} datasets backbone --from FILE`
     throw new LabError('model', `The pretrained backbone could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`, {
       cause,
     })

@@ -1,14 +1,21 @@
 import path from 'node:path'
 import { CST, type Document, isAlias, isMap, isScalar, isSeq, Lexer, LineCounter, type Node, parseDocument, Scalar, visit } from 'yaml'
 import {
+  aliases,
   allowedNames,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
   didYouMean,
+  isPrivacySwitch,
   isVersion,
   joinNames,
+  type PrivacySwitch,
+  pathOfName,
+  privacySwitches,
   shortened,
+  storedValue,
+  switchedPrivacy,
   TextError,
 } from '../../engine/index.ts'
 import { allFields, checkDraft, type Draft, numberIn, numberNote, runFields } from '../../form/index.ts'
@@ -54,9 +61,9 @@ const MAX_ISSUES = 10
 const PARTS = ['name', 'defaults', 'base', 'axes', 'tune']
 const paths = new Set(allFields(runFields).map((field) => field.path))
 /** Names as people write them: `algorithm`, not `algorithm.id` */
-const fieldNames = [...paths].map((name) => name.replace(/\.id$/, ''))
+const fieldNames = [...paths, ...Object.keys({ ...aliases.settings, ...privacySwitches })].map((name) => name.replace(/\.id$/, ''))
 
-const isField = (name: string) => paths.has(name) || paths.has(`${name}.id`) || isRuleNumber(name)
+const isField = (name: string) => paths.has(pathOfName(name)) || paths.has(`${name}.id`) || isPrivacySwitch(name) || isRuleNumber(name)
 const isKnown = (name: string) => isField(name) || PARTS.includes(name)
 const isTableWord = (name: string) => tableWords.some((word) => word === name)
 const unknownField = (name: string) =>
@@ -82,6 +89,10 @@ class SweepReader {
   private readonly issues: ConfigIssue[] = []
   private readonly lines = new LineCounter()
   private readonly said: string[] = []
+  /** the names by which the file chooses its privacy, each with a place */
+  private readonly privacyNames = new Map<string, string>()
+  /** for tables, secure aggregation is on by default */
+  private hasTable = false
   private readonly yaml: YamlDocument
   private readonly text: string
 
@@ -112,6 +123,7 @@ class SweepReader {
       }
     const name = parts.get('name')
     const { source, others } = this.sourceIn(this.pairsOf('base', parts))
+    this.hasTable = source !== undefined
     const sweep = {
       name: isScalar(name) ? String(name.value) : path.basename(this.file).replace(/\.ya?ml$/, ''),
       ...(source && { source }),
@@ -121,6 +133,7 @@ class SweepReader {
       defaults: this.defaultsOf(parts),
       notes: this.said,
     }
+    this.refuseTwoPrivacyNames()
     if (this.issues.length > 0) throw new ConfigError(this.issues)
     return sweep
   }
@@ -184,6 +197,7 @@ class SweepReader {
       this.complain(place, unknownField(name))
       return null
     }
+    if (isPrivacySwitch(name) || /^privacy(\.id)?$/.test(name)) this.privacyNames.set(name.replace('.id', ''), place)
     if (variant && isMap(value)) {
       const prefix = `${place.slice(place.lastIndexOf(' ') + 1)}.`
       const inner = this.pairs(value, place, 'settings', prefix).flatMap(
@@ -199,9 +213,27 @@ class SweepReader {
       this.complain(place, `got ${value?.value}; a sweep can have one table, which base names: dataset: table:FILE`)
       return null
     }
+    if (isPrivacySwitch(name)) return this.privacyEntry(name, place, value)
     const note = numberNote(name, value?.source ?? '')
     if (note) this.said.push(`${place}: ${note}`)
     return { place, draft: { [variant ? `${name}.id` : name]: settingOf(name, value?.value ?? '') } }
+  }
+
+  private privacyEntry(name: PrivacySwitch, place: string, value: Scalar | null): SweepEntry | null {
+    const isOn = switches.get(withoutQuotes(String(value?.value)).toLowerCase())
+    if (isOn !== undefined) return { place, draft: { 'privacy.id': switchedPrivacy(this.hasTable ? 'masks' : 'none', name, isOn) } }
+    this.complain(place, `got ${value ? this.source(value) : 'nothing'}; allowed: true, false`)
+    return null
+  }
+
+  /** Each of them sets all of `privacy`, so the later one would switch the earlier off. */
+  private refuseTwoPrivacyNames(): void {
+    const [first, second] = this.privacyNames
+    if (second)
+      this.complain(
+        second[1],
+        `${first[0]} is given too; allowed: one of them. For both protections, write privacy: secure-aggregation-and-dp`,
+      )
   }
 
   /** Refuses `[0,005]`: to YAML these are the two values 0 and 005, but the writer meant a decimal comma. */
@@ -240,10 +272,16 @@ class SweepReader {
 
   private pairsOf(part: string, parts: ReadonlyMap<string, Node | null>) {
     const node = parts.get(part)
-    return node ? this.pairs(node, part, 'fields of a run', `${part}.`) : []
+    return node ? this.pairs(node, part, 'fields of a run', `${part}.`, pathOfName) : []
   }
 
-  private pairs(node: Node | null, where: string, expected: string, prefix = ''): { name: string; place: string; value: Node | null }[] {
+  private pairs(
+    node: Node | null,
+    where: string,
+    expected: string,
+    prefix = '',
+    meaningOf = (name: string) => name,
+  ): { name: string; place: string; value: Node | null }[] {
     if (!isMap(node)) {
       if (!isScalar(node) || !this.refuseNearYaml())
         this.complain(where, `got ${node ? this.source(node) : 'nothing'}; expected ${expected}`)
@@ -259,8 +297,9 @@ class SweepReader {
         continue
       }
       const start = (key as Node | null)?.range?.[0] ?? 0
-      const name = isScalar(key) ? withoutQuotes(String(key.source ?? key.value)) : this.source(key as Node)
-      const place = `${this.at(start)} ${prefix}${shortened(name)}`
+      const written = isScalar(key) ? withoutQuotes(String(key.source ?? key.value)) : this.source(key as Node)
+      const name = meaningOf(written)
+      const place = `${this.at(start)} ${prefix}${shortened(written)}`
       const advice = adviceOn(name, isKnown)
       if (advice) this.complain(this.at(start), advice)
       else if (names.has(name)) this.complain(place, 'stands here twice; expected each name once')
@@ -339,7 +378,7 @@ function settingOf(name: string, value: unknown): string | boolean {
   if (kind === 'text' || kind === 'lines' || kind === 'names') return String(value)
   const word = withoutQuotes(String(value))
   if (kind === 'switch') return switches.get(word.toLowerCase()) ?? word
-  return String(numberIn(name, word) ?? word)
+  return String(numberIn(name, word) ?? storedValue(name, word))
 }
 
 /** As many runs as a sweep can have. */

@@ -83,6 +83,7 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
         !hasSecureAggregation(config) &&
         config.workers >= MIN_SECURE_AGGREGATION_WORKERS &&
         flags.privacy === undefined &&
+        flags.secureAggregation === undefined &&
         flags.config === undefined &&
         !saved
       )

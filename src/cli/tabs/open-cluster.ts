@@ -3,8 +3,8 @@
 import type { Browser } from 'playwright'
 import type * as promised from '../../../scripts/playwright.d.mts'
 import { setUp } from '../../../scripts/setup.mjs'
-import { isOwnData, MAX_WORKERS, parseRunConfig, type RunConfig } from '../../engine/index.ts'
-import { type RunEvent, runOf, type Settings, unlessAborted, writtenOut, wrong } from '../../library/index.ts'
+import { isOwnData, MAX_WORKERS, parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
+import { labAddress, type RunEvent, runOf, type Settings, unlessAborted, withSettings, wrong } from '../../library/index.ts'
 import { launchOptionsFor } from '../chromium.ts'
 import { type DatasetProgress, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { loadModel } from '../library.ts'
@@ -29,7 +29,7 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
   const { tabs = DEFAULT_TABS, drawnTabs = 1, signal } = options
   checkCount('tabs', tabs, MAX_WORKERS)
   checkCount('drawnTabs', drawnTabs, tabs)
-  const lab = options.lab === undefined ? undefined : addressOf(options.lab)
+  const lab = options.lab === undefined ? undefined : labAddress(options.lab)
   signal?.throwIfAborted()
   if (!lab && !isPackage) await setUp({ build: true, stream: process.stderr })
   const cluster = await TabCluster.open(browser, { count: tabs, drawn: drawnTabs, lab, photos: true, signal })
@@ -47,7 +47,7 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
     signal: AbortSignal,
   ): Promise<promised.ClusterResult> {
     cluster.checkOpen()
-    const config = configFor(settings, cluster.pages.length)
+    const config = await withSettings(settings, (given) => configFor(given, cluster.pages.length))
     // A lab that is running already has its own data sets.
     if (!lab) await prepareData(config, tell, AbortSignal.any([signal, closed.signal]))
     const { summary, model } = await cluster.train(config, { onEvent: tell, signal })
@@ -76,8 +76,7 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
 }
 
 /** @throws ConfigError */
-function configFor(settings: Settings | undefined, tabs: number): RunConfig {
-  const given = writtenOut(settings)
+function configFor(given: RunConfigInput, tabs: number): RunConfig {
   if (given.workers !== undefined && given.workers !== tabs) throw wrong('workers', given.workers, `${tabs}, one for each tab`)
   if (isOwnData(given.dataset)) throw wrong('dataset', given.dataset, 'a built-in or published data set, such as shapes10 or cifar10')
   return parseRunConfig({ ...given, workers: tabs })
@@ -106,10 +105,4 @@ function checkOptions(options: object, names: string[]): void {
 
 function checkCount(field: string, value: number, max: number): void {
   if (!Number.isInteger(value) || value < 1 || value > max) throw wrong(field, value, `whole numbers from 1 to ${max}`)
-}
-
-function addressOf(lab: string | URL): URL {
-  const address = URL.canParse(lab) ? new URL(lab) : null
-  if (address?.protocol === 'http:' || address?.protocol === 'https:') return address
-  throw wrong('lab', lab, 'the http or https address of a running lab, such as http://localhost:5173/')
 }

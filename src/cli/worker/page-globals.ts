@@ -51,8 +51,8 @@ class PagePeerConnection extends webrtc.RTCPeerConnection {
 
 /** A browser's WebSocket just closes if it cannot connect. The one of `ws` emits an error, which would end the process without a listener. */
 class PageWebSocket extends WebSocket {
-  constructor(url: string) {
-    super(url)
+  constructor(url: string | URL, protocols?: string | string[]) {
+    super(url, protocols)
     this.on('error', () => {})
   }
 }
@@ -62,9 +62,10 @@ export function providePageGlobals(): () => void {
   const page = {
     ...classes,
     RTCPeerConnection: PagePeerConnection,
-    WebSocket: PageWebSocket,
     window: globalThis,
-    navigator: { userAgent: 'Node' },
+    // Node has these two itself from version 22 on, and the program may be using them.
+    ...(typeof globalThis.WebSocket === 'undefined' && { WebSocket: PageWebSocket }),
+    ...(typeof navigator === 'undefined' && { navigator: { userAgent: 'Node' } }),
   }
   const before = Object.keys(page).map((name) => [name, Object.getOwnPropertyDescriptor(globalThis, name)] as const)
   for (const [name, value] of Object.entries(page)) Object.defineProperty(globalThis, name, { value, configurable: true, writable: true })

@@ -82,7 +82,7 @@ it('keeps in the file that a model needs the network', () => {
 })
 
 it.each([
-  [{ dataset: 'speeches' }, 'startFrom: got "photos"; allowed with speeches: scratch'],
+  [{ dataset: 'speeches' }, 'startFrom: got "backbone"; allowed with speeches: scratch'],
   [{ model: 'cnn' }, 'model: got "cnn"; allowed with rows of numbers: logistic, mlp'],
   [{ whitening: true }, 'whitening: got true; allowed with the pretrained backbone: false'],
   [

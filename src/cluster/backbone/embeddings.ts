@@ -49,7 +49,7 @@ export async function withRows<Result>(
     const keys = all.map((picture) => bytesToHex(sha256(picture)))
     const fresh = new Map(keys.flatMap((key, i) => (known.has(key) ? [] : [[key, all[i]] as const])))
     if (fresh.size > 0) {
-      if (!openEmbedders) throw new LabError('model', 'startFrom: got photos, but there is no pretrained backbone here; allowed: scratch')
+      if (!openEmbedders) throw new LabError('model', 'startFrom: got backbone, but there is no pretrained backbone here; allowed: scratch')
       onProgress?.(0)
       opening ??= openEmbedders()
       const waiting = fresh.entries()

@@ -48,7 +48,7 @@ it('has arrays as NumPy writes them', () => {
 
 it.each<[string, (file: Uint8Array) => Uint8Array, RegExp]>([
   ['no zip', () => new TextEncoder().encode('{"type":"header"}'), /^is no checkpoint; expected a file of "Save checkpoint"/],
-  ['another zip', () => zipSync({ 'run.json': Uint8Array.of(1) }), /^is no saved run/],
+  ['another zip', () => zipSync({ 'run.json': Uint8Array.of(1) }), /^is no checkpoint/],
   ['one that was cut off', (file) => file.subarray(0, file.length - 1_000), /^is damaged, or was cut off/],
   ['one with a wrong bit', (file) => file.with(9_000, file[9_000] ^ 1), /^is damaged.* \(worker-0.*model.npy is not as it was written\)$/],
   [

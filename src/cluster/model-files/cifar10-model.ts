@@ -1,7 +1,6 @@
-import { LabError, type TrainedModel } from '../../engine/index.ts'
+import { inBrowser, LabError, type TrainedModel } from '../../engine/index.ts'
 import { readSafetensors } from './safetensors.ts'
 
-const inBrowser = typeof location !== 'undefined'
 let loading: Promise<TrainedModel> | null = null
 
 /**
@@ -9,7 +8,7 @@ let loading: Promise<TrainedModel> | null = null
  * @throws LabError `model`
  */
 export function cifar10Model(): Promise<TrainedModel> {
-  loading ??= (inBrowser ? fromPage() : fromFile()).then(readSafetensors).catch((error) => {
+  loading ??= (inBrowser() ? fromPage() : fromFile()).then(readSafetensors).catch((error) => {
     // Lets the next call try again.
     loading = null
     throw error

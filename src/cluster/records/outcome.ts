@@ -45,7 +45,12 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
     ...unless(isOwnData(config.dataset), 'dataset', config.dataset, 'a data set that everybody has'),
     ...unless(config.backend !== 'simd', 'backend', config.backend, 'simd, which gives bitwise equal results on every machine'),
     ...unless(config.maxStaleRounds > 0, 'maxStaleRounds', config.maxStaleRounds, '0, because what comes late depends on timing'),
-    ...unless(Boolean(differentialPrivacyOf(config)), 'privacy.id', config.privacy.id, 'none or masks, because noise is drawn in secret'),
+    ...unless(
+      Boolean(differentialPrivacyOf(config)),
+      'privacy.id',
+      config.privacy.id,
+      'none or secure-aggregation, because noise is drawn in secret',
+    ),
     ...unless(hasClients(config), 'clients', config.clients, '0, because what clients would send is not really sent'),
   ]
 }

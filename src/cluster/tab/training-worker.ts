@@ -219,11 +219,11 @@ export class TrainingWorker {
       if (isFinal || !(error instanceof LabError && error.kind === 'backend')) throw error
       why = `the GPU is of no use. ${error.message}`
     }
-    const processor = await this.open({
+    const cpu = await this.open({
       ...(await this.platform.chooseBackend('simd')),
       reason: `the compiled engine on the CPU, because ${why}`,
     })
-    return { training: await prepare(processor), backend: processor }
+    return { training: await prepare(cpu), backend: cpu }
   }
 
   private async prepareSimulation(

@@ -1,11 +1,10 @@
 /* Finds out what this device can compute with, and chooses a backend. */
 
 import { LabError } from '../errors.ts'
+import { inBrowser } from '../runtime.ts'
 import type { backendNames } from '../settings/index.ts'
 import { findGpu, HALVES, requestAdapter } from './gpu.ts'
 import type { BackendChoice, BackendName, WgslName } from './types.ts'
-
-const inBrowser = typeof location !== 'undefined'
 
 export const isWgsl = (name: string): name is WgslName => name === 'wgsl' || name === 'wgsl-f16'
 
@@ -18,7 +17,7 @@ export const isOnGpu = (name: string): boolean => isWgsl(name) || name === 'webg
  * @param autoSeesGpu whether `auto` looks for a WebGPU adapter
  * @throws LabError `backend` if the wish cannot be fulfilled here
  */
-export async function chooseBackend(wish: (typeof backendNames)[number], autoSeesGpu = inBrowser): Promise<BackendChoice> {
+export async function chooseBackend(wish: (typeof backendNames)[number], autoSeesGpu = inBrowser()): Promise<BackendChoice> {
   const { adapter, hardware, missing, halves } = await findAdapter(wish, autoSeesGpu)
   const choice = (name: BackendName, reason: string): BackendChoice => ({ name, reason, adapter, hardware, selfTest: null })
   if (wish === 'auto') {
@@ -32,12 +31,12 @@ export async function chooseBackend(wish: (typeof backendNames)[number], autoSee
   const refuse = (why: string) =>
     new LabError(
       'backend',
-      `backend: got ${wish}, ${why}; allowed here: auto, ${adapter ? 'wgsl, ' : ''}simd, ${hasFusedMultiplyAdd() ? 'fma, ' : ''}wasm, ${inBrowser ? 'webgl, ' : ''}cpu`,
+      `backend: got ${wish}, ${why}; allowed here: auto, ${adapter ? 'wgsl, ' : ''}simd, ${hasFusedMultiplyAdd() ? 'fma, ' : ''}wasm, ${inBrowser() ? 'webgl, ' : ''}cpu`,
     )
   if (onGpu && !adapter) throw refuse(`but ${missing}`)
   if (wish === 'wgsl-f16' && !halves) throw refuse(`but there are no 16-bit floats in the shaders of ${adapter}`)
-  if (wish === 'webgpu' && !inBrowser) throw refuse('which is tfjs on WebGPU and needs a browser (wgsl does not)')
-  if (wish === 'webgl' && !inBrowser) throw refuse('which needs a browser')
+  if (wish === 'webgpu' && !inBrowser()) throw refuse('which is tfjs on WebGPU and needs a browser (wgsl does not)')
+  if (wish === 'webgl' && !inBrowser()) throw refuse('which needs a browser')
   if (wish === 'simd' && !hasSimd()) throw refuse('but there is no SIMD in the WebAssembly of this browser')
   if (wish === 'fma' && !hasFusedMultiplyAdd()) throw refuse('but this browser or its CPU has no fused multiply-add')
   return choice(wish, onGpu ? `${wish} on ${adapter}, as asked` : `${wish}, as asked`)
@@ -64,14 +63,14 @@ interface FoundAdapter {
 
 async function findAdapter(wish: string, autoSeesGpu: boolean): Promise<FoundAdapter> {
   const none = (missing: string) => ({ adapter: null, hardware: false, missing, halves: false })
-  if (!inBrowser && !isWgsl(wish) && !(wish === 'auto' && autoSeesGpu)) return none('WebGPU is used in Node only when wgsl is asked for')
+  if (!inBrowser() && !isWgsl(wish) && !(wish === 'auto' && autoSeesGpu)) return none('WebGPU is used in Node only when wgsl is asked for')
   const gpu = await findGpu()
-  if (!gpu && !inBrowser) return none('the package webgpu cannot be loaded here')
+  if (!gpu && !inBrowser()) return none('the package webgpu cannot be loaded here')
   if (!gpu) return none(isSecureContext ? 'this browser offers no WebGPU' : 'WebGPU needs a secure address (https or localhost)')
   const adapter = await requestAdapter()
   if (!adapter)
     return none(
-      inBrowser ? 'this browser found no WebGPU adapter' : 'no WebGPU adapter was found (it takes a Vulkan, Metal or Direct3D 12 driver)',
+      inBrowser() ? 'this browser found no WebGPU adapter' : 'no WebGPU adapter was found (it takes a Vulkan, Metal or Direct3D 12 driver)',
     )
   const { vendor, architecture, description, isFallbackAdapter } = adapter.info as GPUAdapterInfo & { isFallbackAdapter?: boolean }
   const name = [...new Set([vendor, architecture, description])].filter(Boolean).join(' ') || 'an unnamed adapter'

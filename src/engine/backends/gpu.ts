@@ -1,4 +1,5 @@
 import { LabError } from '../errors.ts'
+import { inBrowser } from '../runtime.ts'
 
 /** the WebGPU feature for 16-bit floats in shaders */
 export const HALVES = 'shader-f16'
@@ -7,7 +8,7 @@ let fromPackage: Promise<GPU | null> | null = null
 
 /** Returns the WebGPU entry point, from the browser or, in Node, from the `webgpu` package. Null if there is none. */
 export async function findGpu(): Promise<GPU | null> {
-  if (typeof location !== 'undefined') return navigator.gpu ?? null
+  if (inBrowser()) return navigator.gpu ?? null
   // The package is loaded only once, even if several callers ask at the same time: with two instances, it frees one that is still in use.
   fromPackage ??= loadPackage()
   return fromPackage

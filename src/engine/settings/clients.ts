@@ -136,7 +136,7 @@ export const clients = {
     group: 'Workers',
     label: 'Clipping norm of clients',
     whyIdle: (chosen) =>
-      unlessClients(chosen) ?? (chosen('privacy.id') === 'noise' ? '--privacy noise has a limit of its own, --privacy-clip' : null),
+      unlessClients(chosen) ?? (chosen('privacy.id') === 'noise' ? 'differential privacy has a limit of its own, --dp-clip-norm' : null),
     idleValues: ['0'],
     wrong: ({ clients, clipClients, privacy }: Clients & { clipClients: number; privacy: { id: string } }) =>
       clients > 0 && clipClients > 0 && privacy.id === 'noise'

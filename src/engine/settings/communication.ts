@@ -106,7 +106,7 @@ export const communication = {
       .default(0)
       .describe('Chance that a gossip message is lost for good; the receiver then uses its own vector instead'),
     group: 'Communication',
-    label: 'Messages lost for good',
+    label: 'Drop rate',
     whyIdle: unlessAlgorithm(
       ({ partners, compressors }) => partners === 'neighbors' && compressors === 0,
       'cannot do without what others send',

@@ -154,7 +154,7 @@ export const data = {
     unit: 'images',
     whyIdle: (chosen) => (isShared(chosen) ? null : setAside(chosen('dataset'))),
     wrong: ({ dataset, trainImages, heldOutImages }: { dataset: string; trainImages: number; heldOutImages: number }) => {
-      if (heldOutImages > trainImages / 2) return `allowed: at most half of the ${trainImages} training pictures`
+      if (heldOutImages > trainImages / 2) return `allowed: at most half of the ${trainImages} training images`
       if (!isOwnData(dataset) || heldOutImages === 0) return null
       return `allowed with own ${ownThings(dataset)}: 0; a part of them is set aside in any case`
     },
@@ -278,10 +278,10 @@ export const data = {
       .positive()
       .max(1)
       .default(0.1)
-      .describe('Share of the first worker’s passages that contain the secret, if there is one'),
+      .describe('Share of the first worker’s passages that contain the canary, if there is one'),
     group: 'Data',
     whyIdle: (chosen) =>
-      canHoldCanary(chosen('dataset')) && chosen('secret') !== 'none' ? null : 'there is no --secret to put into texts',
+      canHoldCanary(chosen('dataset')) && chosen('secret') !== 'none' ? null : 'there is no --canary to put into texts',
   },
 } satisfies Record<string, Setting>
 

@@ -10,6 +10,7 @@ import { compressors } from '../compressors/index.ts'
 import { shortened, shown } from '../errors.ts'
 import { allowedNames, didYouMean } from '../near-names.ts'
 import { privacySchema } from '../privacy.ts'
+import { aliases, privacySwitches, standardValue } from './aliases.ts'
 import { clients, hasClients } from './clients.ts'
 import { communication } from './communication.ts'
 import { data } from './data.ts'
@@ -87,7 +88,17 @@ export function parseRunConfig(input: unknown): RunConfig {
 function withModelDefaults(input: unknown): unknown {
   if (typeof input !== 'object' || input === null || Array.isArray(input)) return input
   const { model = modelsFor(input)[0] } = input as { model?: unknown }
-  return { ...input, model, ...leftToRecipe(input) }
+  return { ...overlaid({}, input), model, ...leftToRecipe(input) }
+}
+
+/** Puts settings over others. Hyperparameters that come without an `id` change the choice beneath them, or else the default one. */
+export function overlaid(beneath: RunConfigInput, given: RunConfigInput): RunConfigInput {
+  const completed = variantSettings.flatMap((name) => {
+    const own: unknown = given[name]
+    if (typeof own !== 'object' || own === null || Array.isArray(own) || 'id' in own || Object.keys(own).length === 0) return []
+    return [[name, { ...(beneath[name] ?? configFields.shape[name].parse(undefined)), ...own }]]
+  })
+  return { ...beneath, ...given, ...Object.fromEntries(completed) }
 }
 
 /** Puts the fields into the order of the schema, so that equal configurations give equal texts. */
@@ -107,21 +118,26 @@ function describeIssue(issue: z.core.$ZodIssue): ConfigIssue {
   // Names in a list are not fields of their own, so their positions are left out.
   const field = issue.path.filter((part) => typeof part !== 'number').join('.') || 'configuration'
   if (issue.code === 'unrecognized_keys') {
-    const meant = issue.path.length === 0 ? didYouMean(issue.keys[0], Object.keys(configFields.shape)) : ''
+    const meant =
+      issue.path.length === 0
+        ? didYouMean(issue.keys[0], Object.keys({ ...configFields.shape, ...aliases.settings, ...privacySwitches }))
+        : ''
     return {
       field: shortened([...issue.path, issue.keys[0]].join('.')),
       message: `unknown field${issue.keys.length > 1 ? `s ${shortened(issue.keys.join(', '))}` : ''}${meant}`,
     }
   }
-  if (issue.code === 'invalid_value') return { field, message: notAllowed(issue.input, issue.values.map(String)) }
+  if (issue.code === 'invalid_value') return { field, message: notAllowed(field, issue.input, issue.values.map(String)) }
   if (issue.code === 'invalid_union' && issue.discriminator) {
     const names = variantNames[issue.path[0] as VariantField]
-    return { field, message: notAllowed((issue.input as { id?: unknown } | undefined)?.id, names) }
+    return { field, message: notAllowed(field, (issue.input as { id?: unknown } | undefined)?.id, names) }
   }
-  return { field, message: `got ${shown(issue.input)}; ${issue.message}` }
+  return { field, message: `got ${shown(standardValue(field, issue.input))}; ${issue.message}` }
 }
 
-type VariantField = 'algorithm' | 'compressor' | 'resetCompressor' | 'privacy' | 'optimizer'
+/** Settings that are a choice with settings of its own. */
+export const variantSettings = ['algorithm', 'compressor', 'resetCompressor', 'privacy', 'optimizer'] as const
+type VariantField = (typeof variantSettings)[number]
 
 const idsOf = (variants: readonly { id: string }[]) => variants.map(({ id }) => id)
 const idsIn = ({ options }: { options: readonly { shape: { id: z.ZodLiteral<string> } }[] }) => options.map(({ shape }) => shape.id.value)
@@ -135,4 +151,7 @@ const variantNames: Readonly<Record<VariantField, readonly string[]>> = {
   optimizer: idsIn(optimizerSchema),
 }
 
-const notAllowed = (value: unknown, names: readonly string[]) => `got ${shown(value)}; ${allowedNames(value, names)}`
+function notAllowed(field: string, value: unknown, stored: readonly string[]): string {
+  const names = stored.map((name) => standardValue(field, name))
+  return `got ${shown(value)}; ${allowedNames(value, names)}`
+}

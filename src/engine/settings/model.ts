@@ -44,7 +44,7 @@ export const hasTrainedStart = ({ dataset, model, pictureSize, whitening }: Star
   dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && !whitening
 
 function wrongForPhotos({ dataset, shift, whitening }: StartChoice & { shift: string }): string | Issue[] | null {
-  if (isText(dataset) || hasRows({ dataset })) return `allowed with ${dataset}: scratch; the pretrained backbone looks at pictures`
+  if (isText(dataset) || hasRows({ dataset })) return `allowed with ${dataset}: scratch; the pretrained backbone embeds images`
   if (whitening) return [{ field: 'whitening', message: 'allowed with the pretrained backbone: false; its rows have no pixels to whiten' }]
   if (dataset !== 'own' || shift === 'none') return null
   return [{ field: 'shift', message: 'allowed with own images and the pretrained backbone: none; it sees them before they are divided' }]
@@ -150,7 +150,7 @@ export const model = {
       .enum(startNames)
       .optional()
       .describe(
-        'Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. photos, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained',
+        'Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained',
       ),
     group: 'Data',
     whyIdle: (chosen) =>
@@ -162,13 +162,13 @@ export const model = {
         whitening: chosen('whitening') === 'true',
       })
         ? null
-        : 'a trained model is there for own images only, with --model cnn, --picture-size 32 and without --whitening; allowed: scratch, photos',
+        : 'a trained model is there for own images only, with --model cnn, --image-size 32 and without --whitening; allowed: scratch, backbone',
     idleValues: ['scratch'],
     wrong: (run: StartChoice & { startFrom?: string; shift: string }) => {
       if (run.startFrom === 'photos') return wrongForPhotos(run)
       return run.startFrom !== 'cifar10' || hasTrainedStart(run)
         ? null
-        : `allowed: scratch, photos; cifar10 is for own images of ${pictureSizes[0]} x ${pictureSizes[0]} pixels with the model ${trainedModels.join(', ')}`
+        : `allowed: scratch, backbone; cifar10 is for own images of ${pictureSizes[0]} x ${pictureSizes[0]} pixels with the model ${trainedModels.join(', ')}`
     },
   },
 } satisfies Record<string, Setting>

@@ -15,7 +15,7 @@ export const protection = {
     group: 'Communication',
     wrong: ({ dataset, attack }: { dataset: string; attack: string }) =>
       isText(dataset) && attack === 'wrong-labels'
-        ? 'allowed with text: all but wrong-labels. A text has no labels that could be wrong'
+        ? 'allowed with text: all but label-flip. A text has no labels that could be wrong'
         : null,
   },
   attackers: {
@@ -34,7 +34,6 @@ export const protection = {
       .default('none')
       .describe('Robust aggregation: how workers combine vectors, so that a few Byzantine ones cannot do much harm'),
     group: 'Communication',
-    label: 'Robust aggregation',
     wrong: (run: RobustRun) => attackIssues(run),
   },
   defendAgainst: {
@@ -45,7 +44,6 @@ export const protection = {
         'How many Byzantine vectors robust aggregation expects. attackers: as many as there are attackers, and a run that cannot withstand them does not begin. fixed-share: a quarter for the trimmed mean, almost half for Krum and multi-Krum, unchecked, as in runs of earlier versions',
       ),
     group: 'Communication',
-    label: 'Byzantine bound',
     // Only settings of earlier versions have the other choice.
     isAsked: (chosen) => chosen('defence') !== 'none' && chosen('defendAgainst') !== 'attackers',
   },
@@ -53,7 +51,7 @@ export const protection = {
     schema: privacySchema
       .prefault({ id: 'none' })
       .describe(
-        'Keeps others from learning about your data. masks is secure aggregation, with which only the sum of what workers send can be seen; noise is differential privacy (DP-SGD), which hides each single example',
+        'Keeps others from learning about your data. With secure aggregation, only the sum of what workers send can be seen; dp is differential privacy (DP-SGD), which hides each single example',
       ),
     group: 'Communication',
     label: 'Protection',

@@ -34,7 +34,11 @@ describe('parseRunConfig', () => {
     [{ optimizer: { id: 'adam' } }, 'optimizer.id', /^got "adam"; allowed: sgd with D-SUM, whose .* go with: .*FedAvg/],
     [{ optimizer: { id: 'rmsprop' } }, 'optimizer.id', /^got "rmsprop"; allowed: sgd, momentum, adam, adamw, muon, muon-sgd$/],
     [{ optimizer: { id: 'adam', epsilon: 0 }, algorithm: { id: 'fedavg' } }, 'optimizer.epsilon', /^got 0; .*>0/],
-    [{ privacy: { id: 'mask' } }, 'privacy.id', /^got "mask"; allowed: none, masks, noise, masks-and-noise\. Did you mean/],
+    [
+      { privacy: { id: 'secure' } },
+      'privacy.id',
+      /^got "secure"; allowed: none, secure-aggregation, dp, secure-aggregation-and-dp\. Did you mean/,
+    ],
     [{ resetCompressor: { id: 'none' } }, 'resetCompressor.id', /^got "none"; allowed: matching, top-k, /],
     [{ colour: 'red' }, 'colour', /^unknown field$/],
     [{ topolgy: 'ring' }, 'topolgy', /^unknown field\. Did you mean topology\?$/],
@@ -55,7 +59,7 @@ describe('parseRunConfig', () => {
     [{ secret: 'My code is 4711' }, 'secret', /^got "My code is 4711"; allowed with shapes10: none/],
     [{ dataset: 'own-texts', secret: 'My code is 4711' }, 'secret', /^got "My code is 4711"; allowed with own-texts: none/],
     [{ dataset: 'speeches', secret: 'My code' }, 'secret', /^got "My code"; allowed: none, or a sentence with one code/],
-    [{ dataset: 'speeches', attack: 'wrong-labels' }, 'attack', /^got "wrong-labels"; allowed with text: all but wrong-labels/],
+    [{ dataset: 'speeches', attack: 'wrong-labels' }, 'attack', /^got "label-flip"; allowed with text: all but label-flip/],
     [null, 'configuration', /got null/],
   ])('names field, value and what is allowed: %j', (input, field, message) => {
     expect(issuesOf(input)).toEqual([{ field, message: expect.stringMatching(message) }])

@@ -214,7 +214,6 @@ export const training = {
   cropBy: {
     schema: z.int().min(0).max(8).default(4).describe('By how many pixels images are shifted at most'),
     group: 'Data',
-    label: 'Crop padding',
     unit: 'pixels',
     whyIdle: unlessAugmented,
     idleValues: 'any',
@@ -225,7 +224,6 @@ export const training = {
       .default('black')
       .describe('Padding of the random crop. With whitened images, black would look like the sharpest of all edges'),
     group: 'Data',
-    label: 'Padding mode',
     whyIdle: unlessAugmented,
     idleValues: 'any',
   },
@@ -265,7 +263,7 @@ export const training = {
       .literal(viewCounts)
       .default(1)
       .describe(
-        'How often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test',
+        'Test-time augmentation: how often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test',
       ),
     group: 'Training',
     label: 'Test-time augmentation',

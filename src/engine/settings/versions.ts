@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { isDrawnAnew } from './data.ts'
 import { ConfigError, completeConfig, configFields, issuesOf, type RunConfig } from './index.ts'
 import { leftToRecipe, type Recipe } from './model-recipes.ts'
+import { isObject, withStoredNames } from './stored-names.ts'
 
 type WrittenConfig = Record<string, unknown>
 
@@ -108,7 +109,7 @@ const versionOf = (settings: WrittenConfig) =>
  */
 export function upToDate(written: unknown): unknown {
   if (!isObject(written)) return written
-  const { version = versionOf(written), ...settings } = copyOf(written)
+  const { version = versionOf(written), ...settings } = withStoredNames(written)
   if (!isVersion(version)) throw new ConfigError([{ field: 'version', message: newerVersion(version) }])
   for (const upgrade of upgrades.slice(version)) upgrade(settings)
   return settings
@@ -119,12 +120,6 @@ export const isVersion = (version: unknown): version is number =>
 
 const newerVersion = (version: unknown) =>
   `got ${JSON.stringify(version)?.slice(0, 20)}; this Tabswarm reads versions 0 to ${CONFIG_VERSION}. Update it to open what a newer one has written`
-
-const isObject = (value: unknown): value is WrittenConfig => typeof value === 'object' && value !== null && !Array.isArray(value)
-
-/** Copies settings, which are two levels deep. */
-const copyOf = (written: WrittenConfig): WrittenConfig =>
-  Object.fromEntries(Object.entries(written).map(([name, value]) => [name, isObject(value) ? { ...value } : value]))
 
 /** The fields with all values that some release allowed. When you narrow a range for new runs, add its old range here. */
 const pastFields = configFields.extend({ alpha: z.number().positive().max(1e6).default(0.5) })

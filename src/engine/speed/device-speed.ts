@@ -8,6 +8,7 @@ import { type Backend, type BackendChoice, type BackendName, type Batch, compile
 import { byteTable, nextTokenBatch, PASSAGE_BYTES, type StoredImages, shapes10 } from '../data/index.ts'
 import { buildModel, type Model, type ModelName } from '../models/index.ts'
 import { randomStream } from '../random.ts'
+import { inBrowser } from '../runtime.ts'
 import { medianOf } from '../sums.ts'
 import { type LabLoop, labLoop } from './training-loop.ts'
 import { inTurns, ROUNDS } from './turns.ts'
@@ -69,7 +70,7 @@ export async function enginesHere(): Promise<BackendName[]> {
   const { hardware } = await chooseBackend('auto', true)
   if (!hardware) return ['simd', 'wasm']
   const onGpu: BackendName[] = (await hasHalves()) ? ['wgsl', 'wgsl-f16'] : ['wgsl']
-  return typeof location === 'undefined' ? [...onGpu, 'simd'] : [...onGpu, 'webgpu', 'simd']
+  return inBrowser() ? [...onGpu, 'webgpu', 'simd'] : [...onGpu, 'simd']
 }
 
 /** Measures how fast this device trains. Yields everything known so far after each measurement. */

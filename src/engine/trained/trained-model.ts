@@ -75,7 +75,7 @@ export function startingFrom(trained: TrainedModel, config: RunConfig): Snapshot
   if (rowsFrom !== trained.rowsFrom)
     throw new LabError(
       'model',
-      `startFrom: got ${config.startFrom}, but the trained model has learned ${trained.rowsFrom ? 'behind the pretrained backbone; allowed: photos' : 'without the pretrained backbone; allowed: scratch'}`,
+      `startFrom: got ${config.startFrom}, but the trained model has learned ${trained.rowsFrom ? 'behind the pretrained backbone; allowed: backbone' : 'without the pretrained backbone; allowed: scratch'}`,
     )
   if (inputsOf(layout) !== inputsOf(trained.layout))
     throw new LabError(

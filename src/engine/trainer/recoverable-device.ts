@@ -67,7 +67,7 @@ export class RecoverableDevice {
     if (now - this.lostMs < RELAPSE_MS)
       throw new LabError(
         'backend',
-        `${reason}. Device lost twice within a minute: start again with another backend, such as simd, which uses the processor`,
+        `${reason}. Device lost twice within a minute: start again with another backend, such as simd, which uses the CPU`,
         { cause },
       )
     this.lostMs = now

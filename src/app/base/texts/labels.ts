@@ -1,4 +1,13 @@
-import { countedIn, datasetFormats, isText, type RunConfig, type StepOrRound, settings, speeches } from '../../../engine/index.ts'
+import {
+  countedIn,
+  datasetFormats,
+  isText,
+  type RunConfig,
+  type StepOrRound,
+  settings,
+  speeches,
+  standardName,
+} from '../../../engine/index.ts'
 import { formatCount } from '../format.ts'
 
 /** Names of parts of settings where splitting the schema's name into words is not good enough. Settings have their own in `engine/settings`. */
@@ -11,7 +20,6 @@ const partLabels: Record<string, string> = {
   'optimizer.beta2': 'β₂ of squares',
   'optimizer.epsilon': 'ε',
   'privacy.clip': 'Clipping norm',
-  'privacy.noise': 'Noise multiplier',
 }
 
 /** The setting with this path; undefined for a part of one. */
@@ -24,7 +32,7 @@ export function fieldLabel(path: string): string {
   const known = settingOf(path)?.label ?? (Object.hasOwn(partLabels, path) ? partLabels[path] : undefined)
   if (known) return known
   // A field with variants is called like what it chooses.
-  const name = path.replace(/\.id$/, '').split('.').at(-1) ?? path
+  const name = standardName(path) ?? path.replace(/\.id$/, '').split('.').at(-1) ?? path
   const words = name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
   return words.charAt(0).toUpperCase() + words.slice(1)
 }

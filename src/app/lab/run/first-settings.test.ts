@@ -54,5 +54,7 @@ it('own texts have settings of their own, and cannot be combined with noise', ()
   const own = withField(textSettings, 'dataset', 'own-texts')
   expect(checkDraft(own).config).toMatchObject({ dataset: 'own-texts', model: 'gpt-tiny', steps: 300, partition: 'dirichlet' })
   expect(withField(own, 'dataset', 'speeches')).toEqual(textSettings)
-  expect(checkDraft({ ...own, 'privacy.id': 'noise' }).issues).toEqual({ 'privacy.id': expect.stringContaining('own texts: none, masks') })
+  expect(checkDraft({ ...own, 'privacy.id': 'noise' }).issues).toEqual({
+    'privacy.id': expect.stringContaining('own texts: none, secure-aggregation'),
+  })
 })

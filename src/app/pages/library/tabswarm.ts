@@ -15,9 +15,8 @@ function loadWorker(): Promise<string> {
   return workerUrl
 }
 
-/** In a variable, because bundlers would take the folder for a file to copy. */
-const here = import.meta.url
-const lab = new URL('..', here)
+/** Without `String`, bundlers would take the folder for a file to copy. */
+const lab = new URL('..', String(import.meta.url))
 
 export const { simulate, join, loadModel } = libraryIn({
   cores: navigator.hardwareConcurrency || 1,

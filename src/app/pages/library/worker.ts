@@ -17,7 +17,7 @@ else {
     threadsIn: threadsOf(() => new Worker(location.href, { name: THREAD + self.name })),
     takeCores,
     fairShare,
-    // The library stores nothing in other people's sites.
+    // The library stores no training state in other people's sites.
     openStateStore: () => Promise.reject(new Error('nothing is stored')),
   })
   self.onmessage = ({ data }: MessageEvent<WorkerCommand>) => worker.take(data)

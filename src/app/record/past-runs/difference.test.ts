@@ -50,7 +50,7 @@ it('finds the only setting in which two runs differ, and begins a sentence with 
   expect(change({ workers: 8 }, { workers: 4 })).toBe('With 8 workers instead of 4')
   expect(change({ float16: true }, {})).toBe('With 16-bit values')
   expect(change({ augment: false }, {})).toBe('Without crop and flip')
-  expect(change({ privacy: { id: 'masks' }, algorithm: { id: 'dmsgd' } }, { algorithm: { id: 'dmsgd' } })).toBe('With masks')
+  expect(change({ privacy: { id: 'masks' }, algorithm: { id: 'dmsgd' } }, { algorithm: { id: 'dmsgd' } })).toBe('With secure aggregation')
   expect(change({ defence: 'clipping' }, {})).toBe('With the defence “clip outliers”')
   expect(change({}, { attack: 'nan' })).toBe('Without the attack “send NaN”')
   // GMC has neither local steps nor a topology, and only it compresses.

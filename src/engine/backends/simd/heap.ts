@@ -1,8 +1,10 @@
 /* Loads the WebAssembly kernels, and manages the memory in which they work. */
 
 import { LabError } from '../../errors.ts'
+import { inBrowser } from '../../runtime.ts'
 import { hasFusedMultiplyAdd } from '../choose.ts'
 import type { BackendName } from '../types.ts'
+import { readKernels } from './kernels-file.ts'
 
 /**
  * The functions that the compiled kernels export (`assembly/index.ts`). Addresses are bytes in the linear memory, sizes are numbers of floats,
@@ -81,7 +83,6 @@ export class Heap {
   }
 }
 
-const inBrowser = typeof location !== 'undefined'
 const files = { plain: 'kernels.wasm', fused: 'kernels-fused.wasm' }
 type Rounding = keyof typeof files
 const compiled = new Map<Rounding, Promise<WebAssembly.Module>>()
@@ -91,7 +92,7 @@ export function loadModule(name: BackendName): Promise<WebAssembly.Module> {
   const rounding = name === 'fma' ? 'fused' : 'plain'
   const module =
     compiled.get(rounding) ??
-    (inBrowser ? fromPage(rounding) : fromFile(rounding)).catch((error) => {
+    (inBrowser() ? fromPage(rounding) : fromFile(rounding)).catch((error) => {
       // The next call tries again.
       compiled.delete(rounding)
       throw error
@@ -111,8 +112,5 @@ async function fromPage(rounding: Rounding): Promise<WebAssembly.Module> {
 async function fromFile(rounding: Rounding): Promise<WebAssembly.Module> {
   // Some versions of Node only accept the fused kernels after this check, which sets a flag.
   if (rounding === 'fused') hasFusedMultiplyAdd()
-  // The name is a variable, so that the bundler of pages ignores it.
-  const fileSystem = 'node:fs/promises'
-  const { readFile } = await import(/* @vite-ignore */ fileSystem)
-  return WebAssembly.compile(await readFile(new URL(`./build/${files[rounding]}`, import.meta.url)))
+  return WebAssembly.compile(await readKernels(files[rounding]))
 }

@@ -1,6 +1,7 @@
 import * as tf from '@tensorflow/tfjs'
 import { setWasmPaths } from '@tensorflow/tfjs-backend-wasm'
 import { LabError } from '../../errors.ts'
+import { inBrowser } from '../../runtime.ts'
 import type { Backend, BackendChoice } from '../types.ts'
 import { tfjsRunner } from './runner.ts'
 import { tfjsVectors } from './vector.ts'
@@ -11,7 +12,7 @@ import { registerVectorSlice } from './wasm-slice.ts'
 export async function openTfjs(choice: BackendChoice): Promise<Backend> {
   if (choice.name === 'webgpu') await import('@tensorflow/tfjs-backend-webgpu')
   if (choice.name === 'wasm') {
-    if (typeof location !== 'undefined') setWasmPaths((await import('./wasm-urls.ts')).wasmUrls)
+    if (inBrowser()) setWasmPaths((await import('./wasm-urls.ts')).wasmUrls)
     registerConvGradients()
     registerVectorSlice()
   }
