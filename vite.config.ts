@@ -8,6 +8,7 @@ import react from '@vitejs/plugin-react'
 import { tsImport } from 'tsx/esm/api'
 import { build, defineConfig, type Plugin, type Rolldown } from 'vite'
 import { libraryFiles } from './scripts/bundle-library.mts'
+import { manualFiles } from './scripts/render-manual.mts'
 import { plainRoot } from './src/cli/paths.ts'
 import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
 
@@ -208,6 +209,16 @@ function library(): Plugin {
   }
 }
 
+function manual(): Plugin {
+  return {
+    name: 'tabswarm-manual',
+    apply: 'build',
+    generateBundle() {
+      for (const [fileName, source] of Object.entries(manualFiles())) this.emitFile({ type: 'asset', fileName, source })
+    },
+  }
+}
+
 /** What only the training worker imports, or a page that is given an archive or a table. */
 export const workerPackages = [
   'comlink',
@@ -251,6 +262,7 @@ export default defineConfig({
     mantineStyles(),
     classifierPage(),
     library(),
+    manual(),
     compressedFiles(),
   ],
   // Prepared data sets (hundreds of megabytes) are served as they are, never copied into the build, except for the lab's own.

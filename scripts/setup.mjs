@@ -194,18 +194,19 @@ export const configFlags = () => (canWrite(inProject('node_modules')) ? [] : ['-
 /** A hash of all files from which the lab is built. */
 function sourcesHash() {
   const ours = filesIn(inProject('src')).filter((file) => !/\.test\.tsx?$/.test(file) && !file.startsWith(inProject('src', 'cli')))
-  const pages = readdirSync(projectFolder).filter((name) => name.endsWith('.html'))
+  const pages = readdirSync(projectFolder).filter((name) => /\.(html|md)$/.test(name))
   const copied = ['tabswarm.json', 'examples/article.html', 'examples/article.js']
   const others = [
     ...pages,
     ...copied,
     'vite.config.ts',
     'scripts/bundle-library.mts',
+    'scripts/render-manual.mts',
     'package-lock.json',
     'src/cli/server/headers.ts',
     'public/datasets/speeches/manifest.json',
   ]
-  return hashOf([...ours, ...others.map((file) => inProject(file)).filter((file) => existsSync(file))])
+  return hashOf([...ours, ...filesIn(inProject('docs')), ...others.map((file) => inProject(file)).filter((file) => existsSync(file))])
 }
 
 /** Lists all files in a folder and its subfolders, sorted. */

@@ -8,6 +8,7 @@ import { LessonChoice } from '../lessons/LessonMenu.tsx'
 import './front.css'
 import { type ReactNode, useEffect, useState } from 'react'
 import { headerTexts } from '../base/texts/header.ts'
+import { pageTexts } from '../base/texts/page.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
 import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
 import { ALPHAS, positionOf, raceConfig } from '../lab/run/race.ts'
@@ -98,6 +99,14 @@ export default function Front() {
           <Door icon={<PresentationIcon />} text={words.lead} go={() => setAsksForClass(true)} />
           <Door icon={<ChartSplineIcon />} text={words.experiment} go={leaveFront} />
         </nav>
+      )}
+      {!isEmbedded && (
+        <Box component="p" className="dim" ta="center">
+          {words.term}{' '}
+          <a href={pageTexts.manual.href} target="_blank" rel="noopener">
+            {pageTexts.manual.label}
+          </a>
+        </Box>
       )}
       <ClassDoor opened={asksForClass} onClose={() => setAsksForClass(false)} />
     </main>

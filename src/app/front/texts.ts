@@ -1,9 +1,10 @@
 /** Two shapes of Shapes-10 are named in the plural. */
 const isMany = (thing: string) => thing === 'rows' || thing === 'columns'
 
-/** The words of the first screen. It should stay readable in a few seconds: about 50 words in all. */
+/** The words of the first screen. It should stay readable in a few seconds. */
 export const front = {
   claim: ['Many tabs learn together.', 'Nobody shows their pictures.'] as const,
+  term: 'This is called federated learning.',
   slider: 'How much the workers’ pictures differ',
   even: 'everyone has everything',
   uneven: 'everyone has different pictures',

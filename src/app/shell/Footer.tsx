@@ -5,7 +5,7 @@ import { useActions } from '../lab/actions.ts'
 import { showComposer } from '../lab/page-actions.ts'
 import './footer.css'
 import { useDisclosure } from '@mantine/hooks'
-import { DownloadIcon, EyeIcon, NetworkIcon, Share2Icon, TextAlignStartIcon } from 'lucide-react'
+import { CircleHelpIcon, DownloadIcon, EyeIcon, NetworkIcon, Share2Icon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { writeOnnx, writeSafetensors } from '../../cluster/index.ts'
 import { download } from '../base/download.ts'
@@ -24,7 +24,7 @@ import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import { reportTexts } from '../record/past-runs/report/texts.ts'
 
-/** What is happening and what to try next, with buttons for the quadratic experiment, the log, lessons to share and the export. */
+/** What is happening and what to try next, with buttons for the quadratic experiment, the manual, the log, lessons to share and the export. */
 export function Footer() {
   return (
     <Group component="footer" className="bottom" gap={8} wrap="nowrap">
@@ -32,6 +32,9 @@ export function Footer() {
       <TogetherButton />
       <Button variant="subtle" color="gray" component="a" href="quadratic.html" target="_blank" leftSection={<EyeIcon />}>
         {pageTexts.quadratic}
+      </Button>
+      <Button variant="subtle" color="gray" component="a" href={pageTexts.manual.href} target="_blank" leftSection={<CircleHelpIcon />}>
+        {pageTexts.manual.label}
       </Button>
       <LogButton />
       <ShareButton />

@@ -92,6 +92,7 @@ export const pageTexts = {
   goneOn: 'The others went on without it meanwhile.',
   hiddenWarning: 'Browsers throttle hidden tabs, and this one was hidden. Training continued in the background.',
   log: 'Log',
+  manual: { label: 'Manual', href: 'manual/docs/index.html' },
   quadratic: 'Compression in 2D',
   undo: 'Undo',
   noThread: 'A part of the lab could not be loaded, or memory ran out. Reload the page and try again.',
