@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { simulate as simulateHere } from '../cluster/index.ts'
 import { chooseBackend, openBackend, parseRunConfig, randomStream } from '../engine/index.ts'
@@ -42,6 +42,17 @@ it('is the same module with require and with import', async () => {
 })
 
 describe('simulate', () => {
+  it('says so if settings turn the secure aggregation of tables off', async () => {
+    const warned = vi.spyOn(console, 'warn').mockReturnValue()
+    onTestFinished(() => warned.mockRestore())
+    const notesOf = async (settings: object) => (await simulate({ steps: 5, ...settings }, { data: [rows(40), rows(50), rows(60)] })).notes
+    expect(await notesOf({})).toEqual([])
+    expect(await notesOf({ algorithm: 'd-sum', secureAggregation: false })).toEqual([])
+    await expect(notesOf({ algorithm: 'd-sum', secureAggregation: true })).rejects.toThrow(/^secureAggregation: .*D-SUM/)
+    expect(await notesOf({ algorithm: 'd-sum' })).toEqual([expect.stringMatching(/^Secure aggregation is off.*D-SUM/)])
+    expect(warned.mock.calls).toEqual([[expect.stringContaining('Secure aggregation is off')]])
+  })
+
   it('keeps the algorithm of tables if only a hyperparameter is given', async () => {
     const trained = async (settings: object) => (await simulate({ steps: 6, ...settings }, { data: [rows(40), rows(50)] })).toFile()
     expect(await trained({ localSteps: 2 })).toEqual(await trained({ algorithm: { id: 'fedavgm', localSteps: 2, outerBeta: 0.8 } }))

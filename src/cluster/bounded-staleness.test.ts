@@ -13,7 +13,7 @@ import { uniformFrom } from '../p2p/wire/messages.fixture.ts'
 import { stragglingBackend } from './fault-injection.ts'
 import { createRunWorker } from './run-worker.ts'
 
-/** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run cluster/late-vectors` measures. */
+/** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run cluster/bounded-staleness` measures. */
 const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)
 
 const STEP_MS = 100

@@ -50,7 +50,7 @@ export * from './models/index.ts'
 export { whitenTogether } from './models/whitening.ts'
 export { allowedNames, didYouMean } from './near-names.ts'
 export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './participation.ts'
-export { differentialPrivacyOf, dpSgdOf, hasSecureAggregation, privacyUnitOf } from './privacy.ts'
+export { differentialPrivacyOf, dpSgdOf, hasSecureAggregation, privacyIssues, privacyUnitOf } from './privacy.ts'
 export { randomStream, secretStream, shuffle } from './random.ts'
 export { evaluationCount, exchangeGraph, nextEvaluation, roundUp } from './rounds.ts'
 export {

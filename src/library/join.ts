@@ -20,7 +20,7 @@ import { HeadlessWorker } from './headless-worker.ts'
 import { modelFrom } from './model.ts'
 import { type JoinedRoom, roomAt } from './room-link.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { forPictures, forTables, withSettings } from './settings.ts'
+import { forPictures, forTables, warnAbout, withSettings } from './settings.ts'
 import type * as tabswarm from './tabswarm.d.ts'
 
 const JOIN_LIMIT_MS = 60_000
@@ -150,10 +150,11 @@ class ProgramInRoom implements tabswarm.Room {
       const { coordinator } = this.tab
       const config = await withSettings(settings, (given) => this.configOf(given, signal))
       signal.throwIfAborted()
+      const notes = warnAbout(config, settings)
       const before = coordinator.getState().run?.id
       await coordinator.start(config)
       try {
-        return await this.modelAfter(before, tell, signal)
+        return { ...(await this.modelAfter(before, tell, signal)), notes }
       } catch (error) {
         if (signal.aborted) await coordinator.stop().catch(() => {})
         throw error

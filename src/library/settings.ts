@@ -2,10 +2,13 @@
 
 import {
   ConfigError,
+  hasSecureAggregation,
   isPrivacySwitch,
+  MIN_SECURE_AGGREGATION_WORKERS,
   overlaid,
   parseRunConfig,
   pathOfName,
+  privacyIssues,
   type RunConfig,
   type RunConfigInput,
   type TableLayout,
@@ -50,7 +53,7 @@ export function forPictures(given: RunConfigInput, classNames: string[], picture
   return parseRunConfig({ classNames, pictureSize, trainImages, ...withoutDataset(given), dataset: 'own', workers })
 }
 
-/** The settings for tables. Masks give way to what does not go together with them. @throws ConfigError */
+/** The settings for tables. Secure aggregation gives way to settings that rule it out, which `warnAbout` tells. @throws ConfigError */
 export function forTables(given: RunConfigInput, layout: TableLayout, workers: number, masks: boolean): RunConfig {
   const config = (masks: boolean) => parseRunConfig({ ...overlaid(tableRecipe(layout, workers, masks), withoutDataset(given)), workers })
   try {
@@ -63,4 +66,15 @@ export function forTables(given: RunConfigInput, layout: TableLayout, workers: n
 function withoutDataset({ dataset, ...others }: RunConfigInput): RunConfigInput {
   if (dataset !== undefined) throw wrong('dataset', dataset, 'none beside data of your own')
   return others
+}
+
+/** Warns of protection that a run has by default and that this one lacks, and returns the warnings. */
+export function warnAbout(config: RunConfig, settings: Settings = {}): string[] {
+  const isExpected = config.dataset === 'own-table' && config.workers >= MIN_SECURE_AGGREGATION_WORKERS
+  if (!isExpected || hasSecureAggregation(config) || writtenOut(settings).privacy !== undefined) return []
+  const [issue] = privacyIssues({ ...config, privacy: { id: 'masks' } })
+  const why = issue ? `${issue.field}: ${issue.message}` : 'a tab lacks Web Crypto, which browsers offer only over https'
+  const note = `Secure aggregation is off, so workers see what the others send (${why}). Set secureAggregation to true to require it, or to false to accept this.`
+  console.warn(`tabswarm: ${note}`)
+  return [note]
 }

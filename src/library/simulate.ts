@@ -18,7 +18,7 @@ import type { Environment, StartedWorker } from './environment.ts'
 import { modelFrom } from './model.ts'
 import { labAddress } from './room-link.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { forPictures, forTables, withSettings } from './settings.ts'
+import { forPictures, forTables, warnAbout, withSettings } from './settings.ts'
 import type { Data, Run, Settings } from './tabswarm.d.ts'
 
 interface Options {
@@ -34,6 +34,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
     if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
+    const notes = warnAbout(config, settings)
     let worker: StartedWorker | undefined
     const averaged = new Promise<Float32Array>((resolve, reject) => {
       let [weights, finished]: [Float32Array, number] = [new Float32Array(), 0]
@@ -53,7 +54,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, ownPictures })
     })
     try {
-      return modelFrom(trainedIn(config, await unlessAborted(averaged, signal)), environment)
+      return { ...modelFrom(trainedIn(config, await unlessAborted(averaged, signal)), environment), notes }
     } finally {
       worker?.close()
     }

@@ -107,6 +107,8 @@ export type RunEvent =
   | { type: 'finished'; rank: number; steps: number; parametersSha256: string }
 
 export interface Model {
+  /** from `simulate` and `train`: warnings about the run, such as that secure aggregation was off */
+  readonly notes?: readonly string[]
   /** `value` is the likeliest class, or the number; for a number, there are no probabilities. */
   predict(input: Input): Promise<{ value: string | number; probabilities: Record<string, number> }>
   /** Returns a safetensors file, which `loadModel`, `lab predict` and `lab export` read. */
