@@ -51,7 +51,7 @@ it('finds the only setting in which two runs differ, and begins a sentence with 
   expect(change({ float16: true }, {})).toBe('With 16-bit values')
   expect(change({ augment: false }, {})).toBe('Without crop and flip')
   expect(change({ privacy: { id: 'masks' }, algorithm: { id: 'dmsgd' } }, { algorithm: { id: 'dmsgd' } })).toBe('With secure aggregation')
-  expect(change({ defence: 'clipping' }, {})).toBe('With the defence “clip outliers”')
+  expect(change({ defence: 'clipping' }, {})).toBe('With the robust aggregation “clip outliers”')
   expect(change({}, { attack: 'nan' })).toBe('Without the attack “send NaN”')
   // GMC has neither local steps nor a topology, and only it compresses.
   const gmc = { algorithm: { id: 'gmc' }, compressor: { id: 'top-k', ratio: 0.05 } } as const
