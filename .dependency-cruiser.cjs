@@ -92,7 +92,8 @@ module.exports = {
     {
       name: 'only-declared-packages',
       severity: 'error',
-      from: {},
+      // This entry imports the package by its own name, which dependency-cruiser takes for an undeclared one.
+      from: { pathNot: '^scripts/library[.]mjs$' },
       to: { dependencyTypes: ['npm-no-pkg', 'npm-unknown', 'unknown', 'undetermined'] },
     },
     {
