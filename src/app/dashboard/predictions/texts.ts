@@ -36,7 +36,7 @@ export const predictionTexts = {
   noMistakes: 'None.',
   takenFor: 'mistaken for',
   of: (count: string, total: string) => `${count} of ${total}`,
-  own: (name: string) => `Pictures of ${name}`,
+  own: (name: string) => `Images of ${name}`,
   ownUnit: (count: number, total: string) => `${count} of ${total}, chosen at random`,
   ownHelp: 'Some of the images that this worker trains on, with their labels. They never leave its tab.',
 } as const
