@@ -1,6 +1,8 @@
-"""Compares the lab's models of tables with those of scikit-learn, which gets the same training rows in one place, and the same test rows.
+"""Compares the lab, federated over four owners, with scikit-learn, which has all rows in one place. Both get 75 % of a table and are scored on the rest.
 
-python3 docs/compare/tables.py FOLDER            writes the tables that are no examples of the lab
+FOLDER has the files of PUBLIC; docs/guides/tabular-data.md says where they are from. Those that are missing are skipped.
+
+python3 docs/compare/tables.py FOLDER            writes the splits
 npx tsx scripts/tools/compare-tables.mts FOLDER  trains the lab
 python3 docs/compare/tables.py FOLDER            trains scikit-learn, and prints both
 """
@@ -8,59 +10,56 @@ import json
 import sys
 from pathlib import Path
 
-import numpy as np
 import pandas as pd
 from sklearn import datasets
 from sklearn.compose import make_column_transformer
+from sklearn.ensemble import HistGradientBoostingClassifier, HistGradientBoostingRegressor
 from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LinearRegression, LogisticRegression
 from sklearn.metrics import accuracy_score, r2_score
+from sklearn.model_selection import GridSearchCV, ShuffleSplit, train_test_split
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder, StandardScaler
 
-folder = Path(sys.argv[1])
+PUBLIC = {"housing": "median_house_value", "insurance": "charges", "diamonds": "price", "concrete": "strength", "credit": "default"}
+BUILT_IN = ["digits", "breast_cancer", "diabetes", "wine", "iris"]
+SEEDS = 3
+folder = Path(sys.argv[1]) / "splits"
 
 
-def write_tables():
+def write_splits():
     folder.mkdir(parents=True, exist_ok=True)
-    tables = {
-        "iris": datasets.load_iris(return_X_y=True),
-        "digits": datasets.load_digits(return_X_y=True),
-        "diabetes": datasets.load_diabetes(return_X_y=True, scaled=False),
-        "noisy": datasets.make_classification(1000, 60, n_informative=5, n_redundant=45, flip_y=0.2, random_state=0),
-        "large-classes": datasets.make_classification(100_000, 30, n_informative=15, n_redundant=10, n_classes=4, random_state=0),
-        "large-number": datasets.make_regression(100_000, 30, n_informative=20, effective_rank=5, tail_strength=0.1, noise=0.1, random_state=0),
-    }
-    for name, (x, y) in tables.items():
-        pd.DataFrame(x).add_prefix("x").assign(target=y).to_csv(folder / f"{name}.csv", index=False, float_format="%.6g")
+    tables = [(name, pd.read_csv(file), label) for name, label in PUBLIC.items() if (file := folder.parent / f"{name}.csv").exists()]
+    tables += [(name, getattr(datasets, f"load_{name}")(as_frame=True).frame, "target") for name in BUILT_IN]
+    splits = []
+    for name, table, label in tables:
+        for seed in range(SEEDS):
+            for part, rows in zip(["train", "test"], train_test_split(table, test_size=0.25, random_state=seed)):
+                rows.to_csv(folder / f"{name}-{seed}-{part}.csv", index=False)
+            splits.append({"id": f"{name}-{seed}", "name": name, "label": label, "isNumber": table[label].nunique() > 10})
+    (folder / "splits.json").write_text(json.dumps(splits))
 
 
 def compared(run):
-    table = pd.read_csv(folder / run["file"])
-    x, y = table[run["columns"]], table[run["label"]]
-    for date in run["dates"]:
-        x = x.assign(**{date: (pd.to_datetime(x[date]) - pd.Timestamp(0)).dt.days})
-    numbers = list(x.select_dtypes("number"))
-    model = make_pipeline(
-        make_column_transformer(
-            (make_pipeline(SimpleImputer(add_indicator=True), StandardScaler()), numbers),
-            (OneHotEncoder(handle_unknown="ignore"), [name for name in x if name not in numbers]),
-        ),
-        LinearRegression() if run["isNumber"] else LogisticRegression(max_iter=1000),
-    ).fit(x.iloc[run["train"]], y.iloc[run["train"]])
-    truth, theirs = y.iloc[run["test"]], model.predict(x.iloc[run["test"]])
-    score = r2_score if run["isNumber"] else lambda a, b: accuracy_score(a.astype(str), np.array(b).astype(str))
-    return {
-        **{key: run[key] for key in ["name", "owners", "seconds"]},
-        "lab": 100 * score(truth, run["answers"]),
-        "scikit-learn": 100 * score(truth, theirs),
-    }
+    train, test = (pd.read_csv(folder / f"{run['id']}-{part}.csv") for part in ["train", "test"])
+    y, truth = train.pop(run["label"]), test.pop(run["label"])
+    numbers = list(train.select_dtypes("number"))
+    encoder = make_column_transformer(
+        (make_pipeline(SimpleImputer(add_indicator=True), StandardScaler()), numbers),
+        (OneHotEncoder(handle_unknown="ignore", sparse_output=False), [name for name in train if name not in numbers]),
+    )
+    if run["isNumber"]:
+        score, linear, trees = r2_score, LinearRegression(), HistGradientBoostingRegressor(random_state=0)
+    else:
+        score, linear, trees = accuracy_score, LogisticRegression(max_iter=1000), HistGradientBoostingClassifier(random_state=0)
+    boosting = GridSearchCV(trees, {"max_depth": [3, None]}, cv=ShuffleSplit(1, test_size=0.2, random_state=0))
+    answers = {name: make_pipeline(encoder, model).fit(train, y).predict(test) for name, model in [("linear", linear), ("boosting", boosting)]}
+    answers["lab"] = [float(answer) for answer in run["answers"]]
+    return {"name": run["name"], "share of MLP": run["model"] == "mlp-ple", **{name: 100 * score(truth, own) for name, own in answers.items()}}
 
 
 if not (folder / "runs.json").exists():
-    write_tables()
+    write_splits()
 else:
     runs = pd.DataFrame([compared(run) for run in json.loads((folder / "runs.json").read_text())])
-    runs["difference"] = runs["lab"] - runs["scikit-learn"]
-    groups = runs.groupby(["name", "owners"], sort=False)
-    print(groups.mean().assign(**{"its standard error": groups["difference"].sem(), "seeds": groups.size()}).round(2).to_string())
+    print(runs.groupby("name", sort=False).mean().round(2).to_string())

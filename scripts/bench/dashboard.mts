@@ -184,5 +184,14 @@ function evaluationEvent(rank: number, step: number): MetricEvent {
     clientsLow: null,
     clientsMedian: null,
     clientsHigh: null,
+    balancedAccuracy: null,
+    averagedBalancedAccuracy: null,
+    classSupport: null,
+    r2: null,
+    rmse: null,
+    mae: null,
+    averagedR2: null,
+    averagedRmse: null,
+    averagedMae: null,
   }
 }

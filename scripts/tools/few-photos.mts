@@ -123,7 +123,7 @@ async function compare(title: string, rowsOf: RowsOf, taskOf: (seed: number) => 
   for (let seed = 0; seed < DRAWS; seed++) {
     const task = await taskOf(seed)
     const { settings, tested } = task
-    const run = [['a', 'b', 'c'], settings.workers] as [string[], number]
+    const run = [['a', 'b', 'c'], settings.workers, 100 * Number(settings.workers)] as [string[], number, number]
     const [side] = shapeOf(tested[0][0])
     const inputs = [{ ...photoRun(...run), pictureSize: side }, teachingRun(...run)]
     for (const [i, input] of inputs.entries())

@@ -101,14 +101,12 @@ function tellFasterBackend(backend: unknown): void {
 /**
  * The run that the flags describe. They change the configuration that --config names, or else the defaults.
  * @param options the options that commander parsed, by camel-case name
- * @param beneath returns what takes the place of some defaults
+ * @param beneath takes the place of some defaults
  * @throws ConfigError naming flag, value and what is allowed
  */
-export async function configOfFlags(options: Record<string, unknown>, beneath?: (chosen: Draft) => Draft): Promise<RunConfig> {
-  const base = typeof options.config === 'string' ? await readConfigFile(options.config) : {}
-  const flags = await withLines(flagsDraft(options, base))
-  const chosen: Draft = { ...base, ...namedRecipe(options, base), ...('steps' in flags && { epochs: '0' }), ...flags }
-  const given = { ...beneath?.(chosen), ...chosen }
+export async function configOfFlags(options: Record<string, unknown>, beneath: Draft = {}): Promise<RunConfig> {
+  const { flags, chosen } = await chosenByFlags(options)
+  const given = { ...beneath, ...chosen }
   const draft = options.recipe === undefined ? given : withoutModelRecipe(given)
   try {
     if ('steps' in flags && 'epochs' in flags)
@@ -127,6 +125,13 @@ export async function configOfFlags(options: Record<string, unknown>, beneath?: 
   } catch (error) {
     throw error instanceof ConfigError ? new ConfigError(error.issues.map(inFlags)) : error
   }
+}
+
+/** What the flags say themselves, and together with --config and --recipe. */
+export async function chosenByFlags(options: Record<string, unknown>): Promise<Record<'flags' | 'chosen', Draft>> {
+  const base = typeof options.config === 'string' ? await readConfigFile(options.config) : {}
+  const flags = await withLines(flagsDraft(options, base))
+  return { flags, chosen: { ...base, ...namedRecipe(options, base), ...('steps' in flags && { epochs: '0' }), ...flags } }
 }
 
 /** @throws ConfigError for a recipe that does not exist */
@@ -271,12 +276,6 @@ async function readConfigFile(file: string): Promise<Draft> {
 // With `--dataset folder:PATH` and `--dataset texts:PATH`, some of the settings follow from what is in the folder.
 
 const defaults = parseRunConfig({})
-/** The smallest value of `trainImages`. */
-const MIN_EPOCH_EXAMPLES = 10
-/** The longest epoch unless the user asks for more. */
-const MAX_EPOCH_EXAMPLES = 60_000
-/** Share of the pictures or passages to learn from. The others are for evaluation. */
-const LEARNED = 0.8
 
 /**
  * Returns the settings that the user has chosen, and a function that reads a number in them.
@@ -289,9 +288,6 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
     ...resumed,
   }
   const numberOf = (path: 'workers' | 'batchSize') => numberIn(path, String(given[path] ?? defaults[path])) ?? defaults[path]
-  return { given, numberOf }
+  const isLegacy = Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) <= 5
+  return { given, numberOf, isLegacy }
 }
-
-/** An epoch is one pass over what there is to learn from, and at least one batch for each worker. */
-export const epochOf = (count: number, workers: number, batchSize: number): number =>
-  Math.min(Math.max(Math.round(LEARNED * count), workers * batchSize, MIN_EPOCH_EXAMPLES), MAX_EPOCH_EXAMPLES)

@@ -2,8 +2,8 @@ import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { CheckpointError, type OpenedRun, openCheckpoint, type RunSummary } from '../cluster/index.ts'
-import { isOwnData, type RunConfig } from '../engine/index.ts'
-import { datasetFlagOf, numberIn } from '../form/index.ts'
+import { type RunConfig, userDataOf } from '../engine/index.ts'
+import { asFlag, datasetFlagOf, numberIn } from '../form/index.ts'
 import { shellWord, shownCommand } from './paths.ts'
 import { openPieces } from './read-files.ts'
 import { CHECKPOINT_FILE, MODEL_FILE, ResultsError, SAVE_MS, summaryIn } from './results.ts'
@@ -62,10 +62,10 @@ async function finishedText(folder: string, ended: RunSummary, beside: Beside): 
 
 /** No file says where the user's own pictures, texts or tables are, so a command for the same run repeats these flags. */
 export function flagsOfOwnData({ dataset }: RunConfig, beside: Beside): string[] {
-  if (!isOwnData(dataset)) return []
+  if (!userDataOf({ dataset })) return []
   const given: Beside = { ...beside, dataset: beside.dataset ?? datasetFlagOf(dataset) }
-  return ['dataset', 'owners', 'missing', 'sheet'].flatMap((flag) =>
-    given[flag] === undefined ? [] : [`--${flag} ${shellWord(String(given[flag]))}`],
+  return ['dataset', 'owners', 'types', 'missing', 'notMissing', 'sheet'].flatMap((flag) =>
+    given[flag] === undefined ? [] : [`${asFlag(flag)} ${shellWord(String(given[flag]))}`],
   )
 }
 

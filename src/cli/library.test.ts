@@ -41,6 +41,39 @@ it('is the same module with require and with import', async () => {
   expect((await promisify(execFile)(process.execPath, ['--input-type=commonjs', '--eval', program])).stdout).toContain('true')
 })
 
+describe('a program’s own data', () => {
+  const people = Array.from({ length: 100 }, (_, i) => ({ age: 25 + ((i * 37) % 61), weight: 50 + ((i * 211) % 599) / 10 }))
+  const labels = people.map(({ age, weight }) => age + weight > 135)
+  const train = (data: Partial<Data>, more = {}) =>
+    simulate({ workers: 1, steps: 40, ...more }, { data: { inputs: people, labels, ...data } })
+
+  it('gives the same model as numbers, strings and BigInts, and answers with labels as they were given', async () => {
+    const model = await train({})
+    const other = await train({ inputs: people.map(({ age, weight }) => ({ age: BigInt(age), weight: String(weight) })) })
+    expect([other.toFile(), other.notes]).toEqual([model.toFile(), [expect.stringContaining('Read the strings in weight as numbers')]])
+    expect(Object.keys(model.metrics?.recall ?? {})).toEqual(['false', 'true'])
+    expect(await loadModel(model.toFile()).predict({ age: '25' })).toMatchObject({
+      value: false,
+      notes: [expect.stringContaining('no column weight')],
+    })
+    expect((await (await train({}, { defaults: 5 })).predict({ age: 25 })).value).toBe('false')
+  })
+
+  it('is refused with arrays of another length, and with types that do not exist', async () => {
+    const inputs = people.map(Object.values)
+    await expect(loadModel((await train({ inputs })).toFile()).predict([7, 70, 100])).rejects.toThrow('input.length: got 3; allowed: 2')
+    await expect(train({ inputs: inputs.with(4, [1]) })).rejects.toThrow('data.inputs[4].length: got 1; allowed: 2')
+    await expect(train({ types: { height: 'number' } })).rejects.toThrow('data.types: got "height"; allowed: the columns age, weight')
+    await expect(train({}, { defaults: 9 })).rejects.toThrow('defaults: got 9; allowed: 1 to')
+  })
+
+  it('can be text, which the model continues', async () => {
+    const data = ['tick ', 'tock '].map((word) => ({ text: word.repeat(1_000) }))
+    const model = await simulate({ ...quick, batchSize: 2, steps: 30, learningRate: 0.05 }, { data })
+    expect(await model.write('tick tick ', { length: 10, temperature: 0 })).toMatch(/^(t[io]ck ){2}$/)
+  })
+})
+
 describe('simulate', () => {
   it('says so if settings turn the secure aggregation of tables off', async () => {
     const warned = vi.spyOn(console, 'warn').mockReturnValue()

@@ -17,11 +17,13 @@ import { gunzipSync } from 'node:zlib'
 import {
   type Checkpoint,
   checkpointPieces,
+  classNotes,
   type MetricHeader,
   metricHeader,
   type OnSave,
   type RunningSummary,
   type RunSummary,
+  type Scores,
   type WorkerEvaluation,
   withLast,
 } from '../cluster/index.ts'
@@ -31,14 +33,17 @@ import {
   DELTA,
   type EvaluationEvent,
   imagesOf,
-  isText,
   type MetricEvent,
   messageOf,
   modelOf,
+  nounsOf,
   payloadKinds,
   privacyUnitOf,
   type RunConfig,
+  scores,
+  shortened,
   storedConfig,
+  taskOf,
 } from '../engine/index.ts'
 import { csvOf, workerTable } from '../export/index.ts'
 import type { InterruptedRun } from './interrupted-run.ts'
@@ -327,15 +332,17 @@ export async function recordRun<Ended extends RecordedRun>(
 
 /** The table at the end of a run. */
 export function resultTable(summary: RunSummary): string {
-  const { config, accuracy, loss, sentBytes } = summary
-  const text = isText(config.dataset) ? modelOf({ ...config, ...imagesOf(config) }) : null
+  const { config, loss, sentBytes } = summary
+  const accuracy = summary.regression?.r2 ?? summary.accuracy
+  const score = scores[taskOf(config)]
+  const text = score.field === 'loss' ? modelOf({ ...config, ...imagesOf(config) }) : null
   const percent = (fraction: number | null) => (fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`)
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
   const workers = summary.workers.map((worker) => [
     String(worker.rank),
     worker.backend,
     String(worker.steps),
-    percent(worker.accuracy),
+    percent(worker.r2 ?? worker.accuracy),
     ...(text ? [bits(worker.loss)] : []),
     megabytes(worker.sentBytes.payload + worker.sentBytes.framing),
     worker.imagesPerSecond === null ? '-' : (worker.imagesPerSecond * (text?.positions ?? 1)).toFixed(text ? 0 : 1),
@@ -344,7 +351,14 @@ export function resultTable(summary: RunSummary): string {
   // Workers that play clients all have the same model.
   const ofWorkers = (words: string) => (counted === 'round' ? '' : words)
   const rows = [
-    ['worker', 'backend', `${counted}s`, 'accuracy', ...(text ? ['bits'] : []), 'sent', text ? 'tokens/s' : 'images/s'],
+    [
+      'worker',
+      'backend',
+      `${counted}s`,
+      ...(text ? ['accuracy', 'bits'] : [score.name]),
+      'sent',
+      `${text ? 'tokens' : nounsOf(config.dataset).examples}/s`,
+    ],
     ...workers,
   ]
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)))
@@ -352,12 +366,13 @@ export function resultTable(summary: RunSummary): string {
   return [
     ...table,
     '',
-    `${text ? 'characters predicted' : 'accuracy'}: averaged model ${percent(accuracy?.averaged ?? null)}${ofWorkers(`, workers' mean ${percent(accuracy?.mean ?? null)}, worst ${percent(accuracy?.worst ?? null)}`)}`,
+    `${text ? 'characters predicted' : score.name}: averaged model ${percent(accuracy?.averaged ?? null)}${ofWorkers(`, workers' mean ${percent(accuracy?.mean ?? null)}, worst ${percent(accuracy?.worst ?? null)}`)}`,
     ...(text
       ? [
           `bits per character: averaged model ${bits(loss?.averaged)}${ofWorkers(`, workers' mean ${bits(loss?.mean)}, worst ${bits(loss?.worst)}`)}`,
         ]
       : []),
+    ...metricLines(summary),
     `${ofWorkers(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${megabytes(sentBytes.payload)} payload${kindText(sentBytes)}, ${megabytes(sentBytes.framing)} framing, ${megabytes(sentBytes.control)} control`,
     ...clientLines(summary),
     ...longestWait(summary),
@@ -371,6 +386,23 @@ export function resultTable(summary: RunSummary): string {
 }
 
 const bits = (loss: number | null | undefined) => (typeof loss === 'number' ? bitsPerCharacter(loss).toFixed(3) : '-')
+
+/** Of more classes, only the worst are named. */
+const MAX_RECALLS = 12
+
+function metricLines({ config, regression, classification }: RunSummary): string[] {
+  const amount = ({ averaged, mean }: Scores) => (averaged ?? mean).toLocaleString('en-US', { maximumSignificantDigits: 4 })
+  if (regression) return [`RMSE ${amount(regression.rmse)}, MAE ${amount(regression.mae)}`]
+  if (!classification) return []
+  const { classNames } = imagesOf(config)
+  const all = classification.recall.flatMap((recall, label) => (recall === null ? [] : [{ name: classNames[label], recall }]))
+  const some = all.length > MAX_RECALLS ? all.sort((a, b) => a.recall - b.recall).slice(0, MAX_RECALLS) : all
+  const recalls = some.map(({ name, recall }) => `${shortened(name)} ${Math.round(100 * recall)} %`).join(', ')
+  return [
+    `balanced accuracy ${(100 * classification.balancedAccuracy).toFixed(2)} %; ${some === all ? '' : 'lowest '}recall: ${recalls}`,
+    ...classNotes(classification, config),
+  ]
+}
 
 function clientLines({ config, steps, clientAccuracy, clientBytes }: RunSummary): string[] {
   const percent = (fraction: number) => `${(100 * fraction).toFixed(1)} %`

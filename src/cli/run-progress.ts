@@ -32,7 +32,7 @@ export class RunProgress {
     } else if (event.type === 'evaluation') {
       const { averagedAccuracy, averagedLoss } = event
       if (averagedAccuracy !== null && averagedLoss !== null)
-        this.accuracy = `, averaged model ${isText(this.config.dataset) ? this.lossText(averagedLoss) : `${(100 * averagedAccuracy).toFixed(1)} %`} at ${countedIn(this.config)} ${event.step}`
+        this.accuracy = `, averaged model ${isText(this.config.dataset) ? this.lossText(averagedLoss) : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`} at ${countedIn(this.config)} ${event.step}`
     } else if (event.type === 'view') this.line.tell(event.message)
     this.draw()
   }

@@ -73,8 +73,8 @@ const compared = ({ guessing, together, alone }: Scores): Comparison => ({
 
 /** Trains the run's model on one table, for as many steps, and with an epoch as long as each worker had it. */
 async function weightsAlone(config: RunConfig, table: Table, layout: TableLayout): Promise<Float32Array> {
-  const { model, steps, batchSize, learningRate, weightDecay, schedule, algorithm, optimizer, seed } = config
-  const own = { model, steps, batchSize, learningRate, weightDecay, schedule, algorithm, optimizer, seed }
+  const { model, steps, batchSize, learningRate, weightDecay, schedule, algorithm, optimizer, seed, clipNorm, layers } = config
+  const own = { model, steps, batchSize, learningRate, weightDecay, schedule, algorithm, optimizer, seed, clipNorm, layers }
   let weights: Float32Array = new Float32Array()
   await simulate({
     run: 'alone',

@@ -62,6 +62,8 @@ export interface LabAutomation {
    * Without a version, it also gets its model's recipe. Rejects with a message when the configuration is wrong or the run is refused.
    */
   start(config?: RunConfigInput, options?: { simulated?: boolean }): Promise<void>
+  /** For `lab run`: gives this tab its shard of user data, each array in pieces of base64. Resolves when all tabs of the room have theirs. */
+  takeShard(shard: Record<string, string[]>): Promise<void>
   pause(): void
   resume(): void
   stepRound(): void

@@ -146,8 +146,8 @@ it('are hidden by noise, which is the same however many workers play them', asyn
   expect(modelOf(await train({ ...noisy, privacy: privacy(0.02, 0.5) }))).not.toEqual(one)
   const config = (rounds: number) => parseRunConfig({ ...many, ...noisy, rounds })
   // Some client is the first to take part twice, and what it reveals is not averaged with what others do.
-  expect(epsilonAfter(1, config(1))).toBeCloseTo(epsilonAfter(1, config(9)) ?? 0, 12)
-  expect(epsilonAfter(9, config(9))).toBeGreaterThan(1.5 * (epsilonAfter(1, config(9)) ?? 0))
+  expect(epsilonAfter(1, config(1), 0)).toBeCloseTo(epsilonAfter(1, config(9), 0) ?? 0, 12)
+  expect(epsilonAfter(9, config(9), 0)).toBeGreaterThan(1.5 * (epsilonAfter(1, config(9), 0) ?? 0))
   // Their own images and losses get no noise, so nothing is said about them.
   const told = (await train(noisy)).map((event) =>
     'clientsLow' in event ? event.clientsMedian : 'learningRate' in event ? event.loss : null,

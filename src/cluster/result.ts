@@ -1,7 +1,7 @@
 /* What a run has reached, at its end and at each evaluation. Summaries, sweeps, the dashboard and assignments all have it from here. */
 
 import { z } from 'zod'
-import { type EvaluationEvent, type FinishedEvent, meanOf, sum } from '../engine/index.ts'
+import { type EvaluationEvent, type FinishedEvent, imagesOf, meanOf, named, nounsOf, type RunConfig, sum } from '../engine/index.ts'
 
 const size = z.number().min(0)
 const fraction = z.number().min(0).max(1)
@@ -16,6 +16,10 @@ export interface RunResult {
   step: number
   accuracy: Scores
   loss: Scores
+  /** For regression; null otherwise, and for runs of `pipelineVersion` 5, which have only a rough R² as their accuracy. */
+  regression: Record<'r2' | 'rmse' | 'mae', Scores> | null
+  /** For classification, of the averaged model. A class without test examples has no recall. */
+  classification: { balancedAccuracy: number; recall: (number | null)[]; support: number[] } | null
   /** when the averaged model was tested, which may have been earlier; null if it never was */
   averagedStep: number | null
   /** at the same step */
@@ -40,15 +44,44 @@ export function runResult(evaluations: readonly EvaluationEvent[], tested?: Eval
   const [accuracies, losses] = [last.map(({ accuracy }) => accuracy), last.map(({ loss }) => loss)]
   const { clientsLow: low, clientsMedian: median, clientsHigh: high } = last[0]
   const common = tested ?? last[0]
+  const scoresOf = (name: 'r2' | 'rmse' | 'mae', averaged: number | null, worstOf = Math.max): Scores => {
+    const values = last.map((evaluation) => evaluation[name] ?? Number.NaN)
+    return { mean: meanOf(values), worst: worstOf(...values), averaged }
+  }
+  const { averagedBalancedAccuracy: balancedAccuracy, classSupport: support, averagedClassAccuracy: recall } = common
   return {
     step,
     accuracy: { mean: meanOf(accuracies), worst: Math.min(...accuracies), averaged: common.averagedAccuracy },
     loss: { mean: meanOf(losses), worst: Math.max(...losses), averaged: common.averagedLoss },
+    regression:
+      last[0].r2 == null
+        ? null
+        : {
+            r2: scoresOf('r2', common.averagedR2, Math.min),
+            rmse: scoresOf('rmse', common.averagedRmse),
+            mae: scoresOf('mae', common.averagedMae),
+          },
+    classification:
+      balancedAccuracy != null && support && recall
+        ? { balancedAccuracy, recall: recall.map((share, label) => (support[label] > 0 ? share : null)), support }
+        : null,
     averagedStep: common.averagedAccuracy === null ? null : common.step,
     consensusDistance: common.consensusDistance,
     clientAccuracy: low === null || median === null || high === null ? null : { low, median, high },
     sentBytes: meanOf(last.map(({ payloadBytes, framingBytes }) => payloadBytes + framingBytes)),
   }
+}
+
+/** Names the classes that the averaged model never finds, which a high accuracy can hide, and those on which it was not tested. */
+export function classNotes(classification: RunResult['classification'] | undefined, config: RunConfig): string[] {
+  const { recall = [], support = [] } = classification ?? {}
+  const { classNames } = imagesOf(config)
+  const missed = classNames.flatMap((name, label) => (recall[label] === 0 ? [`${name} (0 of ${support[label]})`] : []))
+  const untested = classNames.filter((_, label) => recall[label] === null)
+  return [
+    ...(missed.length > 0 ? [`The averaged model never finds ${named(missed)}.`] : []),
+    ...(untested.length > 0 ? [`The test set has no ${nounsOf(config.dataset).example} of ${named(untested)}.`] : []),
+  ]
 }
 
 /** Bytes that all workers, or all clients, would have sent to a server, as float32. Null until a worker has finished. */
@@ -73,7 +106,7 @@ export type Evaluation = z.output<typeof evaluationSchema>
 export const MAX_POINTS = 1_000
 
 /** What a worker reports at an evaluation, without the results of single classes. */
-export type WorkerEvaluation = Omit<EvaluationEvent, 'classAccuracy' | 'averagedClassAccuracy'>
+export type WorkerEvaluation = Omit<EvaluationEvent, 'classAccuracy' | 'averagedClassAccuracy' | 'classSupport'>
 
 /** For each evaluation, ascending, what the workers have reported, at their ranks. Those that were lost have left a gap. */
 export function evaluationsByStep(reports: Iterable<WorkerEvaluation>): WorkerEvaluation[][] {

@@ -10,18 +10,19 @@ import {
   buildModel,
   ClientBatches,
   commonParameters,
+  dpSgdOf,
   expectedByzantine,
   extrasOf,
   findAlgorithm,
-  hasRows,
   hasSecureAggregation,
   hasUnevenShards,
   type Insight,
   imagesAt,
-  isTextModel,
   LabError,
   type LabeledImages,
   type MetricEvent,
+  mayDifferInSize,
+  modalityOf,
   type OpenDataset,
   productsOf,
   RosterChanged,
@@ -40,6 +41,7 @@ import {
   type TrainerParts,
   taughtImages,
   uniformChoice,
+  userDataOf,
   type WorkerState,
   weakenedAggregation,
   whitenTogether,
@@ -163,8 +165,10 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const shard = withCanary(config, worker, taughtImages(config, worker, data.shard, data.classes))
   const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
   const model = buildModel(config.model, data, extrasOf(config))
-  const context = isTextModel(config.model) ? model.positions : undefined
-  const batching = { ...config, augment: config.augment && !hasRows(config), canFlip: data.canFlip, worker, context }
+  const context = model.positions > 1 ? model.positions : undefined
+  const augment = config.augment && !modalityOf(config).whyNot.pixelSettings
+  const oncePerPass = dpSgdOf(config) !== null && mayDifferInSize(config)
+  const batching = { ...config, augment, canFlip: data.canFlip, worker, context, oncePerPass }
   const batches = data.clients
     ? new ClientBatches(data.clients, data.table, batching)
     : new BatchStream(shard, data.table, batching, data.shardSize)
@@ -219,8 +223,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     },
   })
   const own = uniformChoice(shard.labels, SHARD_SAMPLE, config.seed, worker)
-  // Pages record what they show. A text or a row that somebody has removed must not live on in a recording.
-  const isShown = config.dataset !== 'own-texts' && config.dataset !== 'own-table'
+  const isShown = userDataOf(config)?.isShown ?? true
   const facts = {
     parameters: model.size,
     shards: data.counts,

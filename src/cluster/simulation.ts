@@ -6,10 +6,9 @@
 import {
   type Backend,
   type Insight,
-  isOwnData,
-  isText,
   type LabeledImages,
   type MetricEvent,
+  modalityOf,
   type OpenDataset,
   type RunConfig,
   roundUp,
@@ -164,7 +163,7 @@ class WorkersHere implements LocalSimulation {
       // The models of many workers are large. Only with own pictures and with text does each of them show something of its own.
       onInsight: (insight) => {
         const isOfUse = ({ own }: ShownModels) =>
-          isOwnData(config.dataset) || (isText(config.dataset) && own.length * config.workers <= MAX_SHOWN)
+          ownPictures !== undefined || (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
         if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
       },
       renewRoster: (message) => {
@@ -178,10 +177,9 @@ class WorkersHere implements LocalSimulation {
         onPaused?.(step)
       },
       // Beside the looking, which is counted for all workers together, the other stages take no time.
-      onProgress:
-        config.startFrom === 'photos'
-          ? undefined
-          : (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
+      onProgress: modalityOf(config).needsBackbone
+        ? undefined
+        : (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
     })
   }
 

@@ -8,6 +8,7 @@ import {
   isAttacker,
   type MetricEvent,
   type PayloadByKind,
+  passesIn,
   type RefusedEvent,
   type RunConfig,
   type SelfTest,
@@ -42,6 +43,8 @@ export interface RunSummary {
     selfTest: SelfTest | null
     steps: number
     accuracy: number | null
+    /** for regression */
+    r2?: number
     /** mean cross-entropy on the test images, in nats; absent in older files */
     loss?: number | null
     imagesPerSecond: number | null
@@ -54,6 +57,9 @@ export interface RunSummary {
   accuracy: Scores | null
   /** The same for the mean cross-entropy, of which the worst is the highest; absent in older files. */
   loss?: Scores | null
+  /** Each is there for its task only, and absent in older files. */
+  regression?: RunResult['regression']
+  classification?: RunResult['classification']
   consensusDistance: number | null
   /** Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed. Null without clients, absent in older files. */
   clientAccuracy?: RunResult['clientAccuracy']
@@ -130,6 +136,7 @@ export function summarize(
       selfTest: backend?.selfTest ?? null,
       steps: finished?.steps ?? last?.step ?? 0,
       accuracy: evaluation?.accuracy ?? null,
+      ...(typeof evaluation?.r2 === 'number' && { r2: evaluation.r2 }),
       loss: evaluation?.loss ?? null,
       imagesPerSecond: finished?.imagesPerSecond ?? null,
       sentBytes: finished?.sentBytes ?? sentUpTo(last),
@@ -155,12 +162,14 @@ export function summarize(
     steps: furthest,
     accuracy: result?.accuracy ?? null,
     loss: result?.loss ?? null,
+    ...(result?.regression && { regression: result.regression }),
+    ...(result?.classification && { classification: result.classification }),
     consensusDistance: result?.consensusDistance ?? null,
     ...(hasClients(config) && { clientAccuracy: result?.clientAccuracy ?? null, clientBytes: serverBytesOf(finished) }),
     refused: refusals(events),
     sentBytes,
     relativeCommunicationCost: hasClients(config) ? null : relativeCommunicationCost(finished, backends.length),
-    epsilon: epsilonAfter(furthest, config),
+    epsilon: epsilonAfter(furthest, config, passesIn(events)),
     wallSeconds: events.reduce((most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most), 0),
     imagesPerSecond: finished.length > 0 ? sum(finished.map((event) => event.imagesPerSecond)) : null,
     parametersSha256: finished[0]?.parametersSha256 ?? null,

@@ -1,6 +1,7 @@
 /* Decides which images a worker learns from, and loads only those. All workers work this out alike, so nobody has to hand out images. */
 
 import {
+  backbone,
   byteTable,
   type ClientShards,
   classCountsOf,
@@ -9,12 +10,12 @@ import {
   type Dataset,
   hasClients,
   imagesOf,
-  isOwnData,
   LabError,
   type LabeledImages,
   loadEvaluationSet,
   loadShard,
   missingClass,
+  modalityOf,
   type OpenDataset,
   openClients,
   type Partition,
@@ -26,6 +27,7 @@ import {
   shownImagesOf,
   splitOwnPictures,
   uniformChoice,
+  userDataOf,
 } from '../engine/index.ts'
 import { crc32 } from '../p2p/index.ts'
 import type { RowsOf } from './backbone/embeddings.ts'
@@ -43,6 +45,8 @@ export interface WorkerData extends DataShape {
   /** Number of images in an epoch, which is the same for all workers. */
   shardSize: number
   test: LabeledImages
+  /** As in EvaluatorParts. */
+  targetDeviation?: number
   /** False if all workers have the same test images. */
   testIsOwn: boolean
   /** counts[worker][class]. With own pictures or texts, each worker knows only its own counts, and the others are 0. */
@@ -65,15 +69,19 @@ interface DataOptions {
 /** Loads a worker's shard of a common data set, or takes the pictures or texts that it brings. @throws LabError `dataset` or `partition` */
 export async function loadWorkerData(options: DataOptions): Promise<WorkerData> {
   const data = await loadImages(options)
-  return options.config.startFrom === 'photos' ? asRows(data, options) : data
+  return modalityOf(options.config).needsBackbone ? asRows(data, options) : data
 }
 
 async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOptions): Promise<WorkerData> {
   if (!rowsOf) throw new Error('a run that starts from the pretrained backbone needs `rowsOf`')
   const total = data.shard.labels.length + data.test.labels.length
-  const turned = async ({ images, labels, rows }: LabeledImages, before: number) => ({
+  const turned = async ({ images, labels, rows, detailed }: LabeledImages, before: number) => ({
     labels,
-    images: rows ?? (await rowsOf(images, data.imageShape, (part) => onProgress?.('photos', (before + part * labels.length) / total))),
+    images:
+      rows ??
+      (await rowsOf(detailed ?? images, detailed ? backbone.input.imageShape : data.imageShape, (part) =>
+        onProgress?.('photos', (before + part * labels.length) / total),
+      )),
   })
   const shard = await turned(data.shard, 0)
   const test = await turned(data.test, shard.labels.length)
@@ -93,10 +101,9 @@ async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOpti
 async function loadImages({ config, worker, openDataset, ownPictures, onProgress: tell }: DataOptions): Promise<WorkerData> {
   const onProgress = (fraction: number) => tell?.('data', fraction)
   const { workers } = config
-  if (isOwnData(config.dataset)) {
+  if (userDataOf(config)) {
     const format = shownImagesOf(config)
     const { imageShape, layout } = format
-    if (config.dataset === 'own-table' && !layout) throw new LabError('dataset', 'table: the workers have not agreed on their columns yet')
     const classes = format.classNames.length
     const counts = Array.from({ length: Math.max(workers, worker + 1) }, () => new Array<number>(classes).fill(0))
     const { shard, test } = splitOwnPictures(ownPictures, config, worker)
@@ -110,6 +117,7 @@ async function loadImages({ config, worker, openDataset, ownPictures, onProgress
       shardSize,
       test,
       testIsOwn: true,
+      ...(layout && 'deviation' in layout.label && { targetDeviation: layout.label.deviation }),
       counts,
       checksum: checksumOf(layout ?? config.classNames),
     }
@@ -143,9 +151,8 @@ async function clientData(
   onProgress?: (fraction: number) => void,
 ): Promise<WorkerData> {
   const partition = await partitionOf(dataset, config)
-  const { imageShape, classes, canFlip, kind } = dataset.manifest
-  // The characters of all texts are counted, and the backbone looks at all pictures, before the first round.
-  const inMemory = !dataset.isOnDisk || kind === 'text' || config.startFrom === 'photos'
+  const { imageShape, classes, canFlip } = dataset.manifest
+  const inMemory = !dataset.isOnDisk || !modalityOf(config).canStayOnDisk
   const clients = await openClients(dataset, partition, { inMemory, onProgress })
   const { images, labels } = clients
   return {

@@ -176,10 +176,11 @@ export function sendingFactor(config: Attacked, rank: number): number {
   }
 }
 
-/** A worker's images with the labels that it learns. With the attack `wrong-labels`, the order of the classes is reversed. */
-export function taughtImages(config: Attacked, rank: number, { images, labels }: LabeledImages, classes: number): LabeledImages {
+/** A worker's images with the labels that it learns. With the attack `wrong-labels`, the order of the classes is reversed, and targets are mirrored at their mean. */
+export function taughtImages(config: Attacked, rank: number, { images, labels, targets }: LabeledImages, classes: number): LabeledImages {
   const isWrong = config.attack === 'wrong-labels' && isAttacker(config, rank)
-  return { images, labels: isWrong ? labels.map((label) => classes - 1 - label) : labels }
+  if (!isWrong) return { images, labels, targets }
+  return { images, labels: labels.map((label) => classes - 1 - label), targets: targets?.map((target) => -target) }
 }
 
 /** Stands in the reason of every run that has diverged, by which pages recognize those that they have stored. */

@@ -23,6 +23,7 @@ export function shortened(text: string): string {
 /** Quotes a wrong value in a message, as the beginning of its JSON. */
 export function shown(value: unknown): string {
   if (value === undefined) return 'nothing'
+  if (typeof value === 'bigint') return `the BigInt ${shortened(String(value))}`
   if (typeof value === 'string')
     return JSON.stringify(value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH - 1)}…` : value)
   try {

@@ -71,7 +71,7 @@ export const evaluationEvent = z.object({
   rank: count,
   step: count,
   epoch: measured,
-  /** test accuracy (from 0 to 1) and mean cross-entropy of this worker's own model */
+  /** test accuracy (from 0 to 1) and mean cross-entropy of this worker's own model; for regression, R² but at least 0, and the mean loss */
   accuracy: measured,
   loss: measured,
   /**
@@ -104,6 +104,18 @@ export const evaluationEvent = z.object({
   clientsLow: number.default(null),
   clientsMedian: number.default(null),
   clientsHigh: number.default(null),
+  /** For classification: the mean recall of the classes that the test set has. */
+  balancedAccuracy: number.default(null),
+  averagedBalancedAccuracy: number.default(null),
+  /** on how many examples of each class the averaged model was tested */
+  classSupport: z.array(count).max(1_000).nullable().default(null),
+  /** For regression: R², which can be negative, and the root mean square and mean absolute errors in the target's own unit. */
+  r2: number.default(null),
+  rmse: number.default(null),
+  mae: number.default(null),
+  averagedR2: number.default(null),
+  averagedRmse: number.default(null),
+  averagedMae: number.default(null),
   payloadBytes: count,
   framingBytes: count,
   seconds: measured,

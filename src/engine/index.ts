@@ -46,11 +46,13 @@ export {
 } from './events.ts'
 export { type Guess, INVERSION_STEPS, invertGradient } from './inversion.ts'
 export { decode, eachValue, type Message, type MessageKind, scalarCount } from './message.ts'
+export * from './modalities/index.ts'
 export * from './models/index.ts'
 export { whitenTogether } from './models/whitening.ts'
 export { allowedNames, didYouMean } from './near-names.ts'
 export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './participation.ts'
-export { differentialPrivacyOf, dpSgdOf, hasSecureAggregation, privacyIssues, privacyUnitOf } from './privacy.ts'
+export * from './pipeline/index.ts'
+export { differentialPrivacyOf, dpSgdOf, hasSecureAggregation, mayDifferInSize, privacyIssues, privacyUnitOf } from './privacy.ts'
 export { randomStream, secretStream, shuffle } from './random.ts'
 export { evaluationCount, exchangeGraph, nextEvaluation, roundUp } from './rounds.ts'
 export {
@@ -86,6 +88,7 @@ export { decodeText, parseJsonText, TextError, textStream } from './text-bytes.t
 export { bitsPerCharacter, isText } from './text-runs.ts'
 export * from './topology/index.ts'
 export * from './trained/index.ts'
+export type { AsGiven } from './trained/trained-model.ts'
 export { STEPS_IN_TURN } from './trainer/client-rounds.ts'
 export {
   beginExchange,
@@ -99,7 +102,7 @@ export {
   type WholeArray,
   withNumbers,
 } from './trainer/communicator.ts'
-export { DELTA, epsilonAfter, noisyGradient } from './trainer/dp-sgd.ts'
+export { DELTA, epsilonAfter, noisyGradient, passesIn } from './trainer/dp-sgd.ts'
 export { Evaluator } from './trainer/evaluation.ts'
 export {
   balancedChoice,

@@ -18,12 +18,27 @@ const OF_WINDOWS: Partial<Record<string, string>> = {
   'ISO-8859-8': 'windows-1255',
 }
 
+/** The code pages of Windows for languages with a script of their own, which a few words do not give away. */
+const OF_LANGUAGES: [language: RegExp, encoding: string][] = [
+  [/^(?:ru|uk|be|bg|mk)\b/, 'windows-1251'],
+  [/^el\b/, 'windows-1253'],
+  [/^he\b/, 'windows-1255'],
+  [/^(?:ar|fa)\b/, 'windows-1256'],
+  [/^ja\b/, 'shift_jis'],
+  [/^zh-(?:TW|HK|MO|Hant)\b/, 'big5'],
+  [/^zh\b/, 'gbk'],
+]
+
 /**
+ * @param language of the user, whose code page is taken if it gives whole words of its script
  * @param lines those of the text that are not in ASCII
  * @param decode decodes them, and throws if that is impossible
  * @returns a name for TextDecoder, or null if the encoding is unclear
  */
-export async function olderEncoding(lines: Uint8Array, decode: (encoding: string) => string): Promise<string | null> {
+export async function olderEncoding(lines: Uint8Array, decode: (encoding: string) => string, language = ''): Promise<string | null> {
+  const [, own] = OF_LANGUAGES.find(([pattern]) => pattern.test(language)) ?? []
+  const words = (own && likelyText(own, decode)?.match(/[a-z]?\P{ASCII}+[a-z]?/giu)) || []
+  if (own && 2 * words.filter((word) => !/[a-z\ufffd]/i.test(word)).length > words.length) return own
   const { analyse } = await import('chardet')
   const guesses = analyse(lines).map(({ name, confidence }) => ({ encoding: OF_WINDOWS[name] ?? name, confidence }))
   const close = guesses.filter(({ confidence }) => MARGIN * confidence >= guesses[0].confidence)

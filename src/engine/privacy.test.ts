@@ -18,10 +18,10 @@ describe('the accountant', () => {
   test('counts how often each image was learned from', () => {
     // Each worker has 2,500 images, which are 78 batches of 32.
     const config = parseRunConfig({ privacy: { id: 'noise', noise: 2 }, trainImages: 10_000, workers: 4, batchSize: 32 })
-    expect(epsilonAfter(78, config)).toBe(epsilonOf(1, 2))
-    expect(epsilonAfter(79, config)).toBe(epsilonOf(2, 2))
-    expect(epsilonAfter(0, config)).toBe(0)
-    expect(epsilonAfter(79, { ...config, privacy: { id: 'masks' } })).toBeNull()
+    expect(epsilonAfter(78, config, 1)).toBe(epsilonOf(1, 2))
+    expect(epsilonAfter(79, config, 79 / 78)).toBe(epsilonOf(2, 2))
+    expect(epsilonAfter(0, config, 0)).toBe(0)
+    expect(epsilonAfter(79, { ...config, privacy: { id: 'masks' } }, 2)).toBeNull()
   })
 })
 
@@ -50,9 +50,11 @@ test('what does not go with masks or noise is refused, and says why', () => {
     expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain('none, dp')
   expect(issuesOf({ privacy: { id: 'noise' }, model: 'resnet20-bn' })).toHaveProperty('model')
   expect(issuesOf({ privacy: { id: 'noise' }, whitening: true })).toHaveProperty('whitening')
-  expect(issuesOf({ privacy: { id: 'noise' }, dataset: 'own', classNames: ['cat', 'dog'] })['privacy.id']).toContain(
-    'none, secure-aggregation',
-  )
-  for (const uneven of [{ sizeAlpha: 1 }, { partition: 'classes' }, { partition: 'dirichlet-uneven' }])
-    expect(issuesOf({ privacy: { id: 'noise' }, ...uneven })['privacy.id']).toContain('Small shards are repeated')
+  for (const uneven of [
+    { dataset: 'own', classNames: ['cat', 'dog'] },
+    { sizeAlpha: 1 },
+    { partition: 'classes' },
+    { partition: 'dirichlet-uneven' },
+  ])
+    expect(issuesOf({ privacy: { id: 'noise' }, ...uneven })).toEqual({})
 })

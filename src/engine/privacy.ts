@@ -2,10 +2,9 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, type AlgorithmDefinition, findAlgorithm } from './algorithms/index.ts'
-import { isOwnData, ownThings } from './data/dataset.ts'
 import { type Division, hasUnevenShards } from './data/partition.ts'
+import { modalityOf, userDataOf } from './modalities/index.ts'
 import type { Issue } from './settings/setting.ts'
-import { isText } from './text-runs.ts'
 
 const noiseFields = {
   clip: z
@@ -48,14 +47,18 @@ export const differentialPrivacyOf = ({ privacy }: Private) => ('noise' in priva
 export const dpSgdOf = (config: Private & { clients: number }) => (config.clients > 0 ? null : differentialPrivacyOf(config))
 
 /** What the noise hides, one at a time. */
-export const privacyUnitOf = ({ clients, dataset }: { clients: number; dataset: string }): 'client' | 'passage' | 'image' =>
-  clients > 0 ? 'client' : isText(dataset) ? 'passage' : 'image'
+export const privacyUnitOf = (config: { clients: number; dataset: string }): string =>
+  config.clients > 0 ? 'client' : modalityOf(config).nouns.example
+
+/** Whether a shard may be longer or shorter than an epoch. */
+export const mayDifferInSize = (config: Division): boolean => userDataOf(config) !== undefined || hasUnevenShards(config)
 
 /**
  * Returns the share of the noise that each worker adds. Behind masks only sums are visible, so the workers share it. Any N - 1 of them add the
- * full noise, because each worker knows its own part.
+ * full noise, because each worker knows its own part. That holds only if all parts have the same weight and batch size.
  */
-export function shareOfNoise(config: Private & { algorithm: AlgorithmConfig }, workers: number): number {
+export function shareOfNoise(config: Private & Division & { algorithm: AlgorithmConfig }, workers: number): number {
+  if (mayDifferInSize(config)) return 1
   return hasSecureAggregation(config) && findAlgorithm(config.algorithm)?.sendsOnlySums ? 1 / Math.sqrt(Math.max(1, workers - 1)) : 1
 }
 
@@ -81,16 +84,6 @@ export function privacyIssues(config: Checked): Issue[] {
     refuse('model', 'allowed with differential privacy: models without batch normalization, which mixes the images of a batch')
   if (differentialPrivacyOf(config) && whitening)
     refuse('whitening', 'allowed with differential privacy: false. Its filters follow from the images, and get no noise')
-  if (differentialPrivacyOf(config) && isOwnData(config.dataset))
-    refuse(
-      'privacy.id',
-      `allowed with own ${ownThings(config.dataset)}: none, secure-aggregation. They are repeated during an epoch, which epsilon does not account for yet`,
-    )
-  if (dpSgdOf(config) && hasUnevenShards(config))
-    refuse(
-      'privacy.id',
-      'allowed if shards may differ in size: none, secure-aggregation. Small shards are repeated during an epoch, which epsilon does not account for yet',
-    )
   if (config.clients > 0) {
     if (hasSecureAggregation(config))
       refuse('privacy.id', 'allowed with clients: none, dp. Workers add up what clients send before they send it')

@@ -1,18 +1,20 @@
 import type { Evaluation, SweepSummary } from '../cluster/index.ts'
 import {
-  bitsPerCharacter,
   datasetFormats,
   evaluationCount,
   findAlgorithm,
   hasClients,
-  isText,
   meanOf,
+  nounsOf,
   type RunConfig,
   readPastConfig,
   ruleInOneLine,
   ruleLabel,
   type StepOrRound,
+  scores,
   speeches,
+  taskOf,
+  userDataOf,
 } from '../engine/index.ts'
 import type { Figure } from './figure.ts'
 
@@ -146,12 +148,10 @@ export function figureOf(methods: readonly Method[], axis: FigureAxisName): Meth
   const x = { ...chosen, label: axisLabelOf(axis, methods) }
   const configs = methods.flatMap(({ config }) => config ?? [])
   const dataset = common(configs.map((config) => titleOf(config.dataset)))
-  const hasText = configs.some((config) => isText(config.dataset))
+  const score = scores[taskOf(configs[0] ?? {})]
   const on = dataset ? ` on ${dataset}` : ''
-  const [label, resultOf] = hasText
-    ? [`Bits per character${on}`, ({ loss }: Evaluation) => bitsPerCharacter(loss ?? Number.NaN)]
-    : [`Test accuracy${on} (%)`, ({ accuracy }: Evaluation) => 100 * accuracy]
-  const most = hasText ? Number.POSITIVE_INFINITY : 100
+  const label = `${score.title}${on}${score.unit ? ` (${score.unit})` : ''}`
+  const resultOf = (evaluation: Evaluation) => score.factor * (evaluation[score.field] ?? Number.NaN)
   const lines = methods.map(({ name, runs }) => ({
     name,
     points: overSeeds(runs, resultOf)
@@ -162,11 +162,11 @@ export function figureOf(methods: readonly Method[], axis: FigureAxisName): Meth
         y: point.mean,
         ...(runs.length > 1 && {
           low: Math.max(0, point.mean - point.deviation),
-          high: Math.min(most, point.mean + point.deviation),
+          high: Math.min(score.max, point.mean + point.deviation),
         }),
       })),
   }))
-  const title = `${hasText ? 'Bits per character' : 'Test accuracy'} of the averaged model${on}`
+  const title = `${score.title} of the averaged model${on}`
   const workers = common(configs.map((config) => config.workers))
   const caption = `${title}${workers ? ` with ${workers} worker${workers === 1 ? '' : 's'}` : ''}. ${averagedText(methods)}`
   return { figure: { title, x, y: { label }, lines }, caption, note: methods.some(isSparse) ? SPARSE : null }
@@ -192,6 +192,7 @@ function averagedText(methods: readonly Method[]): string {
 const common = <Value>(values: readonly Value[]): Value | undefined => (new Set(values).size === 1 ? values[0] : undefined)
 
 function titleOf(dataset: string): string {
-  const own = { shapes10: 'Shapes-10', speeches: speeches.title, own: 'own images', 'own-texts': 'own texts', 'own-table': 'own tables' }
+  if (userDataOf({ dataset })) return `own ${nounsOf(dataset).data}`
+  const own = { shapes10: 'Shapes-10', speeches: speeches.title }
   return own[dataset as keyof typeof own] ?? Object.values(datasetFormats).find(({ name }) => name === dataset)?.title ?? dataset
 }

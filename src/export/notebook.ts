@@ -1,5 +1,5 @@
 import type { SweepSummary } from '../cluster/index.ts'
-import { isText, storedConfig } from '../engine/index.ts'
+import { scores, storedConfig, taskOf } from '../engine/index.ts'
 import { IN_CHECKOUT, type PastRun, repetitionOf } from '../form/index.ts'
 import { colors } from './figure.ts'
 import { figureOf, type Method, methodsOf } from './methods.ts'
@@ -52,7 +52,7 @@ function notebookOf(
     ...repetitionOf({ ...run, config: { ...run.config, evaluateAveraged: 'always' } }, { evaluations: true }),
   }))
   const notes = [...new Set(repetitions.flatMap(({ note }) => note ?? []))]
-  const [value, factor] = isText(runs[0].config.dataset) ? ['averagedLoss', '1 / math.log(2)'] : ['averagedAccuracy', '100']
+  const { averaged: value, factor } = scores[taskOf(runs[0].config)]
   const { figure } = figureOf(methods, 'steps')
   const cells = [
     markdown(

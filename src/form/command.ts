@@ -2,16 +2,18 @@ import {
   type BackendChoice,
   CONFIG_VERSION,
   ConfigError,
+  defaultsFor,
   isOnGpu,
-  isOwnData,
-  isText,
+  isWorthValidating,
   joinNames,
+  nounsOf,
   parseRunConfig,
   type RunConfig,
   readLayout,
   standardName,
   standardValue,
   tableRecipe,
+  userDataOf,
 } from '../engine/index.ts'
 import { activeFields, type Draft, draftOf, fieldValue, isAsked, scriptDefault, scriptDraft, toInput, withoutModelRecipe } from './draft.ts'
 import { flagOf } from './fields.ts'
@@ -23,10 +25,8 @@ import { recipeIn, recipes } from './recipes.ts'
  * Everything that shows such a command takes it from here: the dashboard, the page of a sweep, notebooks.
  */
 
-const OWN_DATA: Partial<Record<string, string>> = { own: 'folder:PATH', 'own-texts': 'texts:PATH', 'own-table': 'table:PATH' }
-
 /** What follows --dataset. The command line does not know people's own data, so the user has to name its place. */
-export const datasetFlagOf = (dataset: string): string => OWN_DATA[dataset] ?? dataset
+export const datasetFlagOf = (dataset: string): string => userDataOf({ dataset })?.prefix.concat('PATH') ?? dataset
 
 /** A run that was carried out, as far as is known how. */
 export interface PastRun {
@@ -78,7 +78,7 @@ export function sweepOf(run: PastRun): string {
 function settingsOf(run: PastRun, evaluations: boolean): Draft {
   const all = draftOf({ ...run.config, backend: backendOf(run) })
   // What the page does not ask for changes nothing, except with own data, where it may decide how a folder is divided.
-  const isOwn = isOwnData(run.config.dataset)
+  const isOwn = userDataOf(run.config) !== undefined
   const isUsed = (path: string) => isAsked(path, all, true) || (isOwn && path !== 'steps' && path !== 'links')
   return Object.fromEntries(Object.entries(all).filter(([path]) => isUsed(path) && (evaluations || !onTheWay.has(path))))
 }
@@ -106,10 +106,8 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
     const [{ field, message }] = meaning.issues
     return `The lab refuses such runs today. ${flagOf({ path: field })}: ${issueText(field, message)}`
   }
-  if (config.dataset === 'own-table')
-    return 'The command has none of the tables: put their paths in place of PATH, in the order of the workers and with commas between them.'
-  if (isOwnData(config.dataset))
-    return `The command has none of the ${isText(config.dataset) ? 'texts' : 'images'}: put the path of their folder in place of PATH.`
+  const user = userDataOf(config)
+  if (user) return `The command has none of the ${nounsOf(config.dataset).data}: put ${user.place} in place of PATH.`
   if (from) return `This run began with the trained model ${from}: put the path of that file after --from.`
   if (seats.some(({ lost }) => lost)) return 'A worker left during this run, so the same settings give another model.'
   if (config.maxStaleRounds > 0) return 'Workers did not wait for late messages, so each repetition gives a slightly different model.'
@@ -130,19 +128,29 @@ function flagsFor(draft: Draft): Draft {
 }
 
 /** For tables, flags begin with their recipe, and name columns in place of what the workers have agreed on. Null for other data. */
-function tableFlagsFor({ table, workers, partition }: RunConfig, draft: Draft): Draft | null {
+function tableFlagsFor(
+  { dataset, table, workers, partition, model, batchSize, steps, privacy, pipelineVersion }: RunConfig,
+  draft: Draft,
+): Draft | null {
   const layout = readLayout(table)
   if (!layout) return null
   const { label, columns } = layout
-  const config = tableRecipe(layout, workers) as RunConfig
+  const facts = { modality: 'tabular', layout, ownerCount: workers, minRows: layout.rows, canMask: true } as const
+  const config = { ...defaultsFor(facts, { model, batchSize, steps, privacy }), privacy: tableRecipe(layout, workers).privacy } as RunConfig
+  const codes = columns.filter((column) => column.kind === 'category' && column.categories.every((name) => Number.isFinite(Number(name))))
   const recipe = draftOf({ ...config, backend: backendOf({ config }) })
   return {
-    dataset: 'own-table',
+    dataset,
     label: label.name,
     predict: label.kind === 'category' ? 'class' : 'number',
     columns: joinNames(columns.map(({ name }) => name)),
     // Only owners say how many workers there are.
     ...(partition !== 'owners' && { workers: String(workers) }),
+    ...(codes.length > 0 && { types: joinNames(codes.map(({ name }) => `${name}=category`)) }),
+    // These would follow from the rows, or from today's defaults.
+    ...((model === 'mlp-ple' || isWorthValidating(layout)) && { model }),
+    ...(!layout.version && { pipelineVersion: String(pipelineVersion) }),
+    ...('noise' in privacy && draftOf({ privacy, steps })),
     ...flagsBeside(recipe, draft),
   }
 }

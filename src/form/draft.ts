@@ -9,6 +9,7 @@ import {
   modelsFor,
   parseRunConfig,
   type RunConfig,
+  type RunConfigInput,
   readNumber,
   recipeFields,
   type Setting,
@@ -166,6 +167,13 @@ export function toInput(draft: Draft): unknown {
   return input
 }
 
+/** Only what a draft says itself, without defaults. Nothing is checked. */
+export function chosenInput(draft: Draft): RunConfigInput {
+  const input: Record<string, unknown> = {}
+  for (const field of allFields(runFields)) if (field.path in draft) put(input, field.path, inputValue(field, draft[field.path]))
+  return input
+}
+
 /**
  * Converts what somebody has typed for an earlier version of the settings to today's version, by writing out defaults that have changed since.
  * @throws ConfigError for a version that does not exist yet
@@ -201,7 +209,9 @@ export interface CorrectedDefault {
 export function correctedDefaults(draft: Draft, since = 1): CorrectedDefault[] {
   const [before, now] = [scriptDraft(draft, since), scriptDraft(draft)]
   const { config } = checkDraft(now)
-  const isIdle = (path: string) => path === 'algorithm.weighted' && config !== null && !hasUnevenShards(config)
+  // The notes of a run say what the pipeline does to its data.
+  const isIdle = (path: string) =>
+    path === 'pipelineVersion' || (path === 'algorithm.weighted' && config !== null && !hasUnevenShards(config))
   return activeFields(draft)
     .map((field) => ({
       path: field.path,

@@ -8,6 +8,7 @@ export {
   changed,
   changedFields,
   checkDraft,
+  chosenInput,
   correctedDefaults,
   type Draft,
   draftOf,

@@ -3,7 +3,7 @@
  * model's own recipe (engine/settings/model-recipes.ts).
  */
 
-import { fastParts, modelsWithRecipe } from '../engine/index.ts'
+import { fastParts, modalityOf, modelsWithRecipe } from '../engine/index.ts'
 import { type Draft, draftOf, leftToDefaults, recipeOf, withoutModelRecipe } from './draft.ts'
 
 export const recipeNames = ['usual', 'fast', 'photos'] as const
@@ -23,7 +23,7 @@ export const recipes: Readonly<Record<RecipeName, Draft>> = {
 
 /** Returns the recipe that a draft follows, whatever its length and size; null if it has only some of the fast one's parts, as other models' recipes do. */
 export function recipeIn(draft: Draft): RecipeName | null {
-  if (draft.startFrom === 'photos') return 'photos'
+  if (modalityOf({ startFrom: draft.startFrom }).needsBackbone) return 'photos'
   const filled = { ...recipeOf(draft), ...draft }
   const parts = Object.entries(fastDraft)
   if (parts.every(([path, value]) => String(filled[path]) === String(value))) return 'fast'
@@ -33,7 +33,10 @@ export function recipeIn(draft: Draft): RecipeName | null {
 /** Returns the draft with another recipe. What the earlier one has set goes with it, and so does a model that has its own. */
 export function withRecipe(draft: Draft, name: RecipeName): Draft {
   const { dataset } = draft
-  const before = { ...withoutModelRecipe({ ...recipes.fast, dataset }), ...(draft.startFrom === 'photos' && recipes.photos) }
+  const before = {
+    ...withoutModelRecipe({ ...recipes.fast, dataset }),
+    ...(modalityOf({ startFrom: draft.startFrom }).needsBackbone && recipes.photos),
+  }
   const isBefore = ([path, value]: [string, string | boolean]) =>
     path === 'model' ? value === before.model || hasRecipe(value) : path !== 'dataset' && String(value) === String(before[path])
   const others = Object.entries(leftToDefaults(draft)).filter((entry) => !isBefore(entry))

@@ -1,73 +1,115 @@
-/* Checks the arrays that a program brings, and turns them into what the lab has: pictures with classes, or a table. */
+/* Checks the arrays that a program brings, and turns them into what the lab has: images with classes, passages of text, or a table. */
 
 import {
+  type AsGiven,
+  backbone,
   byName,
   byNameIn,
-  type Column,
   type ColumnChoice,
-  ConfigError,
+  columnTypes,
+  cropNotes,
   encodeTable,
+  finishColumns,
   foldedName,
   type ImageShape,
   imageBytes,
-  keyOfName,
+  imageFor,
+  isNamedAsId,
   type LabeledImages,
-  MAX_CELLS,
   MAX_CLASS_NAME_LENGTH,
-  MAX_COLUMNS,
-  MAX_ROWS,
-  meanOf,
+  MAX_CLASSES,
+  modalityOf,
   ownFormatOf,
+  PASSAGE_BYTES,
+  type Pixels,
+  passagesIn,
   type RunConfig,
   readLayout,
+  shortened,
   shortName,
-  shown,
   type Table,
+  type Wishes,
 } from '../engine/index.ts'
-import type { Data, Input } from './tabswarm.d.ts'
+import { asInFile, columnOf, controls, isList, isPicture, tableOfRows } from './rows.ts'
+import type { Data, TextData } from './tabswarm.d.ts'
+import { scaledAsIn5 } from './version-5.ts'
+import { wrong } from './wrong.ts'
 
-export const wrong = (field: string, value: unknown, allowed: string): ConfigError =>
-  new ConfigError([{ field, message: `got ${typeof value === 'number' ? value : shown(value)}; allowed: ${allowed}` }])
-
-type Picture = Extract<Input, { width: number; data: Uint8Array | Uint8ClampedArray }>
-
-export const isPicture = (input: unknown): input is Picture => ArrayBuffer.isView((input as { data?: unknown } | null)?.data)
-
-/** Pictures are scaled only for a run, because its settings say to which size. */
-export interface OwnPictures {
-  pictures: readonly Picture[]
-  labels: string[]
-}
-
-export interface OwnRows {
-  table: Table
-  choice: ColumnChoice
-}
-
-export type OwnData = OwnPictures | OwnRows
+/** What one owner brings. Images are scaled only for a run, because its settings say to which size. */
+export type OwnData = { notes: string[]; given?: AsGiven } & (
+  | { modality: 'images'; pictures: readonly Pixels[]; labels: string[] }
+  | { modality: 'text'; passages: Uint8Array }
+  | { modality: 'tabular'; table: Table; choice: ColumnChoice }
+)
 
 /** @param field names the data in errors. @throws ConfigError */
-export function ownData(data: Data, field: string): OwnData {
-  const { inputs, labels, column = 'label', isNumber } = data ?? {}
+export function ownData(data: Data | TextData, field: string, isLegacy = false): OwnData {
+  if (data instanceof Object && 'text' in data && !('inputs' in data)) {
+    if (typeof data.text !== 'string') throw wrong(`${field}.text`, data.text, 'a string')
+    return { modality: 'text', passages: passagesIn(data.text.replace(/\r\n?/g, '\n').trim()), notes: [] }
+  }
+  const { inputs, labels, column = 'label', isNumber } = (data ?? {}) as Data
   if (!Array.isArray(inputs) || inputs.length === 0) throw wrong(`${field}.inputs`, inputs, 'an array of images or of rows')
   if (labels?.length !== inputs.length) throw wrong(`${field}.labels.length`, labels?.length, `${inputs.length}, one for each input`)
   const all = Array.from(labels)
+  const type = (['boolean', 'number'] as const).find((type) => all.every((label) => label == null || typeof label === type))
+  const given: AsGiven | undefined = isLegacy ? undefined : { labels: type, ...(isList(inputs[0]) && { rowLength: inputs[0].length }) }
   if (isPicture(inputs[0])) {
     const names = all.map((label) => String(label ?? '').trim())
     const bad = names.findIndex(({ length }) => length === 0 || length > MAX_CLASS_NAME_LENGTH)
     if (bad >= 0) throw wrong(`${field}.labels[${bad}]`, all[bad], `the name of a class, of up to ${MAX_CLASS_NAME_LENGTH} characters`)
-    return { pictures: inputs.map((input, i) => checkedPicture(input, `${field}.inputs[${i}]`)), labels: names }
+    const pictures = inputs.map((input, i) => checkedPicture(input, `${field}.inputs[${i}]`))
+    return { modality: 'images', pictures, labels: names, given, notes: cropNotes(pictures) }
   }
-  const table = tableOfRows(inputs, (row) => `${field}.inputs[${row}]`)
-  if (typeof column !== 'string' || shortName(column) === '' || byNameIn(table.columns)(column))
+  const wishes = { ...wishesIn(data as Data, field), isLegacy }
+  const table = tableOfRows(inputs, (row) => `${field}.inputs[${row}]`, wishes)
+  const [find, names] = [byNameIn(table.columns), table.columns.map(({ name }) => shortName(name))]
+  const unknown = wishes.types?.find(({ name }) => !find(name))
+  if (unknown) throw wrong(`${field}.types`, unknown.name, `the columns ${shortened(names.join(', '))}`)
+  if (typeof column !== 'string' || shortName(column) === '' || find(column))
     throw wrong(`${field}.column`, column, 'a name that no column of the inputs has')
-  const label = columnOf(column, all, (row) => `${field}.labels[${row}]`)
-  // A program has put each column there on purpose, even one that looks like an id.
-  const choice = { label: shortName(column), isNumber, kept: table.columns.map(({ name }) => shortName(name)) }
-  return { table: { ...table, name: field, columns: [...table.columns, label] }, choice }
+  const {
+    columns: [label],
+    notes,
+  } = targetOf(column, all, (row) => `${field}.labels[${row}]`, wishes, isNumber)
+  // A program has put each column there on purpose, so only its name can make it an identifier.
+  const choice = { label: shortName(column), isNumber, kept: names.filter((name) => isLegacy || !isNamedAsId(name)) }
+  return {
+    modality: 'tabular',
+    table: { ...table, name: field, columns: [...table.columns, label] },
+    choice,
+    given,
+    notes: [...table.notes, ...notes],
+  }
 }
 
-export function checkedPicture(input: unknown, field: string): Picture {
+/** Fewer different strings, or fewer than one for so many rows, are classes even if they look like numbers. */
+const [MAX_NUMBERED_CLASSES, MIN_ROWS_OF_CLASS] = [10, 10]
+
+/** Classes keep their spelling, because `predict` returns them. */
+function targetOf(name: string, labels: readonly unknown[], fieldOf: (row: number) => string, wishes: Wishes, isNumber?: boolean) {
+  const missing = new Set(wishes.missing)
+  const known = labels.map((label) => (missing.has(String(label)) ? null : label))
+  const areMany = () => new Set(known).size > Math.min(MAX_CLASSES, Math.max(MAX_NUMBERED_CLASSES, known.length / MIN_ROWS_OF_CLASS))
+  if (!wishes.isLegacy && known.some((label) => typeof label === 'string') && (isNumber ?? areMany())) {
+    const { columns, notes } = finishColumns([asInFile(name, known, fieldOf, wishes)], known.length, ',', { controls })
+    if (columns[0].kind === 'number')
+      return { columns, notes: [...notes, 'Read the strings in labels as numbers. For classes, set isNumber to false.'] }
+  }
+  return { columns: [columnOf(name, known, fieldOf)], notes: [] }
+}
+
+function wishesIn({ types = {}, missing = [], notMissing = [] }: Data, field: string): Wishes {
+  for (const [name, list] of Object.entries({ missing, notMissing }))
+    if (!Array.isArray(list)) throw wrong(`${field}.${name}`, list, 'an array')
+  if (!(types instanceof Object)) throw wrong(`${field}.types`, types, "an object such as { district: 'category' }")
+  const pairs = Object.entries(types).map(([name, type]) => ({ name, type }))
+  const bad = pairs.find(({ type }) => !columnTypes.includes(type))
+  if (bad) throw wrong(`${field}.types[${JSON.stringify(bad.name)}]`, bad.type, columnTypes.join(', '))
+  return { types: pairs, missing: missing.map(String), notMissing: notMissing.map(String) }
+}
+
+export function checkedPicture(input: unknown, field: string): Pixels {
   if (!isPicture(input)) throw wrong(field, input, 'an image: { width, height, data }')
   const { width, height, data } = input
   for (const [name, size] of Object.entries({ width, height }))
@@ -81,97 +123,29 @@ export function checkedPicture(input: unknown, field: string): Picture {
   return input
 }
 
-/** Cuts out the middle of a picture and scales it. Each pixel is the mean of those that it covers, and what is transparent is white. */
-export function scaledPicture({ width, height, data }: Picture, [rows, columns, channels]: ImageShape): Uint8Array {
-  const each = data.length / (width * height)
-  const scale = Math.min(height / rows, width / columns)
-  const span = (place: number, count: number, own: number) => {
-    const start = Math.floor((own - scale * count) / 2 + place * scale)
-    return [start, Math.min(own, Math.max(start + 1, Math.floor((own - scale * count) / 2 + (place + 1) * scale)))]
-  }
-  const scaled = new Uint8Array(rows * columns * channels)
-  for (let pixel = 0; pixel < rows * columns; pixel++) {
-    const [[top, bottom], [left, right]] = [span(Math.floor(pixel / columns), rows, height), span(pixel % columns, columns, width)]
-    const sums = [0, 0, 0]
-    for (let y = top; y < bottom; y++)
-      for (let at = (y * width + left) * each; at < (y * width + right) * each; at += each) {
-        const opacity = each === 4 ? data[at + 3] / 255 : 1
-        for (let color = 0; color < 3; color++) sums[color] += opacity * data[at + color] + (1 - opacity) * 255
-      }
-    const means = sums.map((total) => total / ((bottom - top) * (right - left)))
-    scaled.set((channels === 1 ? [meanOf(means)] : means).map(Math.round), pixel * channels)
-  }
-  return scaled
-}
-
 /** The different names among labels, in any letter case, as people sort them. */
 export const classesAmong = (labels: readonly string[]): string[] =>
   [...new Map(labels.toReversed().map((name) => [foldedName(name), name])).values()].sort(byName)
 
-/** Returns what a worker learns from in a run. Pictures of classes that the run lacks are left out. */
-export function imagesFor(data: OwnData, config: RunConfig): LabeledImages | undefined {
-  if ('table' in data) {
+/** Returns what a worker learns from in a run. Images of classes that the run lacks are left out. */
+export function examplesFor(data: OwnData, config: RunConfig): LabeledImages | undefined {
+  if (data.modality === 'text') return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
+  if (data.modality === 'tabular') {
     const layout = readLayout(config.table)
     return layout ? encodeTable(data.table, layout) : undefined
   }
   const classes = config.classNames.map(foldedName)
   const known = data.labels.flatMap((name, i) => (classes.includes(foldedName(name)) ? [i] : []))
-  const { imageShape } = ownFormatOf(config.pictureSize)
-  const images = new Uint8Array(known.length * imageBytes(imageShape))
-  for (const [place, i] of known.entries()) images.set(scaledPicture(data.pictures[i], imageShape), place * imageBytes(imageShape))
-  return { images, labels: Uint8Array.from(known, (i) => classes.indexOf(foldedName(data.labels[i]))) }
-}
-
-/** Columns of arrays are called 0, 1, 2. @param fieldOf names a row in errors */
-export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => string): Table {
-  if (rows.length > MAX_ROWS) throw wrong(fieldOf(MAX_ROWS), 'one row more', `${MAX_ROWS} rows`)
-  const names = new Set<string>()
-  for (const [row, cells] of rows.entries()) {
-    if (typeof cells !== 'object' || cells === null || isPicture(cells))
-      throw wrong(fieldOf(row), cells, 'a row: an array of numbers, or an object of cells')
-    for (const name of Object.keys(cells)) names.add(name)
-    if (names.size >= MAX_COLUMNS || names.size * rows.length > MAX_CELLS)
-      throw wrong(fieldOf(row), `${names.size} columns`, `${MAX_COLUMNS} columns with the label, and ${MAX_CELLS} cells in all`)
+  const isLegacy = config.pipelineVersion <= 5
+  const scaled = (shape: ImageShape) => {
+    const all = new Uint8Array(known.length * imageBytes(shape))
+    for (const [place, i] of known.entries())
+      all.set((isLegacy ? scaledAsIn5 : imageFor)(data.pictures[i], shape), place * imageBytes(shape))
+    return all
   }
-  const cellsOf = (name: string) =>
-    rows.map((cells) => (Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null))
-  const columns = [...names].map((name) => columnOf(name, cellsOf(name), (row) => `${fieldOf(row)}[${JSON.stringify(name)}]`))
-  return { name: 'the rows', rows: rows.length, columns, notes: [] }
-}
-
-const DAY_MS = 86_400_000
-
-const kindOf = (cell: unknown) =>
-  typeof cell === 'number'
-    ? 'number'
-    : cell instanceof Date
-      ? 'date'
-      : typeof cell === 'string' || typeof cell === 'boolean'
-        ? 'category'
-        : null
-
-const isMissing = (cell: unknown) => cell === null || cell === undefined || cell === '' || Number.isNaN(cell)
-
-function columnOf(name: string, cells: readonly unknown[], fieldOf: (row: number) => string): Column {
-  if (shortName(name) === '') throw wrong(fieldOf(0), name, 'a column with a name')
-  const first = cells.find((cell) => !isMissing(cell))
-  if (first === undefined) return { name, kind: 'text' }
-  const kind = kindOf(first)
-  const bad = cells.findIndex(
-    (cell) => !isMissing(cell) && (!kind || kindOf(cell) !== kind || Math.abs(Number(cell)) === Number.POSITIVE_INFINITY),
-  )
-  if (!kind || bad >= 0)
-    throw wrong(fieldOf(bad), cells[bad], 'finite numbers, words or dates, but only one of these in a column; null if it is missing')
-  if (kind !== 'category')
-    return {
-      name,
-      kind,
-      values: Float64Array.from(cells, (cell) => (isMissing(cell) ? Number.NaN : Number(cell) / (kind === 'date' ? DAY_MS : 1))),
-    }
-  const [categories, places] = [[] as string[], new Map<string, number>()]
-  const codeOf = (cell: string) => {
-    if (!places.has(keyOfName(cell))) places.set(keyOfName(cell), categories.push(cell) - 1)
-    return places.get(keyOfName(cell)) as number
+  return {
+    images: scaled(ownFormatOf(config.pictureSize).imageShape),
+    labels: Uint8Array.from(known, (i) => classes.indexOf(foldedName(data.labels[i]))),
+    ...(modalityOf(config).needsBackbone && !isLegacy && { detailed: scaled(backbone.input.imageShape) }),
   }
-  return { name, kind, categories, codes: Int32Array.from(cells, (cell) => (isMissing(cell) ? -1 : codeOf(String(cell)))) }
 }

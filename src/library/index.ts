@@ -12,12 +12,13 @@ export const libraryIn = (environment: Environment): Omit<typeof tabswarm, 'Conf
   loadModel: (file) => modelFrom(readModelFile(file), environment),
 })
 
-export { wrong } from './data.ts'
+export { bring } from './bring.ts'
+export { examplesFor, type OwnData } from './data.ts'
 export type { Environment } from './environment.ts'
 export { HeadlessWorker } from './headless-worker.ts'
 export { type JoinedRoom, LINK_EXPECTED, labAddress, roomAt } from './room-link.ts'
 export { runOf, unlessAborted } from './run.ts'
 export { withSettings } from './settings.ts'
 export { simulateIn } from './simulate.ts'
-
 export type * from './tabswarm.d.ts'
+export { wrong } from './wrong.ts'

@@ -1,27 +1,32 @@
 /* A program in a room: it finds the room, brings its data, and follows the runs. To the others it is a tab like any other. */
 
-import { isActive, keyFor, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
+import { isActive, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
 import {
+  auditSpellings,
+  auditTable,
   columnChoiceSchema,
-  foldedName,
-  isOwnData,
-  MIN_PICTURES,
+  configure,
+  type EvaluationEvent,
+  MIN_EXAMPLES,
   parseRunConfig,
-  type RunConfig,
   type RunConfigInput,
   sleep,
   sum,
   type TrainedModel,
+  userDataOf,
 } from '../engine/index.ts'
 import { MAX_TABS, mendedLink, type Schema, SETTINGS_FILE } from '../p2p/index.ts'
-import { classesAmong, imagesFor, type OwnData, ownData, wrong } from './data.ts'
+import { bring } from './bring.ts'
+import { examplesFor, type OwnData, ownData } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { HeadlessWorker } from './headless-worker.ts'
-import { modelFrom } from './model.ts'
+import { modelFrom, outcomeOf } from './model.ts'
 import { type JoinedRoom, roomAt } from './room-link.ts'
+import { controls } from './rows.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { forPictures, forTables, warnAbout, withSettings } from './settings.ts'
+import { asksForVersion5, besideData, warnAbout, withSettings } from './settings.ts'
 import type * as tabswarm from './tabswarm.d.ts'
+import { wrong } from './wrong.ts'
 
 const JOIN_LIMIT_MS = 60_000
 /** Time for the last messages to be sent. */
@@ -32,7 +37,8 @@ type JoinOptions = NonNullable<Parameters<typeof tabswarm.join>[1]>
 export async function joinIn(environment: Environment, place: string | URL, options: JoinOptions = {}): Promise<tabswarm.Room> {
   const { name = '', signal } = options
   if (typeof name !== 'string') throw wrong('name', name, 'text')
-  const data = options.data === undefined ? null : ownData(options.data, 'data')
+  const data = options.data === undefined ? null : ownData(options.data, 'data', asksForVersion5({ defaults: options.defaults }))
+  warnAbout(data?.notes ?? [])
   const found = await findRoom(place, options.lab ?? environment.lab, signal)
   const { iceServers = found.iceServers, close = () => {} } = (await environment.openWebRtc?.(found.iceServers)) ?? {}
   const room = new ProgramInRoom(environment, { ...found, iceServers }, name, data, close)
@@ -95,7 +101,7 @@ class ProgramInRoom implements tabswarm.Room {
       invitation,
       name,
       post: this.worker.post,
-      ownPictures: (config) => (data ? imagesFor(data, config) : undefined),
+      ownPictures: (config) => (data ? examplesFor(data, config) : undefined),
       onModel: (model) => this.keep(model),
     })
     this.tab = this.headless.tab
@@ -106,26 +112,15 @@ class ProgramInRoom implements tabswarm.Room {
 
   /** Waits until this tab is in the room, and says what it brings. */
   async enter(signal?: AbortSignal): Promise<void> {
-    const { room, coordinator, tables } = this.tab
+    const { room } = this.tab
     const late = () =>
       this.end(
         new Error(`The room could not be entered within ${JOIN_LIMIT_MS / 1000} seconds. ${room.getState().errors.join(' ')}`.trim()),
       )
     const timer = setTimeout(late, JOIN_LIMIT_MS)
     await this.until(() => room.getState().phase === 'joined', signal).finally(() => clearTimeout(timer))
-    const { data } = this
-    if (data && 'table' in data) tables.bring(data.table)
-    // In a class, the teacher says which classes there are.
-    else if (data && !room.getState().locked)
-      for (const name of classesAmong(data.labels))
-        if (!this.hasClass(name))
-          await coordinator.nameClass(keyFor(coordinator.getState().classes, name), name).catch((error: unknown) => {
-            // Another tab has just added it, or a run is under way, for which no class can be added.
-            if (!this.hasClass(name) && !isUnderWay(coordinator.getState().run)) throw error
-          })
+    if (this.data) await bring(this.tab, this.data)
   }
-
-  private hasClass = (name: string) => this.tab.coordinator.getState().classes.some((other) => foldedName(other.name) === foldedName(name))
 
   get tabs() {
     return this.tab.room.getState().tabs.map(({ id, name, self }) => ({ id, name, isSelf: self }))
@@ -141,20 +136,22 @@ class ProgramInRoom implements tabswarm.Room {
     const { data } = this
     const all = [...this.tab.coordinator.getState().tabs.values()]
     if (!data) return all.map(() => 0)
-    if ('table' in data) return all.flatMap(({ table }) => table?.outline.rows ?? [])
-    return all.map(({ pictures }) => sum(pictures.map(({ count }) => count))).filter((count) => count >= MIN_PICTURES)
+    if (data.modality === 'tabular') return all.flatMap(({ table }) => table?.outline.rows ?? [])
+    return all
+      .map(({ pictures, passages }) => (data.modality === 'text' ? (passages ?? 0) : sum(pictures.map(({ count }) => count))))
+      .filter((count) => count >= MIN_EXAMPLES)
   }
 
   train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
     return runOf(async (tell, signal) => {
       const { coordinator } = this.tab
-      const config = await withSettings(settings, (given) => this.configOf(given, signal))
+      const { config, notes } = await withSettings(settings, (given) => this.configOf(given, settings, signal))
       signal.throwIfAborted()
-      const notes = warnAbout(config, settings)
+      warnAbout(notes)
       const before = coordinator.getState().run?.id
       await coordinator.start(config)
       try {
-        return { ...(await this.modelAfter(before, tell, signal)), notes }
+        return await this.modelAfter(before, tell, signal, notes)
       } catch (error) {
         if (signal.aborted) await coordinator.stop().catch(() => {})
         throw error
@@ -167,19 +164,20 @@ class ProgramInRoom implements tabswarm.Room {
     return runOf((tell, signal) => this.modelAfter(isUnderWay(run) ? undefined : run?.id, tell, signal), signal)
   }
 
-  private async configOf(given: RunConfigInput, signal: AbortSignal): Promise<RunConfig> {
+  private async configOf(
+    given: RunConfigInput,
+    settings: tabswarm.Settings | undefined,
+    signal: AbortSignal,
+  ): ReturnType<typeof configure> {
     const { data } = this
     const { coordinator, tables } = this.tab
     if (given.workers !== undefined) throw wrong('workers', given.workers, 'none; the tabs of the room are its workers')
-    if (!data || given.dataset !== undefined) return parseRunConfig({ ...given, workers: this.tabs.length })
-    if ('pictures' in data) {
+    if (!data || given.dataset !== undefined) return { config: parseRunConfig({ ...given, workers: this.tabs.length }), notes: [] }
+    if (data.modality !== 'tabular') {
       const counts = this.bringing()
-      return forPictures(
-        given,
-        coordinator.getState().classes.map(({ name }) => name),
-        sum(counts),
-        Math.max(1, counts.length),
-      )
+      const classNames = data.modality === 'images' ? coordinator.getState().classes.map(({ name }) => name) : []
+      const facts = { modality: data.modality, classNames, count: sum(counts), ownerCount: Math.max(1, counts.length) }
+      return configure(facts, besideData(facts, given, settings))
     }
     await coordinator.chooseColumns(data.choice)
     const chosen = JSON.stringify(columnChoiceSchema.parse(data.choice))
@@ -188,8 +186,7 @@ class ProgramInRoom implements tabswarm.Room {
         JSON.stringify(coordinator.getState().columns) === chosen && Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table),
       signal,
     )
-    const { fit, isMasked } = tables.tables
-    return forTables(given, await tables.agree(), fit?.members.length ?? 1, isMasked)
+    return tables.configure((facts) => besideData(facts, given, settings))
   }
 
   /** Follows the first run that is not the one with this id. */
@@ -197,25 +194,39 @@ class ProgramInRoom implements tabswarm.Room {
     before: string | undefined,
     tell: (event: tabswarm.RunEvent) => void,
     signal: AbortSignal,
+    notes: readonly string[] = [],
   ): Promise<tabswarm.Model> {
     const { coordinator } = this.tab
-    const stop = coordinator.onMetrics((events) => events.forEach(tell))
+    let last: EvaluationEvent | undefined
+    const stop = coordinator.onMetrics((events) => {
+      events.forEach(tell)
+      for (const event of events) if (event.type === 'evaluation' && event.step >= (last?.step ?? 0)) last = event
+    })
     this.preparing.add(tell)
     let id: string | undefined
     try {
-      const trained = await this.until(() => {
+      const { trained, config } = await this.until(() => {
         const { run, participates } = coordinator.getState()
         if (!run || run.id === before) return null
         id ??= run.id
-        if (this.trained?.run === id) return this.trained.model
+        if (this.trained?.run === id) return { trained: this.trained.model, config: run.config }
         if (run.id !== id) throw new Error('Another run has begun.')
         if (run.phase === 'failed' || run.phase === 'stopped') throw new Error(run.message)
         // Only models of own data are handed to those who have watched.
-        if (run.phase === 'finished' && !participates && !isOwnData(run.config.dataset))
+        if (run.phase === 'finished' && !participates && !userDataOf(run.config))
           throw new Error('This tab has not trained in the run, so it has no model.')
         return null
       }, signal)
-      return modelFrom(trained, this.environment)
+      const { data } = this
+      const { layout } = trained
+      const audit =
+        layout && data?.modality === 'tabular'
+          ? [...auditSpellings(this.tab.tables.tables.tabs, layout), ...auditTable(data.table, layout, controls)]
+          : []
+      return {
+        ...modelFrom({ ...trained, given: data?.given }, this.environment),
+        ...outcomeOf(config, last, [...(data?.notes ?? []), ...notes, ...warnAbout(audit)]),
+      }
     } finally {
       stop()
       this.preparing.delete(tell)
@@ -244,24 +255,16 @@ class ProgramInRoom implements tabswarm.Room {
     return Promise.resolve(this.leaving).then(() => {})
   }
 
-  /** The classes for which this tab has last said how many pictures it has. */
-  private counted = '[]'
-
   private follow(): void {
-    const { data, headless } = this
+    const { headless } = this
     const { room, coordinator, models } = this.tab
     const { phase, errors } = room.getState()
     if (phase === 'left') return void this.end(new Error(errors.join(' ') || 'This tab is no longer in the room.'))
-    const { run, participates, classes } = coordinator.getState()
+    const { run, participates } = coordinator.getState()
     if (run?.phase === 'finished' && participates && headless.model && this.trained?.run !== run.id) {
       const model = trainedIn(run.config, headless.model)
       this.keep(model)
       models.share(model)
-    }
-    if (data && 'pictures' in data && JSON.stringify(classes) !== this.counted) {
-      this.counted = JSON.stringify(classes)
-      const countOf = (name: string) => data.labels.filter((label) => foldedName(label) === foldedName(name)).length
-      coordinator.say({ pictures: classes.map(({ key, name }) => ({ key, count: countOf(name) })) })
     }
     for (const check of [...this.waiting]) check()
   }

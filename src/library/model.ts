@@ -1,28 +1,75 @@
-import { readSafetensors, writeSafetensors } from '../cluster/index.ts'
+import { classNotes, readSafetensors, runResult, writeSafetensors } from '../cluster/index.ts'
 import {
   answersFor,
+  auditNewRows,
   byNameIn,
   ConfigError,
   classify,
+  continueText,
+  cropNotes,
   type Embed,
+  type EvaluationEvent,
+  imageFor,
+  imagesOf,
   isTableModel,
   LabError,
   openBackbone,
   pictureShapeOf,
+  type RunConfig,
   shortened,
   type TableModel,
   type TrainedModel,
+  userDataOf,
+  wishesFor,
 } from '../engine/index.ts'
-import { checkedPicture, scaledPicture, tableOfRows, wrong } from './data.ts'
+import { checkedPicture } from './data.ts'
 import type { Environment } from './environment.ts'
+import { isList, tableOfRows } from './rows.ts'
+import { warnAbout } from './settings.ts'
 import type { Model } from './tabswarm.d.ts'
+import { wrong } from './wrong.ts'
+
+const MAX_WRITTEN = 100_000
+
+const withNotes = <Answer>(answer: Answer, notes: string[]) => (notes.length > 0 ? { ...answer, notes } : answer)
+
+/** What the model of a run says about it. @param last its last evaluation */
+export function outcomeOf(
+  config: RunConfig,
+  last: EvaluationEvent | undefined,
+  notes: readonly string[],
+): Pick<Model, 'notes' | 'metrics'> {
+  const { classification, regression } = runResult(last ? [last] : []) ?? {}
+  const { classNames } = imagesOf(config)
+  const missed = classNotes(classification, config)
+  // Short trials on a published data set miss classes all the time.
+  if (userDataOf(config)) warnAbout(missed)
+  const metrics = {
+    ...(regression && { r2: Number(last?.averagedR2), rmse: Number(last?.averagedRmse), mae: Number(last?.averagedMae) }),
+    ...(classification && {
+      accuracy: Number(last?.averagedAccuracy),
+      balancedAccuracy: classification.balancedAccuracy,
+      recall: Object.fromEntries(classNames.map((name, label) => [name, classification.recall[label]])),
+    }),
+  }
+  return { notes: [...notes, ...missed], metrics }
+}
 
 export const modelFrom = (trained: TrainedModel, environment: Environment): Model => ({
   async predict(input) {
     if (isTableModel(trained)) return predictRow(trained, input)
     const shape = pictureShapeOf(trained)
-    const picture = scaledPicture(checkedPicture(input, 'input'), shape)
-    return classOf(trained, await classify(trained, trained.rowsFrom ? await (await backboneIn(environment))(picture, shape) : picture))
+    const pixels = checkedPicture(input, 'input')
+    const picture = imageFor(pixels, shape)
+    const probabilities = await classify(trained, trained.rowsFrom ? await (await backboneIn(environment))(picture, shape) : picture)
+    return withNotes(classOf(trained, probabilities), cropNotes([pixels]))
+  },
+  async write(beginning = '', { length = 200, ...options } = {}) {
+    if (typeof beginning !== 'string') throw wrong('beginning', beginning, 'a string')
+    if (!Number.isInteger(length) || length < 1 || length > MAX_WRITTEN) throw wrong('length', length, `1 to ${MAX_WRITTEN} characters`)
+    const written: string[] = []
+    for await (const character of continueText(trained, beginning, options)) if (written.push(character) >= length) break
+    return written.join('')
   },
   toFile: () => writeSafetensors(trained),
 })
@@ -37,24 +84,34 @@ function backboneIn({ loadBackbone }: Environment): Promise<Embed> {
 }
 
 async function predictRow(trained: TableModel, input: unknown): ReturnType<Model['predict']> {
-  const row = tableOfRows([input], () => 'input')
+  const length = trained.given?.rowLength
+  if (length && isList(input) && input.length !== length)
+    throw wrong('input.length', input.length, `${length}, as in training; NaN or null is a missing cell`)
+  const row = tableOfRows([input], () => 'input', wishesFor(trained.layout))
   const { columns } = trained.layout
   const find = byNameIn(columns)
   // A column that the model does not use is no mistake, but a row with none of its columns is.
   if (!row.columns.some(({ name }) => find(name)))
     throw wrong('input', input, `a row with the columns ${shortened(columns.map(({ name }) => name).join(', '))}`)
-  for (const { name, kind } of row.columns) {
+  for (const column of row.columns) {
+    const { name, kind } = column
+    const isUnread = 'values' in column && Number.isNaN(column.values[0])
     const wanted = find(name)?.kind
-    if (wanted && wanted !== 'category' && kind !== 'text' && kind !== wanted)
+    if (wanted && wanted !== 'category' && kind !== 'text' && (kind !== wanted || isUnread))
       throw wrong(`input[${JSON.stringify(name)}]`, (input as Record<string, unknown>)[name], `a ${wanted}`)
   }
   const [answer] = await answersFor(trained, row)
-  return 'number' in answer ? { value: answer.number, probabilities: {} } : classOf(trained, answer.probabilities)
+  const said = 'number' in answer ? { value: answer.number, probabilities: {} } : classOf(trained, answer.probabilities)
+  return withNotes(said, [...row.notes, ...auditNewRows(row, trained.layout)])
 }
 
-function classOf({ classNames }: TrainedModel, all: Float32Array | number[]) {
+function classOf({ classNames, given }: TrainedModel, all: Float32Array | number[]) {
   const probabilities = Object.fromEntries(classNames.map((name, label) => [name, all[label]]))
-  return { value: classNames[all.indexOf(Math.max(...all))], probabilities }
+  const name = classNames[all.indexOf(Math.max(...all))]
+  const isBoolean = given?.labels === 'boolean' && /^(?:true|false)$/i.test(name)
+  const value = isBoolean ? name.toLowerCase() === 'true' : given?.labels === 'number' && !Number.isNaN(Number(name)) ? Number(name) : name
+  // The declared type has no booleans, so that programs written for 0.1.0 still compile.
+  return { value: value as string | number, probabilities }
 }
 
 /** @throws ConfigError */

@@ -1,6 +1,6 @@
 import { ConfigError, type ConfigIssue } from '../engine/index.ts'
 import { connectionOf, DEFAULT_ROOM, type LabSettings, readRoomPlace, type SignalingServer } from '../p2p/index.ts'
-import { wrong } from './data.ts'
+import { wrong } from './wrong.ts'
 
 /** The room that a link leads to, and how to reach it. */
 export interface JoinedRoom {

@@ -11,22 +11,24 @@ export interface SchemaSettings {
   imageSize?: 32 | 64
   /** The older name of `imageSize` */
   pictureSize?: 32 | 64
-  /** Number of training images, divided among the workers. Your own images and texts are repeated to reach this number; 10 to 697,932 */
+  /** Number of training examples, divided among the workers. Your own are repeated to reach this number; 10 to 697,932 */
   trainImages?: number
-  /** Number of test images; 10 to 116,323 */
+  /** Number of test examples; 10 to 116,323 */
   testImages?: number
-  /** Training images set aside for evaluation, so that you can tune settings without looking at the test images; 0: evaluate on the test images; 0 to 25,000 */
+  /** Training examples set aside as a validation set, so that you can tune settings without looking at the test set; 0: evaluate on the test set; 0 to 25,000 */
   heldOutImages?: number
-  /** How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; or by owner, so that all images of one person stay together */
+  /** How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; or by owner, so that all examples of one person stay together */
   partition?: 'iid' | 'dirichlet' | 'dirichlet-uneven' | 'classes' | 'owners'
   /** Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes; 0.001 to 1,000,000 */
   alpha?: number
   /** Number of classes that each worker has, if each has a fixed number. Classes that nobody gets are never learned; 1 to 100 */
   classesPerWorker?: number
-  /** Quantity skew, as the Dirichlet parameter of the number of images: with 1, some workers have ten times as many as others; 0: all have the same number; 0 to 1,000,000 */
+  /** Quantity skew, as the Dirichlet parameter of the number of examples: with 1, some workers have ten times as many as others; 0: all have the same number; 0 to 1,000,000 */
   sizeAlpha?: number
   /** How shards of different sizes and the clients that are asked for their loss are drawn. 4: as in runs of earlier versions, in which shards of up to ten images were equally large, and clients with many images were asked no more often than others */
   drawVersion?: 4 | 5
+  /** How your own data is read, scaled and split. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split */
+  pipelineVersion?: 5 | 6
   /** Feature skew: how the images of each worker look different from those of the others, although their classes are the same */
   featureSkew?: 'none' | 'brightness' | 'rotation' | 'blur' | 'color'
   /** The older name of `featureSkew` */
@@ -39,8 +41,8 @@ export interface SchemaSettings {
   canaryShare?: number
   /** The older name of `canaryShare` */
   secretShare?: number
-  /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer. own-layers is a network that you describe */
-  model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'logistic' | 'mlp' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
+  /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe */
+  model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'logistic' | 'mlp' | 'mlp-ple' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
   /** The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add */
   layers?: string
   /** Patch whitening: a first layer that decorrelates neighboring pixels. It is not trained: workers average the second moments of their pixels before they start, and no image is sent */
@@ -240,9 +242,9 @@ export interface SchemaSettings {
   privacyNoise?: number
   /** Gradient steps for each worker, or for the fastest if their speeds differ; 1 to 1,000,000 */
   steps?: number
-  /** How many times each worker goes through its training images; replaces the number of steps unless 0; 0 to 10,000 */
+  /** How many times each worker goes through its training examples; replaces the number of steps unless 0; 0 to 10,000 */
   epochs?: number
-  /** Images in each mini-batch; 1 to 1,024 */
+  /** Examples in each mini-batch; 1 to 1,024 */
   batchSize?: number
   /** Base learning rate; above 0, at most 100 */
   learningRate?: number
@@ -296,7 +298,7 @@ export interface SchemaSettings {
   mirroring?: 'random' | 'alternate'
   /** Steps between evaluations, or rounds with clients; 0: only at the end; 0 to 1,000,000 */
   evaluateEvery?: number
-  /** On how many of the test images each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all; 0 to 1,000,000 */
+  /** On how many of the test examples each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all; 0 to 1,000,000 */
   ownModelTests?: number
   /** Test-time augmentation: how often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test */
   testTimeAugmentation?: 1 | 2 | 6

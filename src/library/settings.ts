@@ -1,22 +1,21 @@
 /* Turns the settings that a program writes into those of a run: short forms are written out, and own data brings its usual settings along. */
 
 import {
+  CONFIG_VERSION,
   ConfigError,
-  hasSecureAggregation,
+  type DataFacts,
+  defaultsFor,
+  hasRoomForSecureAggregation,
   isPrivacySwitch,
-  MIN_SECURE_AGGREGATION_WORKERS,
-  overlaid,
-  parseRunConfig,
+  isVersion,
   pathOfName,
-  privacyIssues,
-  type RunConfig,
   type RunConfigInput,
-  type TableLayout,
-  tableRecipe,
+  upToDate,
   withStoredNames,
 } from '../engine/index.ts'
-import { wrong } from './data.ts'
 import type { Settings } from './tabswarm.d.ts'
+import { settingsAsIn5 } from './version-5.ts'
+import { wrong } from './wrong.ts'
 
 /** Lets `plan` make a run of a program's settings. @throws ConfigError whose issues name the fields as the program has written them */
 export async function withSettings<Plan>(
@@ -37,44 +36,41 @@ export async function withSettings<Plan>(
 
 function writtenOut(settings: Settings = {}): RunConfigInput {
   if (typeof settings !== 'object' || settings === null || Array.isArray(settings)) throw wrong('settings', settings, 'an object')
-  const { rule, ...all }: Record<string, unknown> = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
+  const {
+    rule,
+    defaults: _,
+    ...all
+  }: Record<string, unknown> = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined))
   if (rule !== undefined && all.algorithm !== undefined) throw wrong('rule', rule, 'either a rule or an algorithm')
   if (rule !== undefined) all.algorithm = { id: 'own-rule', rule }
-  return withStoredNames(Array.isArray(all.model) ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) } : all)
+  const given = withStoredNames(Array.isArray(all.model) ? { ...all, model: 'own-layers', layers: JSON.stringify(all.model) } : all)
+  const version = defaultsOf(settings)
+  return version === CONFIG_VERSION ? given : (upToDate({ ...given, version }) as RunConfigInput)
 }
 
-/** Each worker goes through at least this many pictures in an epoch; fewer are repeated. */
-const MIN_EPOCH_EXAMPLES = 80
-
-/** The settings for so many pictures of these classes. @throws ConfigError */
-export function forPictures(given: RunConfigInput, classNames: string[], pictures: number, workers: number): RunConfig {
-  const trainImages = Math.max(pictures, workers * Math.max(MIN_EPOCH_EXAMPLES, given.batchSize ?? 0))
-  const pictureSize = given.startFrom === 'photos' ? 64 : 32
-  return parseRunConfig({ classNames, pictureSize, trainImages, ...withoutDataset(given), dataset: 'own', workers })
+/** The version whose defaults apply to what the settings leave out. @throws ConfigError */
+export function defaultsOf({ defaults = CONFIG_VERSION }: Settings = {}): number {
+  if (!isVersion(defaults) || defaults < 1) throw wrong('defaults', defaults, `1 to ${CONFIG_VERSION}`)
+  return defaults
 }
 
-/** The settings for tables. Secure aggregation gives way to settings that rule it out, which `warnAbout` tells. @throws ConfigError */
-export function forTables(given: RunConfigInput, layout: TableLayout, workers: number, masks: boolean): RunConfig {
-  const config = (masks: boolean) => parseRunConfig({ ...overlaid(tableRecipe(layout, workers, masks), withoutDataset(given)), workers })
-  try {
-    return config(masks)
-  } catch {
-    return config(false)
-  }
+export const asksForVersion5 = (settings?: Settings): boolean => Number(settings?.pipelineVersion ?? defaultsOf(settings)) <= 5
+
+/** What a program's settings mean beside its own data. @throws ConfigError */
+export function besideData(facts: DataFacts, given: RunConfigInput, settings: Settings = {}): RunConfigInput {
+  if (given.dataset !== undefined) throw wrong('dataset', given.dataset, 'none beside data of your own')
+  const asksOnlyForDp = given.privacy?.id === 'noise' && settings.privacy === undefined && settings.secureAggregation === undefined
+  const secured =
+    asksOnlyForDp && hasRoomForSecureAggregation(facts, given)
+      ? { ...given, privacy: { ...given.privacy, id: 'masks-and-noise' as const } }
+      : given
+  if (!asksForVersion5(settings)) return secured
+  const before = facts.modality === 'images' && settingsAsIn5(given, facts.count, Number(defaultsFor(facts, given).workers))
+  return { pipelineVersion: 5, ...before, ...secured }
 }
 
-function withoutDataset({ dataset, ...others }: RunConfigInput): RunConfigInput {
-  if (dataset !== undefined) throw wrong('dataset', dataset, 'none beside data of your own')
-  return others
-}
-
-/** Warns of protection that a run has by default and that this one lacks, and returns the warnings. */
-export function warnAbout(config: RunConfig, settings: Settings = {}): string[] {
-  const isExpected = config.dataset === 'own-table' && config.workers >= MIN_SECURE_AGGREGATION_WORKERS
-  if (!isExpected || hasSecureAggregation(config) || writtenOut(settings).privacy !== undefined) return []
-  const [issue] = privacyIssues({ ...config, privacy: { id: 'masks' } })
-  const why = issue ? `${issue.field}: ${issue.message}` : 'a tab lacks Web Crypto, which browsers offer only over https'
-  const note = `Secure aggregation is off, so workers see what the others send (${why}). Set secureAggregation to true to require it, or to false to accept this.`
-  console.warn(`tabswarm: ${note}`)
-  return [note]
+/** Writes notes to the console, and returns them. */
+export function warnAbout(notes: readonly string[]): readonly string[] {
+  for (const note of notes) console.warn(`tabswarm: ${note}`)
+  return notes
 }

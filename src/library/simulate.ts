@@ -1,28 +1,32 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { trainedIn, type WorkerEvent } from '../cluster/index.ts'
 import {
-  agreeHere,
   ConfigError,
-  dealPictures,
+  type EvaluationEvent,
   fitTables,
-  isOwnData,
-  type LabeledImages,
-  MIN_SECURE_AGGREGATION_WORKERS,
   outlineOf,
+  PASSAGE_BYTES,
   parseRunConfig,
+  prepare,
   type RunConfig,
   type RunConfigInput,
+  type Source,
+  sum,
+  tableSource,
+  userDataOf,
 } from '../engine/index.ts'
-import { classesAmong, imagesFor, type OwnData, type OwnPictures, type OwnRows, ownData, wrong } from './data.ts'
+import { classesAmong, examplesFor, type OwnData, ownData } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
-import { modelFrom } from './model.ts'
+import { modelFrom, outcomeOf } from './model.ts'
 import { labAddress } from './room-link.ts'
+import { controls } from './rows.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { forPictures, forTables, warnAbout, withSettings } from './settings.ts'
-import type { Data, Run, Settings } from './tabswarm.d.ts'
+import { asksForVersion5, besideData, warnAbout, withSettings } from './settings.ts'
+import type { Data, Run, Settings, TextData } from './tabswarm.d.ts'
+import { wrong } from './wrong.ts'
 
 interface Options {
-  data?: Data | readonly Data[]
+  data?: Data | TextData | readonly (Data | TextData)[]
   lab?: string | URL
   signal?: AbortSignal
 }
@@ -30,11 +34,12 @@ interface Options {
 /** Trains simulated workers in a training worker that ends with the run. */
 export function simulateIn(environment: Environment, settings?: Settings, { data, lab, signal }: Options = {}): Run {
   return runOf(async (tell, signal) => {
-    const { config, ownPictures } = await withSettings(settings, (given) => planned(given, data))
+    const { config, shards: ownPictures, notes, given } = await withSettings(settings, (given) => planned(given, data, settings))
     if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
-    const notes = warnAbout(config, settings)
+    warnAbout(notes)
+    let last: EvaluationEvent | undefined
     let worker: StartedWorker | undefined
     const averaged = new Promise<Float32Array>((resolve, reject) => {
       let [weights, finished]: [Float32Array, number] = [new Float32Array(), 0]
@@ -45,6 +50,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
         else if (event.type === 'insight' && event.insight.type === 'models') weights = event.insight.averaged
         else if (event.type === 'metrics') {
           event.events.forEach(tell)
+          last = event.events.findLast((one) => one.type === 'evaluation') ?? last
           finished += event.events.filter(({ type }) => type === 'finished').length
           if (finished === config.workers) resolve(weights)
         }
@@ -54,53 +60,50 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, ownPictures })
     })
     try {
-      return { ...modelFrom(trainedIn(config, await unlessAborted(averaged, signal)), environment), notes }
+      const trained = { ...trainedIn(config, await unlessAborted(averaged, signal)), given }
+      return { ...modelFrom(trained, environment), ...outcomeOf(config, last, notes) }
     } finally {
       worker?.close()
     }
   }, signal)
 }
 
-const isList = (data: Data | readonly Data[]): data is readonly Data[] => Array.isArray(data)
-
 /** Returns the settings, and what each worker learns from if the data is the program's own. */
-function planned(given: RunConfigInput, data: Options['data']): { config: RunConfig; ownPictures?: LabeledImages[] } {
+async function planned(given: RunConfigInput, data: Options['data'], settings?: Settings) {
   if (data === undefined) {
-    if (isOwnData(given.dataset)) throw wrong('dataset', given.dataset, 'a data set; your own goes into `data`')
-    return { config: parseRunConfig(given) }
+    if (userDataOf(given)) throw wrong('dataset', given.dataset, 'a data set; your own goes into `data`')
+    return { config: parseRunConfig(given), shards: undefined, notes: [], given: undefined }
   }
-  const all = isList(data) ? data.map((one, i) => ownData(one, `data[${i}]`)) : [ownData(data, 'data')]
-  if (all.length === 0 || all.some((one) => 'table' in one !== 'table' in all[0]))
-    throw wrong('data', `${all.length} parts`, 'at least one part, and either images or rows in all')
-  if (isList(data) && (given.workers ?? all.length) !== all.length)
+  const areOwned = Array.isArray(data)
+  const fieldOf = (i: number) => (areOwned ? `data[${i}]` : 'data')
+  const all = [data].flat().map((one, i) => ownData(one, fieldOf(i), asksForVersion5(settings)))
+  if (new Set(all.map(({ modality }) => modality)).size !== 1)
+    throw wrong('data', `${all.length} parts`, 'at least one part, and either images, rows or text in all')
+  if (areOwned && (given.workers ?? all.length) !== all.length)
     throw wrong('workers', given.workers, `${all.length}, one for each part of the data`)
-  const { workers } = parseRunConfig({ workers: isList(data) ? all.length : given.workers })
-  const config =
-    'table' in all[0] ? withTables(given, all as OwnRows[], workers, isList(data)) : withPictures(given, all as OwnPictures[], workers)
-  const images = all.map((one: OwnData) => imagesFor(one, config) as LabeledImages)
-  return { config, ownPictures: isList(data) ? images : dealPictures(images[0], config) }
+  const source = sourceOf(all, areOwned)
+  const prepared = await prepare(source, besideData(source, areOwned ? { ...given, workers: all.length } : given, settings))
+  const ofParts = all.flatMap(({ notes }, i) => notes.map((note) => `${fieldOf(i)}: ${note}`))
+  return { ...prepared, notes: [...ofParts, ...prepared.notes], given: all[0].given }
 }
 
-function withPictures(given: RunConfigInput, all: readonly OwnPictures[], workers: number): RunConfig {
-  const labels = all.flatMap(({ labels }) => labels)
-  return forPictures(given, classesAmong(labels), labels.length, workers)
-}
-
-function withTables(given: RunConfigInput, all: readonly OwnRows[], workers: number, areOwned: boolean): RunConfig {
-  const tables = all.map(({ table }) => table)
+/** @param areShards whether each part is a worker's */
+function sourceOf(all: readonly OwnData[], areShards: boolean): Source {
+  const [first] = all
+  const load = (config: RunConfig) => ({ parts: all.flatMap((one) => examplesFor(one, config) ?? []), areShards })
+  if (first.modality !== 'tabular') {
+    const labels = all.flatMap((one) => ('labels' in one ? one.labels : []))
+    const count = labels.length + sum(all.map((one) => ('passages' in one ? one.passages.length / PASSAGE_BYTES : 0)))
+    return { modality: first.modality, classNames: classesAmong(labels), count, ownerCount: areShards ? all.length : 0, notes: [], load }
+  }
+  const tables = all.flatMap((one) => ('table' in one ? [one.table] : []))
   const { wanted, problem, outside, leftOut } = fitTables(
     tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
-    all[0].choice,
+    first.choice,
   )
-  // A page says what it leaves out. A program has nobody to tell, so it gets an error.
+  // Parts that do not go together are a mistake of the program.
   const misfit = leftOut.find(({ why }) => why === 'lacking' || why === 'differs')
   const message = (wanted ? outside[0] : problem) ?? (misfit && `“${misfit.name}” ${misfit.reason}.`)
   if (message) throw new ConfigError([{ field: 'data', message }])
-  const dealt = areOwned ? given : { partition: 'dirichlet' as const, ...given }
-  return forTables(
-    dealt,
-    agreeHere(tables, all[0].choice).layout,
-    workers,
-    workers >= MIN_SECURE_AGGREGATION_WORKERS && globalThis.crypto.subtle !== undefined,
-  )
+  return { ...tableSource(tables, first.choice, { areOwned: areShards, controls }), load }
 }

@@ -10,7 +10,7 @@ export function simulate(
   settings?: Settings,
   options?: {
     /** one for each worker, or one that is divided among them */
-    data?: Data | readonly Data[]
+    data?: Data | TextData | readonly Data[] | readonly TextData[]
     /** only in a page: address of the lab that serves the data sets. Default: the lab from which the library was loaded */
     lab?: string | URL
     signal?: AbortSignal
@@ -25,7 +25,9 @@ export function join(
   room: string | URL,
   options?: {
     /** stays in this tab */
-    data?: Data
+    data?: Data | TextData
+    /** as in the settings; rows are read before a run has any */
+    defaults?: number
     name?: string
     /** address of the lab whose code this is. In a page, the default is the lab from which the library was loaded */
     lab?: string | URL
@@ -46,6 +48,8 @@ export class ConfigError extends Error {
 export interface StrictSettings extends Omit<SchemaSettings, 'model'> {
   /** the name of a network, or layers of your own. resnet20-bn, vit and their relatives bring tuned hyperparameters for what you leave out */
   model?: NonNullable<SchemaSettings['model']> | readonly Layer[]
+  /** the version whose defaults apply to what you leave out; 5 repeats the runs of release 0.1.0 */
+  defaults?: number
 }
 
 /** The settings of a run: the flags of `lab simulate` in camel case. Editors complete all names and values, and the run checks them when it starts. */
@@ -78,7 +82,7 @@ export type Layer = { name?: string; from?: string } & (
 
 /**
  * An image, with 3 or 4 bytes for each pixel like ImageData; or a row of a table, as numbers or as cells by the name of their column. A cell is a
- * number, string, boolean or Date. Null and NaN are missing cells.
+ * number, bigint, string, boolean or Date. Null and NaN are missing cells.
  */
 export type Input =
   | { width: number; height: number; data: Uint8Array | Uint8ClampedArray }
@@ -93,6 +97,17 @@ export interface Data {
   column?: string
   /** for rows: whether labels are a number to predict rather than classes. Default: if they are not up to ten whole numbers or words */
   isNumber?: boolean
+  /** for rows: what columns hold, where the lab would guess wrong, such as `{ district: 'category' }` for codes */
+  types?: Readonly<Record<string, 'number' | 'category' | 'date'>>
+  /** for rows: more values that mean a missing cell, such as -999 */
+  missing?: readonly (string | number)[]
+  /** for rows: strings that are values, although they usually mean a missing cell, such as the region NA */
+  notMissing?: readonly string[]
+}
+
+/** Text from which a language model learns to write: a page or more. */
+export interface TextData {
+  text: string
 }
 
 /** `await` gives the averaged model, and `for await` what happens until then. Leaving that loop ends the run like its signal. */
@@ -107,10 +122,17 @@ export type RunEvent =
   | { type: 'finished'; rank: number; steps: number; parametersSha256: string }
 
 export interface Model {
-  /** from `simulate` and `train`: warnings about the run, such as that secure aggregation was off */
+  /** from `simulate` and `train`: what was left out, guessed or found doubtful, such as that secure aggregation was off */
   readonly notes?: readonly string[]
-  /** `value` is the likeliest class, or the number; for a number, there are no probabilities. */
-  predict(input: Input): Promise<{ value: string | number; probabilities: Record<string, number> }>
+  /** from a run: how good it is on the test set, as a classification or as a regression */
+  readonly metrics?: { accuracy?: number; balancedAccuracy?: number; recall?: Record<string, number | null>; r2?: number; rmse?: number; mae?: number }
+  /**
+   * `value` is the likeliest class as its label was given, even if that was a boolean; or the number, which has no probabilities. `notes` say what
+   * was cropped, imputed or unknown.
+   */
+  predict(input: Input): Promise<{ value: string | number; probabilities: Record<string, number>; notes?: string[] }>
+  /** For a language model: continues a text by `length` characters, 200 by default. */
+  write(beginning?: string, options?: { length?: number; temperature?: number; seed?: number }): Promise<string>
   /** Returns a safetensors file, which `loadModel`, `lab predict` and `lab export` read. */
   toFile(): ReturnType<Uint8Array['slice']>
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type ImagesChoice, imagesOf, isOwnData } from '../../engine/index.ts'
+import { type ImagesChoice, imagesOf, userDataOf } from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../form/index.ts'
 
 const POLL_MS = 1_000
@@ -54,6 +54,6 @@ async function fetchJson(url: URL, signal: AbortSignal): Promise<unknown> {
 /** Names of the first `count` classes of a run, by label. */
 export function classNamesOf(config: ImagesChoice, count: number): string[] {
   const { classNames: names } = imagesOf(config)
-  if (isOwnData(config.dataset)) return names
+  if (userDataOf(config)) return names
   return Array.from({ length: count }, (_, label) => names[label]?.replaceAll('_', ' ') ?? `class ${label}`)
 }

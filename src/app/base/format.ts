@@ -54,3 +54,5 @@ export const formatDateTime = (atMs: number) => dateTime.format(atMs)
 
 /** Rounds to hundredths of a pixel. */
 export const roundPixels = (pixels: number): number => Math.round(pixels * 100) / 100
+
+export const capitalized = (text: string) => text.charAt(0).toUpperCase() + text.slice(1)

@@ -3,13 +3,12 @@ import { type Faults, type Run, RunRefused, type Tab, workersFrom } from '../../
 import {
   type ColumnChoice,
   imagesOf,
-  isOwnData,
   parseRunConfig,
   type RunConfigInput,
   recordsIn,
   sum,
   type TrainedModel,
-  tableRecipe,
+  userDataOf,
 } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import { takeRun } from '../base/locks.ts'
@@ -24,7 +23,7 @@ import { type IsAnybodyIn, joinClass, lockFor, rememberLock } from './class/lead
 import { enterStep } from './lessons/visit.ts'
 import { ownImagesFor } from './own-data/own-images.ts'
 import { ownRowsFor } from './own-data/own-table.ts'
-import { layoutFor, tablesIn, useNextTables } from './own-data/room-tables.ts'
+import { configureTables, layoutFor, tablesIn, useNextTables } from './own-data/room-tables.ts'
 import { leaveFront, offerUndo, setSimulated } from './page-actions.ts'
 import { type InterruptedRun, upTo, useInterrupted } from './past-runs/interrupted.ts'
 import { recordingOf } from './past-runs/kept-runs.ts'
@@ -61,7 +60,7 @@ export class Actions {
   /** Asks the host to start a run in the tabs of the room, or starts `config.workers` simulated workers in this tab. */
   start = (config: RunConfigInput, simulated = false): Promise<void> =>
     tellingRefusal(async () => {
-      if (config.dataset !== 'own-table') return this.begin(config, simulated)
+      if (config.dataset !== 'own-table' || (!simulated && this.tab.haveShards)) return this.begin(config, simulated)
       const layout = await layoutFor(this.tab, simulated ? parseRunConfig(config).workers : null)
       return this.begin({ ...config, table: JSON.stringify(layout) }, simulated)
     })
@@ -77,12 +76,10 @@ export class Actions {
   }
 
   /** Starts a run with the usual settings for tables. */
-  learnFromTables = (model: RunConfigInput['model']): Promise<void> =>
+  learnFromTables = (wishes: { model?: RunConfigInput['model']; isPrivate: boolean }): Promise<void> =>
     tellingRefusal(async () => {
-      const { fit, isMasked, isSimulated } = useNextTables.getState()
-      const workers = fit?.members.length ?? 1
-      const layout = await layoutFor(this.tab, isSimulated ? workers : null)
-      return this.begin({ ...tableRecipe(layout, workers, isMasked), model }, isSimulated)
+      const { isSimulated } = useNextTables.getState()
+      return this.begin(await configureTables(this.tab, wishes), isSimulated)
     })
 
   private begin(config: RunConfigInput, simulated: boolean): Promise<void> | void {
@@ -227,7 +224,7 @@ export class Actions {
 
 /** @throws RunRefused if this page has other own data than those from which the workers of an interrupted run learned */
 function refuseOtherImages({ config, shards }: ArchivedRun): void {
-  if (!isOwnData(config.dataset) || !shards) return
+  if (!userDataOf(config) || !shards) return
   const before = sum(shards.flat())
   const owners = config.dataset === 'own-table' ? tablesIn(config.workers) : null
   const length = sum((owners?.map((table) => ownRowsFor(config, table)) ?? [ownImagesFor(config)]).map(({ labels }) => labels.length))

@@ -1,10 +1,9 @@
 import type { RunResult } from '../../cluster/index.ts'
-import { bitsPerCharacter, countedIn, hasClients, isText, partnersOf } from '../../engine/index.ts'
+import { bitsPerCharacter, countedIn, hasClients, modalityOf, nounsOf, partnersOf, taskOf } from '../../engine/index.ts'
 import { fieldAdvice } from '../../form/index.ts'
 import { formatBits, formatBytes, formatCount, formatPercent, isolated } from '../base/format.ts'
 import { isActive, isSteered, type ShownRun } from '../base/state.ts'
 import { fieldLabel, shortLabel, stepsText } from '../base/texts/index.ts'
-import { inWordsOf } from '../base/texts/labels.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { fewNames, freeTabs } from '../record/cluster-view.ts'
 import { isAgreement, latestResult } from '../record/metrics/latest.ts'
@@ -52,8 +51,8 @@ export function sentence({ room, run, replay, metrics, draft, simulated, lesson 
   switch (run.phase) {
     case 'preparing':
       if (run.simulation)
-        return `The simulated workers are getting ready, each with its own ${dataOf(run.config.dataset)} and the same starting model.`
-      return `Every tab is loading its own ${dataOf(run.config.dataset)} and building the same starting model. Training begins when all are ready.`
+        return `The simulated workers are getting ready, each with its own ${nounsOf(run.config.dataset).data} and the same starting model.`
+      return `Every tab is loading its own ${nounsOf(run.config.dataset).data} and building the same starting model. Training begins when all are ready.`
     case 'running':
       return duringRun(run, metrics, givesTips)
     case 'paused':
@@ -85,7 +84,7 @@ function beforeRun(room: LabState['room'], draft: LabState['draft'], simulated: 
     return `You are ${self}. Another tab of this browser is busy with simulated workers. Wait for it, or stop it and train together with one click.`
   if (tabs <= 1)
     return `You are ${self}, the only worker here. To see gossip, add workers: open another tab, join with a phone, or simulate some here.`
-  return `You are ${self}, one of ${tabs} tabs. Press Start ${room.locked ? 'here' : 'in any of them'}, and each becomes a worker with its own ${dataOf(draft.dataset)}.`
+  return `You are ${self}, one of ${tabs} tabs. Press Start ${room.locked ? 'here' : 'in any of them'}, and each becomes a worker with its own ${nounsOf(draft.dataset).data}.`
 }
 
 /** What Start would do now, in a few words. Null while the form is invalid, and when only another tab can start a run, with its own form. */
@@ -96,10 +95,8 @@ export function startSummary({ room, draft, simulated }: Pick<LabState, 'room' |
   const who = hasClients(config)
     ? `${formatCount(clientsPerRound)} of ${formatCount(clients)} clients`
     : `${workers} ${simulated ? 'simulated ' : ''}${workers === 1 ? 'worker' : 'workers'}`
-  return `Start: ${who}, ${shortLabel(model)}${config.startFrom === 'photos' ? ' with a good start' : ''} on ${shortLabel(dataset)}, ${stepsText(config, steps)}`
+  return `Start: ${who}, ${shortLabel(model)}${modalityOf(config).needsBackbone ? ' with a good start' : ''} on ${shortLabel(dataset)}, ${stepsText(config, steps)}`
 }
-
-const dataOf = (dataset: unknown) => (isText(dataset) ? 'texts' : inWordsOf(dataset, 'images'))
 
 const exchanging = {
   neighbors: 'gossips with its neighbors',
@@ -114,11 +111,14 @@ function duringRun({ config, workers, simulation }: ShownRun, metrics: MetricsSt
   if (refused.length > 0)
     return `${fewNames(refused)} ${refused.length === 1 ? 'sends' : 'send'} impossible numbers. The other workers ignore them and keep training.`
   if (hasClients(config))
-    return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${dataOf(config.dataset)}. Then the common model takes over what they have learned.`
+    return `In each round, ${formatCount(config.clientsPerRound)} of ${formatCount(config.clients)} clients learn from their own ${nounsOf(config.dataset).data}. Then the common model takes over what they have learned.`
   if (workers.length === 1)
     return `One worker is training alone, so no bytes are sent.${givesTips ? ` ${moreWorkers(simulation)} and start again to see gossip.` : ''}`
-  if (!result) return `Each worker trains on its own ${dataOf(config.dataset)} and ${exchanging[partners]}.`
-  if (isText(config.dataset)) return duringText(result)
+  if (!result) return `Each worker trains on its own ${nounsOf(config.dataset).data} and ${exchanging[partners]}.`
+  const task = taskOf(config)
+  if (task === 'language-modeling') return duringText(result)
+  if (task === 'regression')
+    return `With ${formatBytes(result.sentBytes)} sent by each worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${distanceText(result)}.`
   const { mean, worst, averaged } = result.accuracy
   if (averaged !== null && result.averagedStep === result.step && averaged - mean > 0.05)
     return `The averaged model gets ${formatPercent(averaged)} right, the workers’ own models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`

@@ -1,23 +1,25 @@
 import type { RunResult, WorkerOfRun } from '../../cluster/index.ts'
+import { classNotes } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   epsilonAfter,
   hasClients,
   isAttacker,
-  isOwnData,
-  isText,
+  nounsOf,
   partnersOf,
+  passesIn,
   predictsNumber,
   privacyUnitOf,
   type RunConfig,
   readLayout,
   stepsPerRound,
   type TableLayout,
+  taskOf,
+  userDataOf,
 } from '../../engine/index.ts'
 import { classNamesOf } from '../base/datasets.ts'
 import { formatBits, formatBytes, formatCount, formatNumber, isolated } from '../base/format.ts'
 import { atStep, stepsText } from '../base/texts/index.ts'
-import { inWordsOf } from '../base/texts/labels.ts'
 import { fewNames } from './cluster-view.ts'
 import { isAgreement, latestByClass, latestResult } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
@@ -51,25 +53,30 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
   if (end === 'failed') return divergence(run, earlier)
   const evaluation = latestResult(metrics)
   if (!evaluation) return null
-  const hasText = isText(config.dataset)
+  const task = taskOf(config)
   if (end === 'stopped') {
-    const reached = hasText
-      ? `the workers are wrong by ${bits(evaluation.loss.mean)} bits a character on average`
-      : inWordsOf(config.dataset, onAverage(evaluation.accuracy.mean))
+    const reached = {
+      classification: onAverage(evaluation.accuracy.mean, nounsOf(config.dataset).examples),
+      regression: `the workers have an R² of ${percent((evaluation.regression?.r2 ?? evaluation.accuracy).mean)} on average`,
+      'language-modeling': `the workers are wrong by ${bits(evaluation.loss.mean)} bits a character on average`,
+    }[task]
     return `Stopped after ${formatCount(Math.max(metrics.maxStep, evaluation.step))} of ${stepsText(config, config.steps)}. At ${atStep(config, evaluation.step)}, ${reached}.`
   }
   // In a room, the last evaluation of the others can arrive after the run has ended.
   if (evaluation.step < config.steps) return null
-  if (hasText)
-    return [comparisonOfText(run, evaluation, earlier) ?? resultOfText(run, evaluation), privacyLoss(config)].filter(Boolean).join(' ')
+  if (task === 'language-modeling')
+    return [comparisonOfText(run, evaluation, earlier) ?? resultOfText(run, evaluation), privacyLoss(run)].filter(Boolean).join(' ')
   const layout = readLayout(config.table)
-  if (layout) return resultOfTable(run, evaluation, layout)
+  if (layout)
+    return [resultOfTable(run, evaluation, layout), ...classNotes(evaluation.classification, config), privacyLoss(run)]
+      .filter(Boolean)
+      .join(' ')
   const compared = comparison(run, evaluation, earlier)
   return [compared ?? result(run, evaluation), explanation(run, evaluation, compared !== null)].filter((part) => part !== null).join(' ')
 }
 
 const percent = (fraction: number) => `${Math.round(100 * fraction)} %`
-const onAverage = (mean: number) => `the workers name ${percent(mean)} of new images right on average`
+const onAverage = (mean: number, examples = 'images') => `the workers name ${percent(mean)} of new ${examples} right on average`
 
 const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
 
@@ -98,13 +105,14 @@ function result({ config, metrics }: EndedRun, { accuracy: { mean, worst, averag
   return `${how}, ${onAverage(mean)}, and the worst of them ${percent(worst)}.`
 }
 
-function resultOfTable({ config }: EndedRun, { accuracy: { mean, averaged }, sentBytes }: RunResult, layout: TableLayout): string {
+function resultOfTable({ config }: EndedRun, { accuracy, regression, sentBytes }: RunResult, layout: TableLayout): string {
+  const { mean, averaged } = regression?.r2 ?? accuracy
   const isCommon = haveCommonModel(config) && averaged !== null
   const [share, label] = [percent(isCommon ? averaged : mean), `“${isolated(layout.label.name)}”`]
   const who = isCommon ? 'The averaged model' : config.workers > 1 ? 'A worker’s own model' : 'The model'
   const cost = sentBytes > 0 ? `, for ${formatBytes(sentBytes)} sent by each worker` : ''
   return predictsNumber(layout)
-    ? `${who} explains ${share} of the variance of ${label} in new rows${cost}. For a number, this share (R²) stands in place of the accuracy.`
+    ? `${who} explains ${share} of the variance of ${label} in new rows (R²)${cost}.`
     : `${who} gets ${label} right for ${share} of new rows${cost}.`
 }
 
@@ -116,7 +124,7 @@ const wasSteady = ({ workers }: RunConfig, places: readonly WorkerOfRun[]) => pl
 
 /** The runs that can be compared with this one. There are none for people's own pictures and texts, which may change between runs. */
 function comparable({ id, config, workers }: EndedRun, earlier: readonly EarlierResult[]): EarlierResult[] {
-  if (isOwnData(config.dataset) || !wasSteady(config, workers)) return []
+  if (userDataOf(config) || !wasSteady(config, workers)) return []
   return earlier.filter((other) => other.id !== id && other.end === 'finished' && wasSteady(other.config, other.seats))
 }
 
@@ -183,7 +191,7 @@ function comparisonOfText(run: EndedRun, { loss, sentBytes }: RunResult, earlier
   const now = (haveCommonModel(config) && loss.averaged) || loss.mean
   const before = (haveCommonModel(other.config) && other.figures.loss.averaged) || other.figures.loss.mean
   const price = priceText(run, sentBytes, other.figures)
-  const changed = inWordsOf(config.dataset, changeText(change))
+  const changed = changeText(change)
   if (Math.abs(bitsPerCharacter(now - before)) < FEW_BITS)
     return `${changed}, the models are about as good${price}: ${bits(now)} and ${bits(before)} bits a character.`
   const whose = haveCommonModel(config) ? 'everyone’s model is' : 'the workers are'
@@ -215,11 +223,11 @@ function priceText({ config, metrics }: EndedRun, sentBytes: number, other: RunF
 /** What else the numbers show, and explains the result. Null if there is nothing special. */
 function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean): string | null {
   const { config, workers, metrics } = run
-  if (hasClients(config)) return privacyLoss(config) ?? served(evaluation)
+  if (hasClients(config)) return privacyLoss(run) ?? served(evaluation)
   if (workers.length === 1) return null
   const refused = workers.flatMap(({ name }, rank) => (metrics.refusalOf(rank) ? [name] : []))
   if (refused.length > 0) return `${fewNames(refused)} sent impossible numbers, which the others ignored.`
-  const loss = privacyLoss(config)
+  const loss = privacyLoss(run)
   if (loss) return loss
   const { consensusDistance } = evaluation
   const areEqual = haveCommonModel(config) && consensusDistance !== null && isAgreement(consensusDistance)
@@ -227,9 +235,9 @@ function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean):
 }
 
 /** How much a run with noise can have revealed; null without noise. */
-function privacyLoss(config: RunConfig): string | null {
+function privacyLoss({ config, metrics }: EndedRun): string | null {
   const one = privacyUnitOf(config)
-  const epsilon = epsilonAfter(config.steps, config)
+  const epsilon = epsilonAfter(config.steps, config, passesIn(metrics.lastEvents()))
   if (epsilon === Number.POSITIVE_INFINITY)
     return `There was too little noise to limit what the run can have revealed about any one ${one}.`
   return epsilon === null ? null : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}.`
@@ -252,7 +260,7 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
   if (taker >= 0) return `${workers[taker].name} left during the run, and nobody else had images of “${gone}”.`
 
   // Workers test their models on what they bring, so nobody knows how well they name what they have none of.
-  if (isOwnData(config.dataset)) return null
+  if (userDataOf(config)) return null
   const unseen = latest.workers.flatMap(({ rank, accuracies }) =>
     isAttacker(config, rank)
       ? []
@@ -271,7 +279,7 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
 /** The difference between the averaged model and the workers' own. */
 function gap({ config }: EndedRun, { accuracy: { mean, averaged } }: RunResult): string | null {
   // Workers test their own models on what they bring, but the averaged model on what all bring.
-  if (averaged === null || !haveCommonModel(config) || isOwnData(config.dataset)) return null
+  if (averaged === null || !haveCommonModel(config) || userDataOf(config)) return null
   if (averaged - mean <= chanceOf(mean, config)) return null
   if (config.steps % stepsPerRound(config) !== 0)
     return `The workers’ own models are at ${percent(mean)}, because the run ended in the middle of a round: they have drifted apart since their last exchange.`

@@ -1,3 +1,4 @@
+import { type DataChoice, type Modality, modalityOf } from '../../engine/index.ts'
 import { formatCount } from '../base/format.ts'
 
 export const shardTexts = {
@@ -52,3 +53,17 @@ export const passageTexts = {
   empty: 'When a run starts, you can see here who has which texts.',
   emptyOver: 'This run ended before the texts were handed out.',
 } as const
+
+const rowTexts = {
+  title: 'Who has which rows',
+  help: 'Each column is a worker. A cell says how many rows it has of that class, or with a target near that number. Once the workers of a classification have been tested, the numbers are the recall: how many of 100 new rows of a class each one gets right.',
+  perWorker: (least: number, most: number) => `${formatCount(least)}${least === most ? '' : ` to ${formatCount(most)}`} rows each`,
+  namedUnit: (at: string) => `% of new rows named right, after ${at}`,
+  label: 'Rows by class and worker',
+  empty: 'When a run starts, you can see here who has which rows.',
+  emptyOver: 'This run ended before the rows were handed out.',
+}
+
+const ofModality = { images: {}, embeddings: {}, text: passageTexts, tabular: rowTexts } satisfies Record<Modality['id'], object>
+
+export const shardTextsOf = (choice: DataChoice) => ({ ...shardTexts, ...ofModality[modalityOf(choice).id] })

@@ -1,3 +1,4 @@
+import { concatBytes } from '@noble/hashes/utils.js'
 import {
   type AutomationState,
   base64Of,
@@ -7,7 +8,7 @@ import {
   trainedIn,
   writeSafetensors,
 } from '../../cluster/index.ts'
-import { type BackendChoice, leftToRecipe, parseRunConfig, type RunConfig, upToDate, withStoredNames } from '../../engine/index.ts'
+import { type BackendChoice, leftToRecipe, parseRunConfig, type RunConfig, sleep, upToDate, withStoredNames } from '../../engine/index.ts'
 import type { ShownRun } from '../base/state.ts'
 import { leaveFront } from '../lab/page-actions.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
@@ -37,6 +38,15 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       await actions.start(chosen, simulated)
       // Scripts expect the dashboard.
       leaveFront()
+    },
+    async takeShard(shard) {
+      const decoded = (pieces: string[]) =>
+        concatBytes(...pieces.map((piece) => Uint8Array.from(atob(piece), (byte) => byte.charCodeAt(0))))
+      const { images, labels, targets, ...others } = Object.fromEntries(
+        Object.entries(shard).map(([name, pieces]) => [name, decoded(pieces)]),
+      )
+      tab.takeShard({ ...others, images, labels, targets: targets && new Float32Array(targets.buffer) })
+      while (!tab.haveShards) await sleep(50)
     },
     pause: actions.pause,
     resume: actions.resume,

@@ -1,4 +1,4 @@
-import { isOwnData } from '../../engine/index.ts'
+import { userDataOf } from '../../engine/index.ts'
 import { isActive } from '../base/state.ts'
 import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
@@ -44,7 +44,7 @@ export async function greet(address: URL): Promise<void> {
   const goOnWith = (kept: readonly ArchivedRun[]) => {
     const shown = kept.find(({ id }) => id === shownId)
     // A room that teaches or writes with people's own data opens the screen for that.
-    if (shown && !isOwnData(shown.config.dataset)) showAgain(shown, asksForNothing)
+    if (shown && !userDataOf(shown.config)) showAgain(shown, asksForNothing)
     if (asksForNothing && kept.length > 0) beginWith(kept[0], shown !== undefined)
     return shown
   }
@@ -92,7 +92,7 @@ function onLateRuns(take: (runs: readonly ArchivedRun[]) => void): void {
 /** Puts the settings of the last run into the form, and the run on screen unless there is one already. */
 function beginWith(last: ArchivedRun, isShown: boolean): void {
   // People's own pictures and texts are gone.
-  if (isOwnData(last.config.dataset)) return
+  if (userDataOf(last.config)) return
   if (!isRace(last.config)) greetWith(last.config)
   if (!isShown) showAgain(last, true)
 }

@@ -1,5 +1,5 @@
 import { Tab, type WorkerEvent } from '../../cluster/index.ts'
-import { isTableModel, isTextModel, type TrainedModel } from '../../engine/index.ts'
+import { modalityOfModel, type TableModel, type TrainedModel } from '../../engine/index.ts'
 import {
   aloneSignaling,
   connectionOf,
@@ -180,7 +180,9 @@ function tellFullStorage(): void {
 }
 
 const takeModel = (trained: TrainedModel) =>
-  isTableModel(trained) ? takeTableModel(trained) : (isTextModel(trained.model) ? takeWriter : takeShared)(trained)
+  ({ images: takeShared, embeddings: takeShared, text: takeWriter, tabular: takeTableModel })[modalityOfModel(trained).id](
+    trained as TableModel,
+  )
 
 function takeEvent(event: WorkerEvent, tab: Tab): void {
   if (event.type === 'insight') return takeInsight(event.run, event.insight)

@@ -1,5 +1,5 @@
 import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
-import { hasRows, isText, type TrainedModel } from '../../engine/index.ts'
+import { modalityOf, type TrainedModel } from '../../engine/index.ts'
 import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
 import { showComposer } from '../lab/page-actions.ts'
@@ -172,7 +172,7 @@ const { exports: words } = reportTexts
 /** Menu items that save what a run has taught: everyone's model of the last evaluation. */
 function ModelItems({ run }: { run: ShownRun }) {
   const model = useTrained(run)
-  const hasText = isText(run.config.dataset)
+  const { id, whyNot } = modalityOf(run.config)
   const common = { disabled: !model, title: model ? undefined : words.noModel }
   const save = (ending: string, write: (trained: TrainedModel) => BlobPart) =>
     model && download(`${model.name}.${ending}`, new Blob([write(model.trained)]))
@@ -180,9 +180,9 @@ function ModelItems({ run }: { run: ShownRun }) {
     <>
       <Menu.Label>{words.model}</Menu.Label>
       <Menu.Item {...common} onClick={() => model && void savePage(model.name, model.trained)}>
-        {hasText ? words.writingPage : run.config.dataset === 'own-table' ? words.formPage : words.namingPage}
+        {{ images: words.namingPage, embeddings: words.namingPage, text: words.writingPage, tabular: words.formPage }[id]}
       </Menu.Item>
-      {!hasText && !hasRows(run.config) && (
+      {!whyNot.onnx && (
         <Menu.Item {...common} onClick={() => save('onnx', writeOnnx)}>
           {words.onnx}
         </Menu.Item>

@@ -1,5 +1,14 @@
 import { Command } from 'commander'
-import { classify, cutOffLine, type ImageShape, imagesAt, isTableModel, leftOutLines, pictureShapeOf } from '../../engine/index.ts'
+import {
+  classify,
+  cropNotes,
+  cutOffLine,
+  type ImageShape,
+  imagesAt,
+  isTableModel,
+  leftOutLines,
+  pictureShapeOf,
+} from '../../engine/index.ts'
 import { readPictures, rowsOfFiles } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
 import { addReadingFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
@@ -36,7 +45,8 @@ export function predictCommand(): Command {
 
 /** Reads images for a model. Files that cannot be read are left out and reported to the user. */
 async function readAll(paths: readonly string[], imageShape: ImageShape): Promise<{ files: string[]; images: Uint8Array }> {
-  const { images, unreadable, cutOff } = await readPictures(paths, imageShape)
+  const { images, unreadable, cutOff, sizes } = await readPictures(paths, imageShape)
+  for (const note of cropNotes(sizes)) process.stderr.write(`${note}\n`)
   if (cutOff.length > 0) process.stderr.write(`${cutOffLine(cutOff.map((position) => paths[position]))}\n`)
   if (unreadable.size === 0) return { files: [...paths], images }
   const leftOut = [...unreadable].sort(([a], [b]) => a - b).map(([position, why]) => ({ file: paths[position], why }))

@@ -97,7 +97,7 @@ async function repeat(record: RunRecord, flags: { out: string; threads?: number 
   const dataSha256 = await dataOf(record)
   if (dataSha256 !== record.dataSha256)
     process.stderr.write(`This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`)
-  const { summary } = await carryOut({ config: record.config, trained: null, pictures: null }, flags)
+  const { summary } = await carryOut({ config: record.config, trained: null }, flags)
   if (summary.status !== 'finished') throw new Interrupted()
   return verdictOf(record, { dataSha256, result: outcomeOf(summary) })
 }

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
-import { ConfigError, shown } from '../../engine/index.ts'
+import { modalityOf } from '../../engine/index.ts'
 import { checkDisplay, SOFTWARE_GPU_HELP } from '../chromium.ts'
 import { addConfigFlags, configOfFlags } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
@@ -9,7 +9,7 @@ import { loadBackbone } from '../pictures/index.ts'
 import { makeResultsFolder, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
 import { makeReady } from '../set-up.ts'
-import { TABLE } from '../tables/choice.ts'
+import { addUserDataFlags, findUserFiles, prepareFiles, refuseWithoutFiles } from '../user-data.ts'
 import { usualPlace } from '../user-paths.ts'
 
 interface RunFlags {
@@ -29,31 +29,28 @@ export function runCommand(): Command {
     .option('--headless-workers', 'use workers without a browser instead of tabs: much less memory and time')
     .addOption(new Option('--headed', 'show the browser, to watch the tabs train').conflicts('headlessWorkers'))
     .addOption(new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('headlessWorkers'))
-  return addConfigFlags(command).action(async (flags: Record<string, unknown> & RunFlags) => {
-    if (flags.dataset === 'own-table' || String(flags.dataset).startsWith(TABLE))
-      throw new ConfigError([
-        {
-          field: '--dataset',
-          message: `got ${shown(flags.dataset)}, but these tabs bring no tables; lab simulate takes table:FILE, and gives the same model`,
-        },
-      ])
-    const config = await configOfFlags(flags)
+  return addConfigFlags(addUserDataFlags(command)).action(async (flags: Record<string, unknown> & RunFlags) => {
+    const files = await findUserFiles(flags)
+    const { config, shards } = files ? await prepareFiles(files, files.flags) : { config: await configOfFlags(flags), shards: undefined }
+    if (!files) await refuseWithoutFiles(config)
     if (flags.headed) checkDisplay('--headed')
     await makeResultsFolder(flags.out)
     if (!flags.headlessWorkers) await makeReady({ chromium: true, build: true })
     const signal = interruptSignal()
     const progress = new RunProgress(config)
-    if (config.dataset !== 'shapes10')
+    if (!files && config.dataset !== 'shapes10')
       await ensureDataset(config.dataset, {
         signal,
         onProgress: ({ stage, fraction, detail }) => progress.prepare(stage, fraction, detail),
       })
-    if (config.startFrom === 'photos') await loadBackbone(signal)
+    if (modalityOf(config).needsBackbone) await loadBackbone(signal)
     // Playwright and WebRTC are slow to load, and other commands do not need them.
     const train = flags.headlessWorkers
       ? (await import('../worker/run-headless.ts')).runHeadless
       : (await import('../tabs/run-in-tabs.ts')).runInTabs
-    const summary = await recordRun({ root: flags.out, progress, signal }, (recorder) => train(config, progress, recorder, flags))
+    const summary = await recordRun({ root: flags.out, files: files?.filesOf?.(config), progress, signal }, (recorder) =>
+      train({ config, shards }, progress, recorder, flags),
+    )
     if (summary.status !== 'finished') process.exitCode = 130
     // The advice may be to use direct links, which workers without a browser do not have.
     const limit =

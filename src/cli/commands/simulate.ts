@@ -24,10 +24,9 @@ import {
   hasClients,
   type Insight,
   isOnGpu,
-  isOwnData,
-  isText,
   maxPlayers,
   openBackend,
+  type Prepared,
   type RunConfig,
   type TrainedModel,
 } from '../../engine/index.ts'
@@ -37,14 +36,12 @@ import { ensureDataset } from '../datasets/index.ts'
 import { parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { flagsOfOwnData, type InterruptedRun, readInterrupted } from '../interrupted-run.ts'
-import { looksFor, type RunOfFolder, runOfFolder, withoutFolder } from '../pictures/index.ts'
+import { looksFor, type UserFiles } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
 import { MODEL_FILE, makeResultsFolder, type RecordedRun, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
-import { addTableFlags } from '../tables/choice.ts'
-import { runOfTables, withoutTables } from '../tables/run-of-tables.ts'
-import { runOfTexts, withoutTexts } from '../texts/index.ts'
 import { startThread } from '../threads/index.ts'
+import { addUserDataFlags, findUserFiles, prepareFiles, refuseWithoutFiles } from '../user-data.ts'
 import { usualPlace } from '../user-paths.ts'
 
 interface SimulateFlags {
@@ -67,10 +64,6 @@ export function simulateCommand(): Command {
     .description('Train simulated workers without a browser; gives bitwise the same results as real tabs')
     .option('--json', 'print the summary as JSON on the last line')
     .option('--out <folder>', 'folder for the results', usualPlace('results'))
-    .option(
-      '--owners <file or column>',
-      'with --dataset folder:PATH (one subfolder of images per class): CSV file with the columns file and owner. With table:FILE: the column that says whose each row is. Each owner is a worker',
-    )
     .option('--from <file>', 'continue from the model.safetensors of a run; the last layer starts fresh if the classes differ')
     .option('--resume <folder>', 'continue an interrupted run: its folder, or a file saved by the dashboard')
     .option(
@@ -89,7 +82,7 @@ export function simulateCommand(): Command {
       'simulated chance of a message to be lost and sent again, which takes time; --drop-rate loses messages for good',
       parseNumber('--loss-rate', { min: 0, max: 0.99 }),
     )
-  return addConfigFlags(addTableFlags(command)).action(async (flags: Flags, self: Command) => {
+  return addConfigFlags(addUserDataFlags(command)).action(async (flags: Flags, self: Command) => {
     const run = await plannedRun(flags)
     const ownFolder = run.resumed?.folder
     if (!ownFolder) await makeResultsFolder(flags.out)
@@ -113,8 +106,8 @@ interface PlannedRun {
   resumed?: InterruptedRun
   /** the model that --from names */
   trained: TrainedModel | null
-  /** the pictures of --dataset folder:PATH, the texts of texts:PATH or the rows of table:PATH */
-  pictures: RunOfFolder | null
+  /** the images of --dataset folder:PATH, the texts of texts:PATH or the rows of table:PATH */
+  user?: UserFiles & { prepared: Prepared }
 }
 
 async function plannedRun(flags: Flags): Promise<PlannedRun> {
@@ -122,25 +115,23 @@ async function plannedRun(flags: Flags): Promise<PlannedRun> {
     throw new ConfigError([{ field: '--from', message: `got ${flags.from}, but --resume goes on with the models of its run` }])
   const resumed = flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
   const trained = flags.from === undefined ? null : await readModel(flags.from)
-  const earlier = { run: resumed, trained }
-  const pictures = (await runOfTables(flags, earlier)) ?? (await runOfTexts(flags, earlier)) ?? (await runOfFolder(flags, earlier))
+  const files = await findUserFiles(flags, { run: resumed, trained })
   const allFlags: Flags = {
     ...(trained && { model: trained.model, layers: trained.layers, whitening: `${trained.whitening ?? false}` }),
     ...(trained?.rowsFrom && { startFrom: 'photos' }),
     ...flags,
-    ...pictures?.flags,
+    ...files?.flags,
   }
-  const settings = resumed
-    ? await savedSettings(resumed, allFlags)
-    : { config: await newSettings(allFlags, pictures), links: linksOf(allFlags) }
-  if (settings.config.dataset === 'own-table' && !pictures) throw withoutTables
-  if (isOwnData(settings.config.dataset) && !pictures) throw settings.config.dataset === 'own' ? withoutFolder : withoutTexts
-  return { ...settings, resumed, trained, pictures }
+  const saved = resumed && (await savedSettings(resumed, allFlags))
+  const user = files ? { ...files, prepared: await prepareFiles(files, allFlags, saved?.config) } : undefined
+  const config = user?.prepared.config ?? saved?.config ?? (await newSettings(allFlags))
+  if (!user) await refuseWithoutFiles(config)
+  return { config, links: saved ? saved.links : linksOf(allFlags), resumed, trained, user }
 }
 
 /** Clients are played by a worker for each thread, unless a flag or a file says how many workers there are. */
-async function newSettings(flags: Flags, own: RunOfFolder | null): Promise<RunConfig> {
-  const config = await configOfFlags(flags, own?.beneath)
+async function newSettings(flags: Flags): Promise<RunConfig> {
+  const config = await configOfFlags(flags)
   const isChosen = flags.workers !== undefined || flags.config !== undefined
   return hasClients(config) && !isChosen
     ? { ...config, workers: Math.min(maxPlayers(config), flags.threads ?? availableParallelism()) }
@@ -165,7 +156,7 @@ async function savedSettings({ saved: { config, links } }: InterruptedRun, flags
 }
 
 /** Trains, and writes the results. `findings` are lines about the model. */
-export async function carryOut({ config, links, resumed, trained, pictures }: PlannedRun, flags: Pick<Flags, 'out' | 'from' | 'threads'>) {
+export async function carryOut({ config, links, resumed, trained, user }: PlannedRun, flags: Pick<Flags, 'out' | 'from' | 'threads'>) {
   const choice = await chooseBackend(config.backend)
   const threads = threadsFor(choice, config, flags.threads)
   const signal = interruptSignal()
@@ -179,10 +170,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
     })
   const looking = { threads: flags.threads, signal, tell: (line: string) => progress.tell(line) }
   const openEmbedders = looksFor(imagesToEmbed(config), looking)
-  const ownPictures = await pictures?.read(config, {
-    ...looking,
-    onProgress: (fraction, detail) => progress.prepare(isText(config.dataset) ? 'texts' : 'images', fraction, detail),
-  })
+  const ownPictures = user?.prepared.shards
   let averaged: Float32Array | null = null
   const options = {
     run: resumed?.saved.run ?? randomUUID(),
@@ -198,7 +186,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
   }
   // Each thread opens the data set itself, so it must be prepared before they start.
   if (threads > 1 && !ownPictures && config.dataset !== 'shapes10') await openDataset(config.dataset)
-  const place = { root: flags.out, files: pictures?.filesOf?.(config), model: flags.from }
+  const place = { root: flags.out, files: user?.filesOf?.(config), model: flags.from }
   const summary = await recordRun<RecordedRun & SimulationResult>(
     { ...place, from: resumed, dataFlags: flagsOfOwnData(config, flags), links, progress, signal },
     async (recorder) => {
@@ -212,7 +200,7 @@ export async function carryOut({ config, links, resumed, trained, pictures }: Pl
       return { summary, attachments: averaged && { [MODEL_FILE]: writeSafetensors(trainedIn(config, averaged)) } }
     },
   )
-  const lines = averaged && summary.status === 'finished' ? await pictures?.findings?.(trainedIn(config, averaged)) : []
+  const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged), user.prepared) : []
   return { summary, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
 }
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Command, Option } from 'commander'
-import { ConfigError, shown } from '../../engine/index.ts'
+import { ConfigError, shown, WHY_NO_QUEUE } from '../../engine/index.ts'
 import {
   drawFigure,
   type FigureAxisName,
@@ -22,6 +22,7 @@ import { sweepsIn } from '../report/files.ts'
 import { methodsIn } from '../report/page.ts'
 import { makeResultsFolder, ResultsError, writeWhole } from '../results.ts'
 import { makeReady } from '../set-up.ts'
+import { defaultsIn } from '../sweep/defaults.ts'
 import {
   ArtifactTransfer,
   addMachineFlags,
@@ -36,7 +37,7 @@ import {
   tableText,
   work,
 } from '../sweep/index.ts'
-import { withTables } from '../sweep/of-tables.ts'
+import { withUserData } from '../sweep/of-user-data.ts'
 import { usualPlace } from '../user-paths.ts'
 
 interface SweepFlags extends MachineFlags {
@@ -64,12 +65,11 @@ export function sweepCommand(): Command {
     .addCommand(showCommand())
     .addCommand(figureCommand())
   return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
-    const sweep = await withTables(await readSweepFile(file))
-    if (sweep.tables && flags.queue !== undefined)
-      throw new ConfigError([
-        { field: '--queue', message: 'not allowed for a sweep over tables, because their rows do not leave this machine' },
-      ])
-    const folder = flags.out ?? usualPlace(path.join('results', sweep.name))
+    const written = await readSweepFile(file)
+    if (written.source && flags.queue !== undefined)
+      throw new ConfigError([{ field: '--queue', message: `not allowed for a sweep over your own data: ${WHY_NO_QUEUE}` }])
+    const folder = flags.out ?? usualPlace(path.join('results', written.name))
+    const sweep = await withUserData(written, await defaultsIn(folder, written))
     const plan = await planIn(folder, sweep)
     for (const note of sweep.notes) process.stderr.write(`${note}\n`)
     if (flags.dryRun) process.stdout.write(await dryRunText(plan, flags.threads))

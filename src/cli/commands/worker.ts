@@ -1,11 +1,14 @@
 import { availableParallelism, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, Option } from 'commander'
+import { ConfigError } from '../../engine/index.ts'
 import { renewIceServers } from '../../p2p/index.ts'
 import { parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
+import { addCellFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
 
-interface WorkerFlags {
+interface WorkerFlags extends TableWords {
+  dataset?: string
   join: string
   count: number
   name: string
@@ -25,7 +28,7 @@ class UnreachableError extends Error {
 
 /** `lab worker`: trains in a room without a browser, until it is stopped. */
 export function workerCommand(): Command {
-  return new Command('worker')
+  const command = new Command('worker')
     .description('Join a room and train in it without a browser, for example on a server')
     .requiredOption('--join <link>', 'link to the room, from “Copy link” in the dashboard')
     .option('--count <number>', 'number of workers', parseWholeFrom1('--count'), 1)
@@ -37,23 +40,28 @@ export function workerCommand(): Command {
         .default('auto'),
     )
     .option('--state <folder>', 'folder for the state of the workers, so that they can continue their run after a crash')
-    .action(async (flags: WorkerFlags) => {
-      await work(flags)
-    })
+    .option('--dataset <place>', 'data of your own, which stays on this machine: table:FILE, folder:PATH or texts:PATH')
+  return addCellFlags(command).action((flags: WorkerFlags) => work(flags))
 }
 
-async function work({ join, count, name, cores, backend, state }: WorkerFlags): Promise<void> {
+async function work({ join, count, name, cores, backend, state, dataset, ...words }: WorkerFlags): Promise<void> {
+  if (dataset === undefined) refuseTableFlags(words)
+  else if (count > 1)
+    throw new ConfigError([{ field: '--count', message: `got ${count}; allowed with --dataset: 1, because the data is one owner's` }])
   const signal = interruptSignal()
   const say = (sentence: string) => void process.stderr.write(`${sentence}\n`)
   // These modules are slow to load, and other commands do not need them.
   const { readInvitation } = await import('../worker/invitation.ts')
   const { leave, startWorkers } = await import('../worker/start-workers.ts')
   const { WorkerLog } = await import('../worker/worker-log.ts')
+  const { bring } = await import('../../library/index.ts')
+  const data = dataset === undefined ? undefined : await (await import('../worker/own-data.ts')).readOwnData(dataset, words)
+  for (const note of data?.notes ?? []) say(note)
   const invitation = await readInvitation(join, say, signal)
   const nameOf = (worker: number) => (count === 1 ? name : `${name} ${worker + 1}`)
   const broken = new AbortController()
   const over = AbortSignal.any([signal, broken.signal])
-  const workers = startWorkers({ invitation, count, nameOf, cores, backend, state, onBroken: (error) => broken.abort(error) })
+  const workers = startWorkers({ invitation, count, nameOf, cores, backend, state, data, onBroken: (error) => broken.abort(error) })
   const askAgain = () =>
     readInvitation(join, () => {}, signal).then(
       ({ iceServers }) => iceServers,
@@ -62,10 +70,15 @@ async function work({ join, count, name, cores, backend, state }: WorkerFlags): 
   renewIceServers(askAgain, workers[0].tab.room, invitation.iceServers)
   const log = new WorkerLog(workers)
   const isOut = () => workers.every(({ tab }) => tab.room.getState().phase === 'left')
+  let hasBrought = false
   let hasEntered = invitation.lostRelays.length === 0
   for (const startedAtMs = performance.now(); !over.aborted && !isOut(); ) {
     log.update()
     const { phase, signaling } = workers[0].tab.room.getState()
+    if (data && phase === 'joined' && !hasBrought) {
+      hasBrought = true
+      bring(workers[0].tab, data).catch((error) => broken.abort(error))
+    }
     hasEntered ||= phase === 'joined'
     if (!hasEntered && signaling === 'connected' && performance.now() - startedAtMs > ENTER_LIMIT_MS)
       broken.abort(

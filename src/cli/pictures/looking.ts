@@ -43,13 +43,18 @@ export function looksFor(pictures: number, { threads = availableParallelism(), s
 const AT_ONCE = 500
 
 /** Reads pictures at the size that the network takes, and resolves with their rows. Those of unreadable files mean nothing. */
-export function rowsOfFiles(files: readonly string[], looking: Looking = {}, onProgress?: (done: number) => void): Promise<Uint8Array> {
+export function rowsOfFiles(
+  files: readonly string[],
+  looking: Looking = {},
+  onProgress?: (done: number) => void,
+  isLegacy = false,
+): Promise<Uint8Array> {
   const { input, width } = backbone
   return withRows({ ...looking, openEmbedders: looksFor(files.length, looking) }, async (rowsOf) => {
     const rows = new Uint8Array(files.length * width)
     for (let first = 0; first < files.length; first += AT_ONCE) {
       const some = files.slice(first, first + AT_ONCE)
-      const { images } = await readPictures(some, input.imageShape)
+      const { images } = await readPictures(some, input.imageShape, undefined, isLegacy)
       rows.set(await rowsOf(images, input.imageShape, (part) => onProgress?.(first + Math.round(part * some.length))), first * width)
     }
     return rows

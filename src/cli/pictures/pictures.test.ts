@@ -7,8 +7,8 @@ import sharp from 'sharp'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { OpenedRun } from '../../cluster/index.ts'
 import type { TrainedModel } from '../../engine/index.ts'
-import { configOfFlags } from '../config-flags.ts'
-import { runOfFolder } from './index.ts'
+import { preparedBy } from '../user-data.fixture.ts'
+import type { runOfFolder } from './index.ts'
 
 /** Pictures of a single color each, wider than high, in several formats. */
 const colors = { blue: ['#0000ff', '#0000fe'], red: ['#ff0000', '#fe0000', '#fd0000'] }
@@ -28,11 +28,8 @@ afterEach(() => vi.unstubAllEnvs())
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const read = async (flags: Record<string, string>, earlier?: Parameters<typeof runOfFolder>[1]) => {
-  const run = await runOfFolder({ dataset: `folder:${folder}`, ...flags }, earlier)
-  const config = earlier?.run?.saved.config ?? (await configOfFlags(run?.flags ?? {}))
-  const lines: string[] = []
-  const pictures = (await run?.read(config, { onProgress: () => {}, tell: (line) => lines.push(line) })) ?? []
-  return { config, pictures, lines, files: run?.filesOf?.(config) }
+  const { config, shards, source, filesOf } = await preparedBy({ dataset: `folder:${folder}`, ...flags }, earlier)
+  return { config, pictures: shards, lines: source.notes, files: filesOf?.(config) }
 }
 
 /** Creates a folder for one test, with copies of these pictures: `{ 'a/cat': 'red' }` */

@@ -1,7 +1,16 @@
 import { open, readFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import type { Sharp } from 'sharp'
-import { HEIC_BYTES, type ImageShape, imageBytes, isHeic, isMostlyMissing, type LeftOut } from '../../engine/index.ts'
+import {
+  HEIC_BYTES,
+  type ImageShape,
+  imageBytes,
+  imageFor,
+  isHeic,
+  isMostlyMissing,
+  type LeftOut,
+  type Pixels,
+} from '../../engine/index.ts'
 
 export interface DecodedPictures {
   /** bytes, [files, height, width, channels]; 0 for unreadable files */
@@ -10,46 +19,59 @@ export interface DecodedPictures {
   unreadable: Map<number, LeftOut['why']>
   /** positions of JPEG files that lack their end, and are read as far as they go */
   cutOff: number[]
+  /** of the images that were read, before they were cropped */
+  sizes: Size[]
 }
+
+type Size = Pick<Pixels, 'width' | 'height'>
+
+/** JPEG decoders round differently anyway, and are many times as fast at a part of the size. This is four times what the backbone takes. */
+const JPEG_SIDE = 392
 
 /** Reads pictures of any common format for a model: cuts out the middle and scales it to the model's input shape. */
 export async function readPictures(
   files: readonly string[],
   shape: ImageShape,
   onProgress?: (done: number) => void,
+  /** scales with sharp, as `pipelineVersion` 5 does */
+  isLegacy = false,
 ): Promise<DecodedPictures> {
   const size = imageBytes(shape)
   const images = new Uint8Array(files.length * size)
   const unreadable: DecodedPictures['unreadable'] = new Map()
   const cutOff: number[] = []
+  const sizes: Size[] = []
   let done = 0
   await onAllCores(files, async (file, i) => {
-    const read = await readPicture(file, shape)
+    const read = await readPicture(file, shape, isLegacy, (size) => sizes.push(size))
     if (typeof read === 'string') unreadable.set(i, read)
     else images.set(read.picture, i * size)
     if (typeof read !== 'string' && read.isCutOff) cutOff.push(i)
     onProgress?.(++done)
   })
-  return { images, unreadable, cutOff: cutOff.sort((a, b) => a - b) }
+  return { images, unreadable, sizes, cutOff: cutOff.sort((a, b) => a - b) }
 }
 
 /** Returns a picture in this shape, or why there is none. */
 async function readPicture(
   file: string,
-  [height, width, channels]: ImageShape,
+  shape: ImageShape,
+  isLegacy: boolean,
+  onSize: (size: Size) => void,
 ): Promise<{ picture: Uint8Array; isCutOff: boolean } | LeftOut['why']> {
   // Loaded here, because only runs with own pictures need it, and it may not be installed.
   const { default: sharp } = await import('sharp')
-  const scaled = (source: Sharp) =>
-    source
-      // Turns a photo upright, as its metadata says.
-      .rotate()
-      .resize(width, height, { fit: 'cover' })
-      .flatten({ background: 'white' })
-      .toColorspace(channels === 1 ? 'b-w' : 'srgb')
-      .raw()
-      .toBuffer()
-      .catch(() => null)
+  const decoded = async (source: Sharp): Promise<Uint8Array> => {
+    const { format, width, height } = await source.metadata()
+    // Turns a photo upright, as its metadata says.
+    source.rotate()
+    if (isLegacy) source.resize(shape[1], shape[0], { fit: 'cover' }).flatten({ background: 'white' })
+    else if (format === 'jpeg') source.resize(JPEG_SIDE, JPEG_SIDE, { fit: 'outside', withoutEnlargement: true })
+    const { data, info } = await source.toColorspace('srgb').raw().toBuffer({ resolveWithObject: true })
+    onSize({ width, height })
+    return isLegacy ? data : imageFor({ ...info, data }, shape)
+  }
+  const scaled = (source: Sharp) => decoded(source).catch(() => null)
   const whole = await scaled(sharp(file))
   if (whole) return { picture: whole, isCutOff: false }
   const start = await startOf(file)

@@ -1,55 +1,51 @@
 import path from 'node:path'
 import {
   ConfigError,
+  cropNotes,
   cutOffLine,
-  dealPictures,
   didYouMean,
+  epochOf,
   imagesAt,
   joinNames,
   LabError,
-  type LabeledImages,
   type LeftOut,
   leftOutLines,
   MAX_WORKERS,
-  MIN_PICTURES,
+  MIN_EXAMPLES,
+  modalities,
+  modalityOf,
   ownFormatOf,
+  type Pool,
+  type Prepared,
   type RunConfig,
+  type Source,
   shortened,
   type TrainedModel,
 } from '../../engine/index.ts'
-import { type Draft, numberIn } from '../../form/index.ts'
-import { epochOf, givenSettings } from '../config-flags.ts'
+import { numberIn } from '../../form/index.ts'
+import { givenSettings } from '../config-flags.ts'
+import { progressLine } from '../progress.ts'
 import { CLASSES_FILE, classLine, classTable, type Earlier, orderFor } from './class-order.ts'
 import { listFolder, type PictureFolder } from './folder.ts'
-import { type Looking, rowsOfFiles } from './looking.ts'
+import { rowsOfFiles } from './looking.ts'
 import type { Owner } from './owners.ts'
 import { readPictures } from './read-pictures.ts'
 
-const FOLDER = 'folder:'
+const FOLDER = modalities.images.user.prefix
 
-/** Callbacks for the user while pictures are read. */
-interface Reader extends Looking {
-  onProgress(fraction: number, detail: string): void
-  /** Shows a sentence to the user. */
-  tell(line: string): void
-}
-
-/** The pictures of `--dataset folder:PATH`, and what follows from them for the run. */
-export interface RunOfFolder {
-  /** the user's flags, and those that follow from the folder, such as the class names */
+/** The files that --dataset names, and what follows from them for the run. */
+export interface UserFiles {
+  source: Source
+  /** the user's flags, and those that follow from the files even beside --config, such as the class names */
   flags: Record<string, unknown>
-  /** Returns settings that apply where those of the user say nothing. */
-  beneath?(chosen: Draft): Draft
   /** Returns sentences about the model that the run has left. */
-  findings?(trained: TrainedModel): Promise<string[]>
+  findings?(trained: TrainedModel, prepared: Prepared): Promise<string[]>
   /** more files for the run's folder, by name */
   filesOf?(config: RunConfig): Record<string, string>
-  /** Reads the pictures of each worker, by rank. Without owners, they are dealt to the workers. @throws LabError `dataset` for too few pictures */
-  read(config: RunConfig, reader: Reader): Promise<LabeledImages[]>
 }
 
 /** The error for `--dataset own` without a folder. In tabs people add their own pictures, but simulated workers need a folder. */
-export const withoutFolder = new ConfigError([
+const withoutFolder = new ConfigError([
   { field: '--dataset', message: 'expected folder:PATH, a folder with one subfolder of images for each class' },
 ])
 
@@ -58,7 +54,7 @@ export const withoutFolder = new ConfigError([
  * @param earlier what the run continues: a checkpoint's settings decide how its pictures are divided
  * @throws LabError `dataset`, ConfigError
  */
-export async function runOfFolder(flags: Record<string, unknown>, earlier: Earlier = {}): Promise<RunOfFolder | null> {
+export async function runOfFolder(flags: Record<string, unknown>, earlier: Earlier = {}): Promise<UserFiles | null> {
   const { dataset } = flags
   if (typeof dataset !== 'string' || !dataset.startsWith(FOLDER)) {
     refuseOwners(flags)
@@ -78,10 +74,19 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   const workers = workersFor(owners, areDealt ? given.workers : undefined) ?? numberOf('workers')
   const trainImages = String(epochOf(files.length, workers, numberOf('batchSize')))
   const follows = { classNames: joinNames(classes.map(({ name }) => name)), trainImages, workers: String(workers) }
+  const notes: string[] = []
+  const load = (config: RunConfig) => readFolder(folder, config, notes, flags.threads as number | undefined)
   return {
+    source: {
+      modality: 'images',
+      classNames: classes.map(({ name }) => name),
+      count: files.length,
+      ownerCount: owners?.length ?? 0,
+      notes,
+      load,
+    },
     flags: flags.resume === undefined ? { ...follows, ...flags, dataset: 'own' } : { ...flags, dataset: 'own' },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
-    read: (config, reader) => readFolder(folder, config, reader),
   }
 }
 
@@ -97,8 +102,10 @@ export function refuseOwners({ owners }: Record<string, unknown>): void {
 const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
   (wanted === undefined ? null : numberIn('workers', String(wanted))) ?? (owners && Math.min(owners.length, MAX_WORKERS))
 
-async function readFolder(pictures: PictureFolder, config: RunConfig, reader: Reader): Promise<LabeledImages[]> {
-  const { onProgress, tell } = reader
+async function readFolder(pictures: PictureFolder, config: RunConfig, told: string[], threads?: number): Promise<Pool> {
+  const progress = progressLine('run')
+  const tell = (line: string) => told.includes(line) || told.push(line)
+  const isLegacy = config.pipelineVersion <= 5
   const { folder, place, base, files, labels, classes, owners, leftOut, notes } = pictures
   const { classNames } = config
   if (classNames.length !== classes.length) {
@@ -110,9 +117,10 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, reader: Re
   for (const note of notes) tell(note)
   const count = files.length.toLocaleString('en-US')
   const paths = files.map((file) => path.join(place, base, file))
-  const report = (done: number) => onProgress(done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
-  const { images, unreadable, cutOff } = await readPictures(paths, ownFormatOf(config.pictureSize).imageShape, report)
-  const rows = config.startFrom === 'photos' ? await rowsOfFiles(paths, reader, report) : undefined
+  const report = (done: number) => progress.update('reading images', done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
+  const { images, unreadable, cutOff, sizes } = await readPictures(paths, ownFormatOf(config.pictureSize).imageShape, report, isLegacy)
+  for (const note of cropNotes(sizes)) tell(note)
+  const rows = modalityOf(config).needsBackbone ? await rowsOfFiles(paths, { threads, tell: progress.tell }, report, isLegacy) : undefined
   const refused = [...unreadable].map(([position, why]): LeftOut => ({ file: path.posix.join(base, files[position]), why }))
   for (const line of leftOutLines([...leftOut, ...refused])) tell(line)
 
@@ -124,29 +132,25 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, reader: Re
   const readable = unreadable.size === 0 ? all : imagesAt(all, kept)
   const missing = classNames.find((_, label) => !readable.labels.includes(label))
   if (missing !== undefined) throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
-  if (!owners) return dealPictures(readable, config)
+  if (!owners) return { parts: [readable], areShards: false }
   if (config.partition === 'owners') {
     const ownerOf = new Uint32Array(files.length)
     for (const [owner, own] of owners.entries()) for (const position of own.pictures) ownerOf[position] = owner
-    return dealPictures(
-      readable,
-      config,
-      Uint32Array.from(kept, (position) => ownerOf[position]),
-    )
+    return { parts: [readable], areShards: false, owners: Uint32Array.from(kept, (position) => ownerOf[position]) }
   }
   const able = owners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isRead) }))
   refuseFew(able)
-  return able.map(({ pictures }) => imagesAt(all, pictures))
+  return { parts: able.map(({ pictures }) => imagesAt(all, pictures)), areShards: true }
 }
 
 /** @throws LabError `dataset` naming an owner with too few pictures to learn from */
 function refuseFew(owners: readonly Owner[]): void {
-  const few = owners.find(({ pictures }) => pictures.length < MIN_PICTURES)
+  const few = owners.find(({ pictures }) => pictures.length < MIN_EXAMPLES)
   if (!few) return
   const count = few.pictures.length === 1 ? '1 image' : `${few.pictures.length || 'no'} images`
   const others = owners.flatMap(({ name }) => (name === few.name ? [] : [name]))
   throw new LabError(
     'dataset',
-    `${shortened(few.name)} has ${count} that the lab can read; each owner needs at least ${MIN_PICTURES}${didYouMean(few.name, others)}`,
+    `${shortened(few.name)} has ${count} that the lab can read; each owner needs at least ${MIN_EXAMPLES}${didYouMean(few.name, others)}`,
   )
 }

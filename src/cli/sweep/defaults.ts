@@ -12,10 +12,12 @@ import type { SweepFile } from './sweep-file.ts'
  */
 
 /** Plans a sweep. If its folder has results of an earlier start, the defaults stay as they were. */
-export async function planIn(folder: string, sweep: SweepFile): Promise<SweepPlan> {
+export const planIn = async (folder: string, sweep: SweepFile): Promise<SweepPlan> => planOfSweep(sweep, await defaultsIn(folder, sweep))
+
+/** Undefined stands for today's. */
+export async function defaultsIn(folder: string, { defaults }: SweepFile): Promise<number | undefined> {
   const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
-  const begun = text === null ? undefined : ((JSON.parse(text) as Partial<SweepSummary>).defaults ?? 1)
-  return planOfSweep(sweep, sweep.defaults ?? begun)
+  return defaults ?? (text === null ? undefined : ((JSON.parse(text) as Partial<SweepSummary>).defaults ?? 1))
 }
 
 /**

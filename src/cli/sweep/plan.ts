@@ -66,7 +66,7 @@ const HELD_OUT_SHARE = 0.1
  * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planOfSweep({ name, base, axes, tune, tables, ...file }: SweepFile, defaults = file.defaults ?? CONFIG_VERSION): SweepPlan {
+export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile, defaults = file.defaults ?? CONFIG_VERSION): SweepPlan {
   const isSeed = ({ options }: Axis) => options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
   const others = axes.filter((axis) => !isSeed(axis))
@@ -81,7 +81,7 @@ export function planOfSweep({ name, base, axes, tune, tables, ...file }: SweepFi
   /** Combines entries to a run; null if its configuration is invalid. */
   const planned = (entries: SweepEntry[], extra: Draft = {}): PlannedRun | null => {
     const chosen: Draft = { ...draftIn(entries), ...extra }
-    const { steps, ...beneath } = tables?.beneath(chosen) ?? {}
+    const { steps, ...beneath } = data?.beneath(chosen) ?? {}
     const draft: Draft = { ...beneath, ...(steps && !('epochs' in chosen) && { steps }), ...chosen }
     const config = complaints.check(entries, draft)
     if (!config) return null
@@ -89,7 +89,7 @@ export function planOfSweep({ name, base, axes, tune, tables, ...file }: SweepFi
     for (const path of active) used.add(path)
     const varied = entries.slice(base.length).flatMap((entry) => Object.keys(entry.draft))
     return {
-      key: (tables?.keyOf ?? keyOf)(config),
+      key: (data?.keyOf ?? keyOf)(config),
       config,
       settings: settingsAt(
         config,
@@ -110,7 +110,7 @@ export function planOfSweep({ name, base, axes, tune, tables, ...file }: SweepFi
       const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
       const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => planned([...entries, ...seed], evaluated))
       if (!trial || runs.includes(null) || choices.has(trial.key)) continue
-      if (choices.size === 0 && !tables)
+      if (choices.size === 0 && !data)
         for (const one of correctedDefaults(withRuleNumbers(draftIn(entries)), since)) corrected.set(one.path, one)
       const tuned = Object.fromEntries(Object.entries(trial.settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
       choices.set(trial.key, { tuned, trial, runs: runs.filter((run) => run !== null) })
@@ -171,6 +171,7 @@ export function keyOf(config: RunConfig, ofRows?: string): string {
     classesPerWorker: partition === 'classes' ? classesPerWorker : 0,
     secretShare: secret === 'none' ? 0 : secretShare,
     defendAgainst: defence === 'none' || defendAgainst === 'fixed-share' ? 0 : defendAgainst,
+    pipelineVersion: ofRows && config.pipelineVersion > 5 ? config.pipelineVersion : 0,
     drawVersion: drawVersion === 4 || !isDrawnAnew(config) ? 0 : drawVersion,
   }
   const isOff = ([name, value]: [string, unknown]) =>

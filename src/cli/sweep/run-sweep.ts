@@ -88,7 +88,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           signal,
           threads,
           parallel,
-          tables: sweep?.tables,
+          data: sweep?.data,
           folder: artifacts ? path.join(folder, 'under-way') : runsFolder(folder),
           isOver: () => isOver,
           onRestart: (message) => progress.say(message),

@@ -10,6 +10,7 @@ import {
   isPrivacySwitch,
   isVersion,
   joinNames,
+  modalities,
   type PrivacySwitch,
   pathOfName,
   privacySwitches,
@@ -21,7 +22,7 @@ import {
 import { allFields, checkDraft, type Draft, numberIn, numberNote, runFields } from '../../form/index.ts'
 import { readTextFile } from '../read-files.ts'
 import { TABLE, type TableWords, tableWords } from '../tables/choice.ts'
-import type { TablesOfSweep } from './of-tables.ts'
+import type { DataOfSweep } from './of-user-data.ts'
 import { isRuleNumber } from './rule-numbers.ts'
 
 /** The settings at one place in the file, by their paths in a draft. */
@@ -49,10 +50,10 @@ export interface SweepFile {
   defaults?: number
   /** sentences for the user about numbers that could be read in two ways */
   notes: string[]
-  /** what `base` says about tables, if its data set is `table:PLACE` */
-  source?: { place: string; words: TableWords; placesOfWords: Record<string, string> }
-  /** these tables, once `withTables` has read them */
-  tables?: TablesOfSweep
+  /** what `base` says about user data, if its data set is `table:PLACE` or the like */
+  source?: { prefix: string; place: string; words: TableWords; placesOfWords: Record<string, string> }
+  /** that data, once `withUserData` has read it */
+  data?: DataOfSweep
 }
 
 /** Reading stops after this many errors, because nobody reads more at once. */
@@ -65,6 +66,7 @@ const fieldNames = [...paths, ...Object.keys({ ...aliases.settings, ...privacySw
 
 const isField = (name: string) => paths.has(pathOfName(name)) || paths.has(`${name}.id`) || isPrivacySwitch(name) || isRuleNumber(name)
 const isKnown = (name: string) => isField(name) || PARTS.includes(name)
+const userDataIn = (typed: string) => Object.values(modalities).some(({ user }) => typed === user.dataset || typed.startsWith(user.prefix))
 const isTableWord = (name: string) => tableWords.some((word) => word === name)
 const unknownField = (name: string) =>
   isTableWord(name)
@@ -123,7 +125,7 @@ class SweepReader {
       }
     const name = parts.get('name')
     const { source, others } = this.sourceIn(this.pairsOf('base', parts))
-    this.hasTable = source !== undefined
+    this.hasTable = source?.prefix === TABLE
     const sweep = {
       name: isScalar(name) ? String(name.value) : path.basename(this.file).replace(/\.ya?ml$/, ''),
       ...(source && { source }),
@@ -142,13 +144,14 @@ class SweepReader {
   private sourceIn(pairs: ReturnType<SweepReader['pairs']>): { source?: SweepFile['source']; others: typeof pairs } {
     // The source, because the name of a column may look like a number.
     const typed = (node: unknown) => (isScalar(node) ? withoutQuotes(String(node.source ?? node.value)) : '')
-    const dataset = pairs.find(({ name, value }) => name === 'dataset' && typed(value).startsWith(TABLE))
+    const dataset = pairs.find(({ name, value }) => name === 'dataset' && userDataIn(typed(value)) && typed(value).includes(':'))
     if (!dataset) return { others: pairs }
+    const [, prefix, place] = /^(.*?:)(.*)$/s.exec(typed(dataset.value)) ?? []
     const own = pairs.filter(({ name }) => isTableWord(name))
     const words = own.map(({ name, value }) => [name, isSeq(value) ? joinNames(value.items.map(typed)) : typed(value)])
     const placesOfWords = Object.fromEntries(own.map(({ name, place }) => [name, place]))
     return {
-      source: { place: typed(dataset.value).slice(TABLE.length), words: Object.fromEntries(words), placesOfWords },
+      source: { prefix, place, words: Object.fromEntries(words), placesOfWords },
       others: pairs.filter((pair) => pair !== dataset && !own.includes(pair)),
     }
   }
@@ -209,8 +212,11 @@ class SweepReader {
       this.complain(place, `got ${this.source(value)}; expected one value, or in axes a list such as [1, 2, 3]`)
       return null
     }
-    if (name === 'dataset' && /^(?:table:|own-table$)/.test(String(value?.value))) {
-      this.complain(place, `got ${value?.value}; a sweep can have one table, which base names: dataset: table:FILE`)
+    if (name === 'dataset' && userDataIn(String(value?.value))) {
+      this.complain(
+        place,
+        `got ${value?.value}; a sweep can have one source of your own, which base names: dataset: table:FILE, folder:PATH or texts:PATH`,
+      )
       return null
     }
     if (isPrivacySwitch(name)) return this.privacyEntry(name, place, value)

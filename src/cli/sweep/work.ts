@@ -13,7 +13,9 @@ import {
   type MetricEvent,
   maxPlayers,
   messageOf,
+  modalityOf,
   type RunConfig,
+  userDataOf,
 } from '../../engine/index.ts'
 import { BACKBONE, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { savedIn } from '../interrupted-run.ts'
@@ -21,7 +23,7 @@ import { ResultsError, recordRun, summaryIn } from '../results.ts'
 import { startThread } from '../threads/index.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { QueueError } from './database.ts'
-import type { TablesOfSweep } from './of-tables.ts'
+import type { DataOfSweep } from './of-user-data.ts'
 import type { Job, Progress, RunOutcome, SweepQueue, TakenJob } from './queue.ts'
 
 export interface WorkOptions {
@@ -31,7 +33,7 @@ export interface WorkOptions {
   /** null if the results are collected from the same folder */
   artifacts: ArtifactTransfer | null
   /** those of the sweep, if it learns from people's own */
-  tables?: TablesOfSweep
+  data?: DataOfSweep
   /** threads for all runs together */
   threads: number
   /** the most runs at a time */
@@ -132,7 +134,7 @@ async function renewRegularly(queue: SweepQueue, running: ReadonlyMap<string, Ru
 async function carryOut(
   job: TakenJob,
   { threads, progress }: Running,
-  { queue, folder: root, artifacts, tables, signal, prepare, onRestart }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
+  { queue, folder: root, artifacts, data, signal, prepare, onRestart }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
 ): Promise<void> {
   const { key } = job
   const folder = path.join(root, key)
@@ -153,22 +155,22 @@ async function carryOut(
   // The models of more workers would not fit into the CPU's cache. A GPU trains the clients of all workers at once.
   const workers = hasClients(job.config) && !isOnGpu(choice.name) ? threads : job.config.workers
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
-  const hasTables = config.dataset === 'own-table'
-  if (config.dataset !== 'shapes10' && !hasTables) await prepare(config.dataset)
-  if (config.startFrom === 'photos') await prepare(BACKBONE)
-  const rows = () => {
+  const user = userDataOf(config)
+  if (config.dataset !== 'shapes10' && !user) await prepare(config.dataset)
+  if (modalityOf(config).needsBackbone) await prepare(BACKBONE)
+  const shards = () => {
     // The queue may still have runs from before a file was changed.
-    if (tables?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other tables than those of the sweep')
-    return tables.rowsFor(config)
+    if (data?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other data than that of the sweep')
+    return data.shardsFor(config)
   }
   progress.threads = Math.min(threads, maxThreads(choice, config))
   const outcome = await outcomeOf(signal, () =>
-    recordRun({ folder, from: saved && { folder, saved }, progress: quiet, signal }, (recorder) =>
+    recordRun({ folder, from: saved && { folder, saved }, progress: quiet, signal }, async (recorder) =>
       simulateInThreads({
         ...recorder,
         run: saved?.run ?? randomUUID(),
         config,
-        ownPictures: hasTables ? rows() : undefined,
+        ownPictures: user && (await shards()),
         saved: saved?.worker,
         choice,
         threads: progress.threads,

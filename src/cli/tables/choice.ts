@@ -6,26 +6,31 @@ import {
   byNameIn,
   type ColumnChoice,
   ConfigError,
+  columnTypes,
   didYouMean,
   joinNames,
   keyOfName,
   likelyLabel,
+  modalities,
   outlineOf,
+  type ReadOptions,
   shortName,
   shown,
   splitNames,
   type Table,
   type TableLayout,
 } from '../../engine/index.ts'
+import { asFlag } from '../../form/index.ts'
 import { offering } from '../flag-values.ts'
 
-export const TABLE = 'table:'
+export const TABLE = modalities.tabular.user.prefix
 
 /** What was typed for each flag. */
 export type TableWords = Partial<Record<(typeof tableWords)[number], string>>
 
-export const tableWords = ['label', 'predict', 'owners', 'ignore', 'columns', 'missing', 'sheet'] as const
+export const tableWords = ['label', 'predict', 'owners', 'ignore', 'columns', 'types', 'missing', 'notMissing', 'sheet'] as const
 
+const GROUP = 'With --dataset table:FILE:'
 const PREDICTED = ['class', 'number']
 
 /** Adds the flags that say how to read a file. */
@@ -43,7 +48,6 @@ export function addReadingFlags(command: Command, group?: string): Command {
 
 /** Adds all flags but --owners, which folders have too. */
 export function addTableFlags(command: Command): Command {
-  const group = 'With --dataset table:FILE:'
   const flags = [
     new Option('--label <column>', 'the column to predict'),
     offering(
@@ -53,17 +57,44 @@ export function addTableFlags(command: Command): Command {
     new Option('--ignore <columns>', 'columns not to learn from, with commas between them. Names and numbers of rows are left out anyway'),
     new Option('--columns <columns>', 'the only columns to learn from, even if they seem to number the rows'),
   ]
-  for (const flag of flags) command.addOption(flag.helpGroup(group))
-  return addReadingFlags(command, group)
+  for (const flag of flags) command.addOption(flag.helpGroup(GROUP))
+  return addCellFlags(command)
+}
+
+/** Adds the flags that say what the cells of a table to learn from hold. */
+export function addCellFlags(command: Command): Command {
+  const flags = [
+    new Option(
+      '--types <pairs>',
+      `what columns hold, where the lab guesses wrong: --types district=category,weight=number. Types: ${columnTypes.join(', ')}`,
+    ),
+    new Option('--not-missing <words>', 'words that are values, although they usually mean a missing cell: --not-missing NA'),
+  ]
+  for (const flag of flags) command.addOption(flag.helpGroup(GROUP))
+  return addReadingFlags(command, GROUP)
 }
 
 export const listIn = (text = ''): string[] => splitNames(text).filter((name) => name !== '')
+
+/** How the words ask for the cells to be read. @throws ConfigError */
+export function wishesOf({ types, missing, notMissing, sheet }: TableWords): ReadOptions {
+  const pairs = listIn(types).map((pair) => {
+    const [, name, typed] = /^(.+?)\s*[=:]\s*(\w+)$/.exec(pair) ?? []
+    const type = columnTypes.find((known) => known === typed?.toLowerCase())
+    if (!type)
+      throw new ConfigError([
+        { field: '--types', message: `got ${shown(pair)}; allowed: COLUMN=TYPE, with the types ${columnTypes.join(', ')}` },
+      ])
+    return { name, type }
+  })
+  return { types: pairs, missing: listIn(missing), notMissing: listIn(notMissing), sheet }
+}
 
 /** @throws ConfigError for flags that only tables have */
 export function refuseTableFlags(flags: Record<string, unknown>, allowed = 'allowed only with --dataset table:FILE'): void {
   const given = tableWords.filter((word) => word !== 'owners' && flags[word] !== undefined)
   if (given.length > 0)
-    throw new ConfigError(given.map((word) => ({ field: `--${word}`, message: `got ${shown(flags[word])}; ${allowed}` })))
+    throw new ConfigError(given.map((word) => ({ field: asFlag(word), message: `got ${shown(flags[word])}; ${allowed}` })))
 }
 
 /** What an earlier run has chosen, unless the user chooses another label. */
@@ -85,7 +116,7 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
   const find = byNameIn(all)
   const names = all.filter((column) => find(column.name) === column).map(({ name }) => shortName(name))
   const allowed = `allowed: ${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
-  const refuse = (word: keyof TableWords, message: string) => new ConfigError([{ field: `--${word}`, message }])
+  const refuse = (word: keyof TableWords, message: string) => new ConfigError([{ field: asFlag(word), message }])
   const column = (word: keyof TableWords, typed: string) => {
     const found = find(typed)
     if (!found) throw refuse(word, `got ${shown(typed)}; ${allowed}${didYouMean(typed, names)}`)
@@ -103,6 +134,7 @@ export function choiceOf(words: TableWords, tables: readonly Table[]): ColumnCho
   if (predict !== undefined && !PREDICTED.includes(predict))
     throw refuse('predict', `got ${shown(predict)}; ${allowedNames(predict, PREDICTED)}`)
   const label = column('label', words.label)
+  for (const { name } of wishesOf(words).types ?? []) column('types', name)
   const owners = words.owners === undefined ? [] : [column('owners', words.owners)]
   const [ignored, kept] = [several('ignore'), several('columns')]
   if (owners.includes(label)) throw refuse('owners', `got ${shown(label)}, which is the column to predict; allowed: any other`)

@@ -1,4 +1,4 @@
-export { type AgreedTables, agreeOn, dealRows } from './agreed.ts'
-export { addReadingFlags, addTableFlags, refuseTableFlags, TABLE, type TableWords, tableWords } from './choice.ts'
+export { addReadingFlags, addTableFlags, choiceOf, refuseTableFlags, TABLE, type TableWords, tableWords, wishesOf } from './choice.ts'
+export { readTables } from './files.ts'
 export { predictRows } from './predict-rows.ts'
-export { recipeBeneath, runOfTables, withoutTables } from './run-of-tables.ts'
+export { runOfTables } from './run-of-tables.ts'

@@ -4,40 +4,34 @@ import {
   CONFIG_VERSION,
   ConfigError,
   guessingScore,
-  hasSecureAggregation,
   importantColumns,
-  MAX_WORKERS,
-  MIN_SECURE_AGGREGATION_WORKERS,
-  parseRunConfig,
   predictsNumber,
-  type RunConfig,
   readLayout,
+  rowsAt,
   scoreOn,
   shown,
   sum,
   type Table,
   type TableModel,
   type TableScore,
-  tableRecipe,
 } from '../../engine/index.ts'
-import { checkDraft, type Draft, draftOf, numberIn } from '../../form/index.ts'
 import { givenSettings } from '../config-flags.ts'
 import type { Earlier } from '../pictures/class-order.ts'
-import type { RunOfFolder } from '../pictures/index.ts'
+import type { UserFiles } from '../pictures/index.ts'
 import { progressLine } from '../progress.ts'
-import { type AgreedTables, agreeOn, type DealtRows, dealRows } from './agreed.ts'
+import { agreeOn } from './agreed.ts'
 import { refuseTableFlags, TABLE, type TableWords, tableWords, wordsOfLayout } from './choice.ts'
 import { WHERE } from './files.ts'
 
 /** The error for `--dataset own-table` without a place. In tabs people add their own tables, but simulated workers need files. */
-export const withoutTables = new ConfigError([{ field: '--dataset', message: `expected table:PATH, ${WHERE}` }])
+const withoutTables = new ConfigError([{ field: '--dataset', message: `expected table:PATH, ${WHERE}` }])
 
 /**
  * Reads the tables that `--dataset table:PATH` names; null for other data sets.
  * @param earlier what the run continues. Like the file of --config, it says which columns to use
  * @throws LabError `dataset`, ConfigError
  */
-export async function runOfTables(flags: Record<string, unknown>, { run, trained }: Earlier = {}): Promise<RunOfFolder | null> {
+export async function runOfTables(flags: Record<string, unknown>, { run, trained }: Earlier = {}): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-table' || dataset === TABLE) throw withoutTables
   if (typeof dataset !== 'string' || !dataset.startsWith(TABLE)) {
@@ -45,66 +39,52 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
     return null
   }
   const saved = run?.saved.config
-  const { given, numberOf } = await givenSettings(flags, saved)
+  const { given, numberOf, isLegacy } = await givenSettings(flags, saved)
   const typed: TableWords = Object.fromEntries(tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])))
   const fixed = trained?.layout ?? (flags.table === undefined ? null : readLayout(String(flags.table)))
   const before = fixed ?? readLayout(String(given.table ?? ''))
   const chosen = before ? wordsOfLayout(before, typed) : {}
+  const layout = fixed && chosen.label !== undefined ? fixed : undefined
   const progress = progressLine('run')
   const agreed = await agreeOn(
     dataset.slice(TABLE.length),
     { ...chosen, ...typed },
     {
-      layout: fixed && chosen.label !== undefined ? fixed : undefined,
+      layout,
+      isLegacy: layout ? !layout.version : isLegacy,
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
   )
   const table = JSON.stringify(agreed.layout)
-  for (const line of agreed.lines) progress.tell(line)
-  if (saved && (saved.table !== table || (saved.partition === 'owners' && !agreed.owners)))
+  if (saved && (saved.table !== table || (saved.partition === 'owners' && agreed.ownerCount === 0)))
     throw new ConfigError([
       {
         field: '--dataset',
-        message: `got ${shown(dataset)}, but the run began with other rows, columns or owners. Name the same files, with the same --owners, --missing and --sheet`,
+        message: `got ${shown(dataset)}, but the run began with other rows, columns or owners. Name the same files, with the same --owners, --missing, --types and --sheet`,
       },
     ])
   const workers = numberOf('workers')
-  if (given.workers !== undefined && (given.partition ?? 'owners') === 'owners' && agreed.owners && workers > agreed.ownerCount) {
+  if (given.workers !== undefined && (given.partition ?? 'owners') === 'owners' && agreed.ownerCount > 0 && workers > agreed.ownerCount) {
     const message = `got ${workers}; allowed: at most ${agreed.ownerCount}, for so many own the rows. To deal all rows anew, add --partition iid`
     throw new ConfigError([{ field: '--workers', message }])
   }
-  let dealt: DealtRows
   return {
-    // No earlier release had tables, so no default has been corrected for them.
     flags: { ...(!saved && { defaults: CONFIG_VERSION, table }), ...flags, dataset: 'own-table' },
-    beneath: (draft) => recipeBeneath(agreed, draft),
-    async read(config, { tell }) {
-      if (
-        !hasSecureAggregation(config) &&
-        config.workers >= MIN_SECURE_AGGREGATION_WORKERS &&
-        flags.privacy === undefined &&
-        flags.secureAggregation === undefined &&
-        flags.config === undefined &&
-        !saved
-      )
-        tell('These settings do not go together with secure aggregation, so workers see what the others send.')
-      dealt = dealRows(agreed, config)
-      const rest = sum(agreed.tables.map(({ rows }) => rows)) - sum(dealt.shards.map(({ labels }) => labels.length))
-      if (rest > 0) tell(`Left out ${rest} of the rows, so that all workers have the same number.`)
-      return dealt.shards
-    },
-    findings: (model) => findingLines(model as TableModel, dealt.setAside()),
+    source: agreed,
+    findings: async (model, { config, testPositions }) =>
+      config.heldOutImages > 0 ? [] : findingLines(model as TableModel, rowsAmong(agreed.tables, testPositions())),
   }
 }
 
-/** Returns the settings for these tables, to lie beneath those that the user has chosen. Masks give way if they do not go together with them. */
-export function recipeBeneath({ layout, owners, ownerCount }: AgreedTables, chosen: Draft): Draft {
-  const usual = parseRunConfig({})
-  const partition = chosen.partition ?? (owners ? 'owners' : usual.partition)
-  const workers = numberIn('workers', String(chosen.workers ?? '')) ?? (owners && ownerCount <= MAX_WORKERS ? ownerCount : usual.workers)
-  const recipe = (masks?: boolean): Draft => ({ ...draftOf(tableRecipe(layout, workers, masks) as Partial<RunConfig>), partition })
-  const isRefused = (draft: Draft) => checkDraft({ ...draft, ...chosen }).config === null
-  return isRefused(recipe()) ? recipe(false) : recipe()
+/** The rows of each table that are at these positions among those of all. */
+function rowsAmong(tables: readonly Table[], positions: ReadonlySet<number>): Table[] {
+  let next = 0
+  return tables.map((table) =>
+    rowsAt(
+      table,
+      [...Array(table.rows).keys()].filter(() => positions.has(next++)),
+    ),
+  )
 }
 
 /** So many columns are named as the most important ones. */
@@ -130,7 +110,7 @@ async function findingLines(trained: TableModel, aside: readonly Table[]): Promi
   const important = [...shares].sort(([, a], [, b]) => b - a).slice(0, MAX_NAMED)
   return [
     predictsNumber(layout)
-      ? `On ${ofRows}, ${layout.label.name} is off by ${rounded(own)} on average; always guessing the mean: by ${rounded(guessing)}. The accuracy above is R².`
+      ? `On ${ofRows}, ${layout.label.name} is off by ${rounded(own)} on average; always guessing the mean: by ${rounded(guessing)}.`
       : `Of ${ofRows}, ${percent(own)} are right; always guessing the commonest class: ${percent(guessing)}.`,
     `The model relies most on: ${important.map(([name, share]) => `${name} ${percent(share, 0)}`).join(', ')}. This does not say what causes what.`,
   ]

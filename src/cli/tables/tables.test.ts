@@ -6,9 +6,9 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { agreeHere, encodeTable, exampleTables, parseRunConfig, readLayout, readTable, tableRecipe } from '../../engine/index.ts'
 import { repetitionOf, sweepOf } from '../../form/index.ts'
 import { simulateCommand } from '../commands/simulate.ts'
-import { configOfFlags } from '../config-flags.ts'
 import type { Earlier } from '../pictures/class-order.ts'
-import { keysIn, planOfSweep, readSweep, withTables } from '../sweep/index.ts'
+import { keysIn, planOfSweep, readSweep, withUserData } from '../sweep/index.ts'
+import { preparedBy } from '../user-data.fixture.ts'
 import { runOfTables } from './index.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-tables-'))
@@ -27,11 +27,8 @@ const own = ownLines.map((lines, i) => file(`own/${i + 9}.csv`, lines))
 const whole = file('whole.csv', [header, ...patients])
 
 async function planned(place: string, flags: Record<string, unknown> = {}, earlier?: Earlier) {
-  const run = await runOfTables({ dataset: `table:${place}`, ...flags }, earlier)
-  const config = await configOfFlags(run?.flags ?? {}, run?.beneath)
-  const lines: string[] = []
-  const shards = (await run?.read(config, { onProgress: () => {}, tell: (line) => lines.push(line) })) ?? []
-  return { config, shards, lines }
+  const { config, shards, notes, source } = await preparedBy({ dataset: `table:${place}`, ...flags }, earlier)
+  return { config, shards, lines: notes.slice(source.notes.length) }
 }
 const label = 'readmitted'
 
@@ -60,7 +57,7 @@ it.each([
   expect(config).toMatchObject({ workers, partition })
   expect([shards.length, shards.flatMap(({ labels }) => [...labels]).length]).toEqual([workers, patients.length - rest])
   expect(lines.filter((line) => line.startsWith('Left out'))).toEqual(
-    rest > 0 ? [`Left out ${rest} of the rows, so that all workers have the same number.`] : [],
+    rest > 0 ? [`Left out ${rest} of the rows, which the partition gives to no worker.`] : [],
   )
 })
 
@@ -68,7 +65,7 @@ it.each([{ algorithm: 'd-sum' }, { algorithm: 'gmc', compressor: 'top-k' }, { de
   'lets masks give way to %j',
   async (flags) => {
     const { config, lines } = await planned('hospitals', flags)
-    expect([config.privacy.id, ...lines]).toEqual(['none', expect.stringContaining('do not go together with secure aggregation')])
+    expect([config.privacy.id, ...lines]).toEqual(['none', expect.stringContaining('Secure aggregation is off')])
     await expect(planned('hospitals', { ...flags, privacy: 'masks' })).rejects.toThrow('allowed with')
   },
 )
@@ -106,9 +103,9 @@ describe('a run that is repeated', () => {
       expect([dataset, words.join(' ').includes('deviation')]).toEqual(['table:PATH', false])
       expect(await planned(own.join(','), shown)).toMatchObject({ config, shards })
 
-      const sweep = await withTables(readSweep('s.yaml', sweepOf({ config }).replace('PATH', 'hospitals')))
+      const sweep = await withUserData(readSweep('s.yaml', sweepOf({ config }).replace('PATH', 'hospitals')))
       const last = planOfSweep(sweep).rows[0].choices[0].runs[2].config
-      expect([last, sweep.tables?.rowsFor(last)]).toEqual([config, shards])
+      expect([last, await sweep.data?.shardsFor(last)]).toEqual([config, shards])
     },
   )
 
@@ -127,10 +124,10 @@ describe('a run that is repeated', () => {
 
 it('a sweep does not take the results of other owners for its own, and names the line of a wrong column', async () => {
   const keys = async (base: string) =>
-    keysIn(planOfSweep(await withTables(readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`))))
+    keysIn(planOfSweep(await withUserData(readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`))))
   expect(await keys(`${own}`)).toEqual(await keys('hospitals'))
   expect(await keys(`${own}`)).not.toEqual(await keys(`${own.toReversed()}`))
-  await expect(withTables(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]'))).rejects.toThrow(
+  await expect(withUserData(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]'))).rejects.toThrow(
     /s\.yaml:3:3 base\.ignore: got "ahs"/,
   )
   expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow('a sweep can have one table')

@@ -3,7 +3,7 @@
 import type { Browser } from 'playwright'
 import type * as promised from '../../../scripts/playwright.d.mts'
 import { setUp } from '../../../scripts/setup.mjs'
-import { isOwnData, MAX_WORKERS, parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
+import { MAX_WORKERS, modalityOf, parseRunConfig, type RunConfig, type RunConfigInput, userDataOf } from '../../engine/index.ts'
 import { labAddress, type RunEvent, runOf, type Settings, unlessAborted, withSettings, wrong } from '../../library/index.ts'
 import { launchOptionsFor } from '../chromium.ts'
 import { type DatasetProgress, ensureBackbone, ensureDataset } from '../datasets/index.ts'
@@ -78,14 +78,14 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
 /** @throws ConfigError */
 function configFor(given: RunConfigInput, tabs: number): RunConfig {
   if (given.workers !== undefined && given.workers !== tabs) throw wrong('workers', given.workers, `${tabs}, one for each tab`)
-  if (isOwnData(given.dataset)) throw wrong('dataset', given.dataset, 'a built-in or published data set, such as shapes10 or cifar10')
+  if (userDataOf(given)) throw wrong('dataset', given.dataset, 'a built-in or published data set, such as shapes10 or cifar10')
   return parseRunConfig({ ...given, workers: tabs })
 }
 
 async function prepareData({ dataset, startFrom }: RunConfig, tell: (event: RunEvent) => void, signal: AbortSignal): Promise<void> {
   const onProgress = ({ stage, fraction }: DatasetProgress) => tell({ type: 'preparing', stage, fraction })
   if (dataset !== 'shapes10') await ensureDataset(dataset, { onProgress, signal })
-  if (startFrom === 'photos') await ensureBackbone({ onProgress, signal })
+  if (modalityOf({ startFrom }).needsBackbone) await ensureBackbone({ onProgress, signal })
 }
 
 function checkBrowser(browser: Browser): void {

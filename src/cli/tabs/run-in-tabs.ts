@@ -1,7 +1,7 @@
 /* `lab run` in a browser of its own: one run of a cluster, with progress on the terminal and files for the results. */
 
 import type { BrowserChoice } from '../../../scripts/playwright.d.mts'
-import type { BackendChoice, RunConfig } from '../../engine/index.ts'
+import { type BackendChoice, type LabeledImages, modalityOf, type RunConfig } from '../../engine/index.ts'
 import { launchChromium } from '../chromium.ts'
 import { MODEL_FILE, type RecordedRun, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
@@ -9,7 +9,7 @@ import { TabCluster } from './tab-cluster.ts'
 
 /** Opens `config.workers` tabs in a new room, and trains. @throws TabsError; the signal's reason if it fires before training */
 export async function runInTabs(
-  config: RunConfig,
+  { config, shards }: { config: RunConfig; shards?: LabeledImages[] },
   progress: RunProgress,
   recorder: RunRecorder,
   choice: BrowserChoice,
@@ -22,10 +22,11 @@ export async function runInTabs(
     cluster = await TabCluster.open(browser, {
       count: workers,
       drawn: choice.headed ? workers : 1,
-      photos: config.startFrom === 'photos',
+      photos: modalityOf(config).needsBackbone,
       onPage: (_, opened) => progress.prepare(`tabs, ${opened} of ${workers} open`, opened / workers),
       signal: recorder.signal,
     })
+    if (shards) await cluster.handOut(shards, recorder.signal)
     const { summary, model } = await cluster.train(config, {
       ...recorder,
       onBegin(summary) {

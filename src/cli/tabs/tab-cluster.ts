@@ -7,13 +7,15 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, BrowserContext, Page } from 'playwright'
 import { RunningSummary, type RunSummary } from '../../cluster/index.ts'
-import { hasClients, type LearningClients, type MetricEvent, type RunConfig, storedConfig } from '../../engine/index.ts'
+import { hasClients, type LabeledImages, type LearningClients, type MetricEvent, type RunConfig, storedConfig } from '../../engine/index.ts'
 import { type LabServer, startServer } from '../server/index.ts'
 import { DASHBOARD, type Opening, openTabs, reasonOf, stateOf, TabsError, waitForLinks } from './pages.ts'
 
 const POLL_MS = 250
 /** After the last metrics, the charts need up to this long to be drawn. */
 const DRAWING_MS = 2_500
+/** A message to the browser has a limited size. */
+const PIECE_BYTES = 2 ** 23
 const BROWSER_ENDED = 'Chromium ended before the run did. If nobody closed it, memory may have run out: take fewer workers.'
 
 interface ClusterOpening extends Omit<Opening, 'beside'> {
@@ -87,6 +89,30 @@ export class TabCluster {
       const model = await page.evaluate(() => window.lab.model())
       return { summary, model: model ? Buffer.from(model, 'base64') : null }
     }, listener.signal)
+  }
+
+  /** Gives each tab the shard of its rank, and nothing of the others. */
+  handOut(shards: readonly LabeledImages[], signal?: AbortSignal): Promise<void> {
+    const give = async (page: Page) => {
+      const rank = (await stateOf(page))?.room.members.findIndex(({ self }) => self) ?? 0
+      const arrays = await page.evaluateHandle((): Record<string, string[]> => ({}))
+      for (const [name, { buffer, byteOffset, byteLength }] of Object.entries(shards[rank]))
+        for (let at = 0; at < byteLength; at += PIECE_BYTES) {
+          const piece = Buffer.from(buffer, byteOffset + at, Math.min(PIECE_BYTES, byteLength - at)).toString('base64')
+          await arrays.evaluate(
+            (all, [name, piece]) => {
+              all[name] = [...(all[name] ?? []), piece]
+            },
+            [name, piece],
+          )
+        }
+      await arrays.evaluate((all) => window.lab.takeShard(all))
+      await arrays.dispose()
+    }
+    return this.inFirstTab(async () => {
+      await waitForLinks(this.pages, this.pages.length, signal)
+      await Promise.all(this.pages.map(give))
+    }, signal)
   }
 
   /** A PNG of the first tab's dashboard. @throws TabsError */

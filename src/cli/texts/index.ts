@@ -1,1 +1,1 @@
-export { runOfTexts, withoutTexts } from './run-of-texts.ts'
+export { runOfTexts } from './run-of-texts.ts'

@@ -1,24 +1,26 @@
 import {
   byName,
   ConfigError,
-  dealPictures,
+  epochOf,
   joinNames,
   type LabeledImages,
-  MIN_PASSAGES,
+  MIN_EXAMPLES,
+  modalities,
   named,
   PASSAGE_BYTES,
   type PictureClass,
+  type Pool,
   type RunConfig,
 } from '../../engine/index.ts'
-import { epochOf, givenSettings } from '../config-flags.ts'
+import { givenSettings } from '../config-flags.ts'
 import { CLASSES_FILE, type ClassOrder, classTable, type Earlier, inOrder, orderFor } from '../pictures/class-order.ts'
-import { type RunOfFolder, refuseOwners } from '../pictures/index.ts'
+import { refuseOwners, type UserFiles } from '../pictures/index.ts'
 import { type Author, readAuthors, WHERE } from './authors.ts'
 
-const TEXTS = 'texts:'
+const TEXTS = modalities.text.user.prefix
 
 /** The error for `--dataset own-texts` without a place. In tabs people add their own texts, but simulated workers need files. */
-export const withoutTexts = new ConfigError([{ field: '--dataset', message: `expected texts:PATH, ${WHERE}` }])
+const withoutTexts = new ConfigError([{ field: '--dataset', message: `expected texts:PATH, ${WHERE}` }])
 
 /**
  * Reads the texts that `--dataset texts:PATH` names; null for other data sets. In a folder, each file or subfolder is an author, and nobody's texts are
@@ -26,7 +28,7 @@ export const withoutTexts = new ConfigError([{ field: '--dataset', message: `exp
  * @param earlier what the run continues
  * @throws LabError `dataset`, ConfigError
  */
-export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlier = {}): Promise<RunOfFolder | null> {
+export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlier = {}): Promise<UserFiles | null> {
   const { dataset } = flags
   if (dataset === 'own-texts') throw withoutTexts
   if (typeof dataset !== 'string' || !dataset.startsWith(TEXTS)) return null
@@ -48,19 +50,19 @@ export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlie
     trainImages: String(epochOf(all.labels.length, workers, numberOf('batchSize'))),
     workers: String(workers),
   }
-  const read = async (config: RunConfig, { tell }: Parameters<RunOfFolder['read']>[1]): Promise<LabeledImages[]> => {
+  const load = (config: RunConfig): Pool => {
     if (config.classNames.length !== authors.length) {
       const message = `got ${config.classNames.length} names for ${authors.length} authors: ${joinNames(authors.map(({ name }) => name))}`
       throw new ConfigError([{ field: '--class-names', message }])
     }
-    tell(`Authors: ${named(authors.map(({ name }, i) => (name === config.classNames[i] ? name : `${config.classNames[i]} (${name})`)))}`)
-    for (const note of notes) tell(note)
-    return dealPictures(all, config, Uint32Array.from(all.labels))
+    const line = `Authors: ${named(authors.map(({ name }, i) => (name === config.classNames[i] ? name : `${config.classNames[i]} (${name})`)))}`
+    if (!notes.includes(line)) notes.unshift(line)
+    return { parts: [all], areShards: false, owners: Uint32Array.from(all.labels) }
   }
   return {
     flags: { ...(flags.resume === undefined && follows), ...flags, dataset: 'own-texts' },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
-    read,
+    source: { modality: 'text', classNames: authors.map(({ name }) => name), count: all.labels.length, ownerCount: 0, notes, load },
   }
 }
 
@@ -77,13 +79,13 @@ function ordered(place: string, authors: readonly Author[], order: ClassOrder): 
 
 /** If each author has a worker of their own, leaves out those who have too little text for one. */
 function withEnough(authors: Author[], workers: number, { lists: [given] }: ClassOrder, notes: string[]): Author[] {
-  const enough = authors.filter(({ bytes }) => bytes >= MIN_PASSAGES * PASSAGE_BYTES)
+  const enough = authors.filter(({ bytes }) => bytes >= MIN_EXAMPLES * PASSAGE_BYTES)
   // A run that is repeated has names for those who were not left out, and as many workers.
   const isRepeated = given[0] !== '' && given.length === enough.length
   if ((authors.length > workers && !isRepeated) || enough.length === 0 || enough.length === authors.length) return authors
   const names = authors.flatMap((author) => (enough.includes(author) ? [] : [author.name]))
   notes.push(
-    `Left out ${names.join(', ')}, who ${names.length === 1 ? 'has' : 'have'} less than ${MIN_PASSAGES} passages, about a page of text. Each worker needs so many`,
+    `Left out ${names.join(', ')}, who ${names.length === 1 ? 'has' : 'have'} less than ${MIN_EXAMPLES} passages, about a page of text. Each worker needs so many`,
   )
   return enough
 }

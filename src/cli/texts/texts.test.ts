@@ -4,7 +4,7 @@ import path from 'node:path'
 import { strToU8, zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { PASSAGE_BYTES, textOf } from '../../engine/index.ts'
-import { configOfFlags } from '../config-flags.ts'
+import { preparedBy } from '../user-data.fixture.ts'
 import { runOfTexts } from './index.ts'
 
 let root: string
@@ -24,11 +24,8 @@ function folderOf(files: Record<string, string | Buffer>): string {
 }
 
 async function read(folder: string, flags: Record<string, string> = {}) {
-  const run = await runOfTexts({ dataset: `texts:${folder}`, ...flags })
-  const config = await configOfFlags(run?.flags ?? {})
-  const lines: string[] = []
-  const dealt = (await run?.read(config, { onProgress: () => {}, tell: (line) => lines.push(line) })) ?? []
-  return { config, dealt, lines }
+  const { config, shards, source } = await preparedBy({ dataset: `texts:${folder}`, ...flags })
+  return { config, dealt: shards, lines: source.notes }
 }
 
 const long = (word: string, passages = 10) => word.repeat((passages * PASSAGE_BYTES) / word.length + 1)

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RunningSummary, trainedIn, writeSafetensors } from '../../cluster/index.ts'
-import type { MetricEvent, RunConfig } from '../../engine/index.ts'
+import { type LabeledImages, type MetricEvent, modalityOf, type RunConfig } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 import { MODEL_FILE, type RecordedRun, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
@@ -21,8 +21,12 @@ class HeadlessRunError extends Error {
  * Trains `config.workers` workers without a browser, in a new room, over WebRTC.
  * @throws HeadlessRunError; the signal's reason if it fires before training
  */
-export async function runHeadless(config: RunConfig, progress: RunProgress, recorder: RunRecorder): Promise<RecordedRun> {
-  const server = await startServer({ photos: config.startFrom === 'photos' })
+export async function runHeadless(
+  { config, shards }: { config: RunConfig; shards?: LabeledImages[] },
+  progress: RunProgress,
+  recorder: RunRecorder,
+): Promise<RecordedRun> {
+  const server = await startServer({ photos: modalityOf(config).needsBackbone })
   const broken = new AbortController()
   const invitation = await readInvitation(server.url, () => {}, recorder.signal)
   const workers = startWorkers({
@@ -36,6 +40,11 @@ export async function runHeadless(config: RunConfig, progress: RunProgress, reco
   })
   try {
     const host = await meet(workers, progress, AbortSignal.any([recorder.signal, broken.signal]))
+    if (shards) {
+      const ids = host.tab.room.getState().tabs.map(({ id }) => id)
+      for (const { tab } of workers) tab.takeShard(shards[ids.indexOf(tab.room.selfId)])
+      while (!host.tab.haveShards) await sleep(POLL_MS, undefined, { signal: recorder.signal })
+    }
     const summary = await train(host, config, recorder, broken.signal, () => {
       for (const { clients } of workers) if (clients) progress.learning(clients)
     })

@@ -182,6 +182,7 @@ export function readEvents({ workers, config }: RunStatus, sent: readonly unknow
       ? {
           ...event,
           classAccuracy: event.classAccuracy.slice(0, classes),
+          classSupport: event.classSupport?.slice(0, classes) ?? null,
           averagedClassAccuracy: event.averagedClassAccuracy?.slice(0, classes) ?? null,
         }
       : event,

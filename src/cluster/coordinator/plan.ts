@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod'
-import { backendNames, columnChoiceSchema, measured, outlineSchema, parseRunConfig } from '../../engine/index.ts'
+import { backendNames, columnChoiceSchema, measured, outlineSchema, parseRunConfig, userDataOf } from '../../engine/index.ts'
 import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
 import { classKey, pictureCountsSchema, taughtClassesSchema } from './taught-classes.ts'
 import { assignmentSchema, asTheyCame } from './workers.ts'
@@ -118,9 +118,15 @@ const about = z.object({
   passages: count.nullable(),
   /** The table that the tab brings, and whether its browser can mask sums. */
   table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable().default(null),
+  /** A script has given the tab its shard for the next run. */
+  hasShard: z.boolean().optional(),
   /** The tab asks for the sums of the room's tables (tab/table-sums.ts). `about` is a hash of who takes part with which columns. */
   asksSums: z
-    .object({ id: z.string().max(64), about: z.string().max(64) })
+    .object({
+      id: z.string().max(64),
+      about: z.string().max(64),
+      validation: z.object({ table: z.string().max(60_000), seed: z.int() }).optional(),
+    })
     .nullable()
     .default(null),
   /** Time in which the tab would learn from pictures of 64 x 64 pixels. Null until it has measured that, which it does when a room begins to teach. */
@@ -229,7 +235,7 @@ export const nothingSaid: About = {
 
 /** Whether a tab stays out of runs with this data set that others start. */
 export const keepsOut = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
-  keepsTo === 'itself' || (keepsTo === 'pictures' && dataset !== 'own') || (keepsTo === 'table' && dataset !== 'own-table')
+  keepsTo === 'itself' || ((keepsTo === 'pictures' || keepsTo === 'table') && keepsTo !== userDataOf({ dataset })?.brought)
 
 export const isActive = ({ phase }: { phase: RunPhase }): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
 

@@ -1,4 +1,4 @@
-import { fitsLayout, MIN_PASSAGES, MIN_PICTURES, readLayout } from '../../engine/index.ts'
+import { type DataChoice, fitsLayout, MIN_EXAMPLES, modalityOf, readLayout, sum, type UserData, userDataOf } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
 import { type Decision, firstStatus, type HostKnowledge, nextDecision, steer } from './decisions.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
@@ -59,7 +59,7 @@ export class RunHost {
     const self = state.tabs.find((member) => member.self)
     if (readAbout(self?.about).busy)
       return `${self?.name}, the host of this room, is busy with simulated workers. Stop them there, or wait until they are done.`
-    const willing = state.tabs.filter(({ id, about }) => id === askedBy || !keepsOut(readAbout(about), datasetOf(config)))
+    const willing = state.tabs.filter(({ id, about }) => id === askedBy || !keepsOut(readAbout(about), choiceIn(config).dataset))
     if (self && !willing.includes(self))
       return `${self.name}, the host of this room, is doing something else. Choose “Simulated here”, or leave the room.`
     const free = willing.filter(({ link, about }) => link === 'open' && !readAbout(about).busy && mayTrain(about, config))
@@ -155,23 +155,21 @@ export class RunHost {
   }
 }
 
-const datasetOf = (config: unknown) => (typeof config === 'object' && config !== null && 'dataset' in config ? config.dataset : null)
+const choiceIn = (config: unknown): DataChoice => (typeof config === 'object' && config !== null ? config : {})
 
-/** For a run with own data, a tab must have enough pictures or texts, or a table with the run's columns. */
+/** For a run with user data, a tab must have enough images or texts, a table with the run's columns, or a shard from a script. */
 function mayTrain(about: unknown, config: unknown): boolean {
-  const { pictures, passages, table } = readAbout(about)
-  const dataset = datasetOf(config)
-  if (dataset === 'own') return pictures.reduce((sum, { count }) => sum + count, 0) >= MIN_PICTURES
-  if (dataset === 'own-table') {
-    const layout = readLayout(String((config as { table?: unknown }).table))
-    return table !== null && layout !== null && fitsLayout(table.outline, layout)
+  const { pictures, passages, table, hasShard } = readAbout(about)
+  const choice = choiceIn(config)
+  const user = userDataOf(choice)
+  if (!user || hasShard) return true
+  const layout = readLayout(String(choice.table))
+  const brought: Record<UserData['brought'], boolean> = {
+    pictures: sum(pictures.map(({ count }) => count)) >= MIN_EXAMPLES,
+    passages: (passages ?? 0) >= MIN_EXAMPLES,
+    table: table !== null && layout !== null && fitsLayout(table.outline, layout),
   }
-  return dataset !== 'own-texts' || (passages ?? 0) >= MIN_PASSAGES
+  return brought[user.brought]
 }
 
-const nobodyBrings = (config: unknown) =>
-  datasetOf(config) === 'own-table'
-    ? 'To train, one tab needs a table with the columns of this run. Add one under “Learn from a table”, or choose another data set.'
-    : datasetOf(config) === 'own'
-      ? `To train, one tab needs at least ${MIN_PICTURES} images of its own. Add some in “Teach it together”, or choose another data set.`
-      : `To train, one tab needs at least ${MIN_PASSAGES} passages of text of its own. Add some under “Your own texts”, or choose another data set.`
+const nobodyBrings = (config: unknown) => `To train, one tab needs ${modalityOf(choiceIn(config)).user.needed}, or choose another data set.`

@@ -127,7 +127,7 @@ it('a model of text writes the same after it was a file, and its page keeps the 
 
 it('only models of images can classify them and be written as ONNX', async () => {
   await expect(classify(modelOf('gpt-tiny'), images)).rejects.toThrow('gpt-tiny learns text; only a model of images')
-  expect(() => writeOnnx(modelOf('gpt-tiny'))).toThrow('gpt-tiny learns text, and only models of images can be written as ONNX files')
+  expect(() => writeOnnx(modelOf('gpt-tiny'))).toThrow('the model learns text, and an ONNX file would lack')
 })
 
 // Together these models have every kind of layer.

@@ -1,7 +1,8 @@
 /* Writes a trained model as an ONNX file, which other programs can run: Python, phones, other websites. */
 
-import { joinNames, LabError, type Model, modelOf, type TrainedModel, tensorsOf, WHITENED } from '../../engine/index.ts'
+import { joinNames, LabError, type Model, modalityOfModel, modelOf, type TrainedModel, tensorsOf, WHITENED } from '../../engine/index.ts'
 import { OnnxGraph } from './onnx-graph.ts'
+import { encodedCells, tableFile } from './onnx-table.ts'
 
 type OnnxStep = Model['nodes'][number]
 type Attention = Extract<OnnxStep['layer'], { op: 'attention' }>
@@ -12,25 +13,18 @@ const NEVER = -1e9
 /**
  * Writes a model as an ONNX file for onnxruntime and other programs. The input `pixels` is [pictures, channels, height, width], with red, green and
  * blue from 0 to 1. The output `probabilities` is [pictures, classes]. The metadata contains the names of the classes.
- * @throws LabError `model` for a model of rows
+ * Models of tables have the input and output of onnx-table.ts.
+ * @throws LabError `model` for a modality that has no such file
  */
 export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
-  if (trained.layout)
-    throw new LabError(
-      'model',
-      'the model of a table cannot be written as ONNX, because such a file could not read its cells; use the web page (--html) or lab predict',
-    )
-  if (trained.rowsFrom)
-    throw new LabError(
-      'model',
-      'this model needs the pretrained backbone, which the lab cannot write as ONNX; use the web page (--html) or lab predict',
-    )
-  const { classNames, mean, std } = trained
+  const why = modalityOfModel(trained).whyNot.onnx
+  if (why) throw new LabError('model', `${why}; use the web page (--html)`)
+  const { classNames, mean, std, layout } = trained
   const model = modelOf(trained)
   const [height, width, channels] = model.imageShape
   const g = new OnnxGraph(trained.model)
-  const centered = g.node('Sub', ['pixels', g.floats(mean, [channels, 1, 1])])
-  const outputs = [g.node('Div', [centered, g.floats(std, [channels, 1, 1])])]
+  const byChannel = (values: number[]) => g.floats(values, [channels, 1, 1])
+  const outputs = [layout ? encodedCells(g, layout) : g.node('Div', [g.node('Sub', ['pixels', byChannel(mean)]), byChannel(std)])]
   const values = new Map(tensorsOf(model, trained.weights).map((tensor) => [tensor.name, tensor.values]))
   for (const node of model.nodes.slice(1))
     outputs.push(
@@ -42,12 +36,10 @@ export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
         values,
       ),
     )
+  const metadata = { model: trained.model, classNames: joinNames(classNames, ',') }
+  if (layout) return tableFile(g, outputs[outputs.length - 1], layout, metadata)
   g.node('Softmax', [outputs[outputs.length - 1]], { axis: -1 }, 'probabilities')
-  return g.file(
-    { name: 'pixels', shape: [channels, height, width] },
-    { name: 'probabilities', shape: [classNames.length] },
-    { model: trained.model, classNames: joinNames(classNames, ',') },
-  )
+  return g.file({ name: 'pixels', shape: [channels, height, width] }, { name: 'probabilities', shape: [classNames.length] }, metadata)
 }
 
 /** Translates a layer into ONNX operations. Images are [channels, height, width] in ONNX; rows of tokens are the same as here. */
@@ -101,7 +93,7 @@ function translated(g: OnnxGraph, node: OnnxStep, inputs: string[], model: Model
     case 'add':
       return g.node('Add', inputs)
     case 'flatten':
-      return g.node('Flatten', [channelsLast(g, x)], { axis: 1 })
+      return g.node('Flatten', [from.length === 3 ? channelsLast(g, x) : x], { axis: 1 })
     case 'dense': {
       const product = g.node('MatMul', [x, constant(layer.weight, layer.weight.shape)])
       return layer.bias ? g.node('Add', [product, constant(layer.bias, layer.bias.shape)]) : product

@@ -5,15 +5,17 @@
 
 import { z } from 'zod'
 import {
+  type AsGiven,
   backbone,
-  imagesOf,
+  formatOfLayout,
   imagesSchema,
-  isTextModel,
   joinNames,
   LabError,
+  modalityOfModel,
   modelNames,
   modelOf,
   readLayout,
+  rowFormat,
   splitNames,
   type TrainedModel,
   tensorsOf,
@@ -30,6 +32,7 @@ const QUOTED_VERSION = '2'
 
 const numbers = z.string().transform((text) => text.split(',').map(Number))
 const namesSchema = z.array(z.string().min(1)).min(1).max(256)
+const embedded = rowFormat(backbone.width)
 const rowsFromSchema = z.literal(backbone.name).optional()
 const metadataSchema = z
   .object({
@@ -46,12 +49,21 @@ const metadataSchema = z
       .refine((json) => readLayout(json) !== null)
       .optional(),
     layers: z.string().max(10_000).optional(),
+    labelType: z.enum(['boolean', 'number']).optional(),
+    rowLength: z
+      .string()
+      .regex(/^\d{1,4}$/)
+      .optional(),
     classNames: z.string(),
     imageShape: numbers.optional(),
     mean: numbers,
     std: numbers.refine((std) => std.every((value) => value > 0)),
   })
-  .transform(({ version, classNames, ...others }) => ({ ...others, classNames: version ? splitNames(classNames) : classNames.split(',') }))
+  .transform(({ version, classNames, labelType, rowLength, ...others }) => ({
+    ...others,
+    ...((labelType || rowLength) && { given: { labels: labelType, rowLength: Number(rowLength) || undefined } as AsGiven }),
+    classNames: version ? splitNames(classNames) : classNames.split(','),
+  }))
   .pipe(
     z
       .object({
@@ -59,17 +71,16 @@ const metadataSchema = z
         whitening: z.boolean().optional(),
         layers: z.string().optional(),
         classNames: namesSchema,
+        given: z.custom<AsGiven>().optional(),
         table: z.string().optional(),
         rowsFrom: rowsFromSchema,
       })
       .and(imagesSchema),
   )
-  .transform(({ table, ...others }) =>
-    table ? { ...others, ...imagesOf({ dataset: 'own-table', classNames: [], pictureSize: 32, table }) } : others,
-  )
-  .refine(({ rowsFrom, kind, imageShape }) => !rowsFrom || (kind === 'rows' && String(imageShape) === `1,${backbone.width},1`))
+  .transform(({ table, ...others }) => (table ? { ...others, ...formatOfLayout(readLayout(table)) } : others))
+  .refine(({ rowsFrom, kind, imageShape }) => !rowsFrom || (kind === embedded.kind && String(imageShape) === String(embedded.imageShape)))
   // A model of pictures has to choose, but one of text may have learned from a single author.
-  .refine(({ model, classNames }) => classNames.length > 1 || isTextModel(model))
+  .refine((about) => about.classNames.length >= modalityOfModel(about).minClasses)
 
 const headerSchema = z.record(
   z.string(),
@@ -88,10 +99,12 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
       ...version,
       model,
       ...(whitening && { whitening: 'true' }),
-      ...(kind === 'rows' && { kind }),
+      ...((layout || rowsFrom) && { kind }),
       ...(rowsFrom && { rowsFrom }),
       ...(layout && { table: JSON.stringify(layout) }),
       ...(layers && { layers }),
+      labelType: trained.given?.labels,
+      rowLength: trained.given?.rowLength?.toString(),
       classNames: names,
       imageShape: `${imageShape}`,
       mean: `${mean}`,

@@ -5,11 +5,11 @@ import {
   type ConfigIssue,
   differentialPrivacyOf,
   hasClients,
-  isOwnData,
   learningAtOnce,
   type RunConfig,
   readPastConfig,
   shown,
+  userDataOf,
 } from '../../engine/index.ts'
 import { parametersOf } from '../limits/rehearsal.ts'
 import type { RunSummary } from '../summary.ts'
@@ -42,7 +42,7 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
   const unless = (isWrong: boolean, field: string, got: unknown, allowed: string) =>
     isWrong ? [{ field, message: `got ${shown(got)}; allowed in a record: ${allowed}` }] : []
   return [
-    ...unless(isOwnData(config.dataset), 'dataset', config.dataset, 'a data set that everybody has'),
+    ...unless(userDataOf(config) !== undefined, 'dataset', config.dataset, 'a data set that everybody has'),
     ...unless(config.backend !== 'simd', 'backend', config.backend, 'simd, which gives bitwise equal results on every machine'),
     ...unless(config.maxStaleRounds > 0, 'maxStaleRounds', config.maxStaleRounds, '0, because what comes late depends on timing'),
     ...unless(

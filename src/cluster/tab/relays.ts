@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { isOwnData, type TrainedModel } from '../../engine/index.ts'
+import { type TrainedModel, userDataOf } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
 import { type About, planOf, type RunCoordinator, type RunStatus } from '../coordinator/index.ts'
 import { readSafetensors, writeSafetensors } from '../model-files/index.ts'
@@ -34,7 +34,7 @@ export class ModelRelay {
   /** The room's latest run, if it is one with own data. */
   private get run(): RunStatus | null {
     const { run } = planOf(this.room.getState())
-    return run && isOwnData(run.config.dataset) ? run : null
+    return run && userDataOf(run.config) ? run : null
   }
 
   private saidBy(id: PeerId): About['model'] {

@@ -1,6 +1,6 @@
 /* A tab without its screen: it connects the room, the room's runs and this tab's training worker with each other. Programs without a browser use it too. */
 
-import { isOwnData, type LabeledImages, type MetricEvent, type RunConfig, type TrainedModel } from '../../engine/index.ts'
+import { type LabeledImages, type MetricEvent, type RunConfig, type TrainedModel, userDataOf } from '../../engine/index.ts'
 import { addBytes, addPayload, type DirectLink, Room, type RoomLink, type RoomOptions } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/index.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
@@ -36,6 +36,7 @@ export class Tab {
   /** As last reported by the training worker. */
   directLinks: DirectLink[] = []
   private flushedAtMs = 0
+  private shard: LabeledImages | undefined
 
   constructor(options: RoomOptions, { post, datasetsUrl, openSwitchboard, ownPictures, onModel = () => {} }: TrainingPort) {
     this.room = new Room(options)
@@ -45,7 +46,7 @@ export class Tab {
         if (order.type === 'go') this.controlAtStart = this.sentControl()
         if (order.type !== 'prepare') return post(order)
         const switchboard = openSwitchboard?.() ?? null
-        const pictures = isOwnData(order.config.dataset) ? ownPictures?.(order.config) : undefined
+        const pictures = userDataOf(order.config) && (this.shard ?? ownPictures?.(order.config))
         post({ ...order, datasetsUrl, switchboard, ownPictures: pictures }, switchboard ? [switchboard] : [])
       },
       options.storage,
@@ -55,6 +56,17 @@ export class Tab {
     this.room.onData('frame', (from, message) => {
       if (this.coordinator.isWorker(from)) post({ type: 'frame', from, message }, [message])
     })
+  }
+
+  /** Takes a shard that `prepare` has made elsewhere, in place of what a user would add to this tab. */
+  takeShard(shard: LabeledImages): void {
+    this.shard = shard
+    this.coordinator.say({ hasShard: true })
+  }
+
+  /** Whether all tabs have taken one. */
+  get haveShards(): boolean {
+    return this.shard !== undefined && [...this.coordinator.getState().tabs.values()].every(({ hasShard }) => hasShard)
   }
 
   links(): TabLink[] {

@@ -1,7 +1,7 @@
 /*
  * How the tabs of a room agree on their tables before a run. Each says the outline of its own to all, and from these every tab works out the same
  * columns. Whoever wants to start then asks for the sums behind the scales. They are added up in one round between the tabs, under masks, so that
- * nobody learns those of a single table.
+ * nobody learns those of a single table. A second round adds up their cross-validations, which choose the model.
  */
 
 import { sha256 } from '@noble/hashes/sha2.js'
@@ -9,20 +9,32 @@ import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import {
   byNameIn,
   type ColumnChoice,
+  configure,
+  type DataFacts,
+  encodeTable,
   type Fit,
+  fitsLayout,
   fitTables,
+  isWorthValidating,
   layoutOf,
   likelyLabel,
   MIN_SECURE_AGGREGATION_WORKERS,
   messageOf,
+  modalities,
   type NamedOutline,
+  noValidation,
   outlineOf,
+  parseRunConfig,
   piecesOf,
   RosterChanged,
+  type RunConfigInput,
+  readLayout,
   sumsFrom,
   sumsOf,
   type Table,
   type TableLayout,
+  tableRecipe,
+  validationSums,
 } from '../../engine/index.ts'
 import { Exchange, gatherPartners, type PeerId, type Room } from '../../p2p/index.ts'
 import { isActive, keepsOut, lineUp, planOf, type RunCoordinator } from '../coordinator/index.ts'
@@ -44,6 +56,13 @@ export interface RoomTables {
   fit: Fit | null
   /** whether sums and messages can be masked: there are enough tables, and all their browsers encrypt */
   isMasked: boolean
+}
+
+interface Asked {
+  id: string
+  about: string
+  /** set in the second round */
+  validation?: { table: string; seed: number }
 }
 
 /** One question for sums, as far as this tab takes part in it. */
@@ -86,7 +105,7 @@ export class TableSums {
     const here = lineUp(this.room.getState().tabs, assignment).flatMap(({ id, name }) => {
       const about = abouts.get(id)
       // A tab that simulates would be left out of the run, but its own screen still shows its table.
-      const isAway = !about?.table || keepsOut(about, 'own-table') || (about.busy && id !== this.room.selfId)
+      const isAway = !about?.table || keepsOut(about, modalities.tabular.user.dataset) || (about.busy && id !== this.room.selfId)
       return isAway || !about.table ? [] : [{ id, name, ...about.table }]
     })
     const isKnown = columns && here.some(({ outline }) => byNameIn(outline.columns)(columns.label))
@@ -99,7 +118,21 @@ export class TableSums {
   }
 
   /** Agrees with the other tabs on the layout for a run. @throws RunRefused, LabError `dataset` */
-  async agree(): Promise<TableLayout> {
+  agree(): Promise<TableLayout> {
+    return this.agreeing((layout) => layout)
+  }
+
+  /** Does the same, and resolves with the settings that `prepare` would give these tables in one place. @throws also ConfigError */
+  configure(givenFor: (facts: DataFacts) => RunConfigInput): ReturnType<typeof configure> {
+    const { tabs, fit, isMasked } = this.tables
+    const rows = fit?.members.map((position) => tabs[position].outline.rows) ?? []
+    return this.agreeing((layout, about) => {
+      const facts = { modality: 'tabular', layout, ownerCount: rows.length, minRows: Math.min(...rows), canMask: isMasked } as const
+      return configure(facts, givenFor(facts), ({ table, seed }) => this.ask({ about, validation: { table, seed } }))
+    })
+  }
+
+  private async agreeing<Result>(use: (layout: TableLayout, about: string) => Result | Promise<Result>): Promise<Result> {
     const { selfId } = this.room
     const { wanted, about, problem } = this.question(selfId)
     if (!wanted)
@@ -107,14 +140,24 @@ export class TableSums {
     if (this.hasRun) throw new RunRefused('A run is under way. Stop it first.')
     if (!this.mayAsk(selfId)) throw new RunRefused('The room is locked: only its host can start runs.')
     if (this.asker) throw new RunRefused('The tabs are already agreeing on their columns. A run begins in a moment.')
+    try {
+      const layout = layoutOf(wanted, await this.ask({ about }))
+      if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(tooLong)
+      return await use(layout, about)
+    } finally {
+      this.coordinator.say({ asksSums: null })
+    }
+  }
+
+  private async ask(asked: Omit<Asked, 'id'>): Promise<bigint[]> {
     const id = bytesToHex(randomBytes(8))
     let stop = () => {}
     try {
-      const sums = await new Promise<bigint[]>((resolve, reject) => {
+      return await new Promise<bigint[]>((resolve, reject) => {
         const refuse = (why: string) => reject(new RunRefused(why))
         const timer = setTimeout(() => refuse(this.whyLate()), TIMEOUT_MS)
         const unsubscribe = this.coordinator.subscribe(() => {
-          if (this.question(selfId).about !== about) refuse('A tab, a table or a column has changed meanwhile. Try again.')
+          if (this.question(this.room.selfId).about !== asked.about) refuse('A tab, a table or a column has changed meanwhile. Try again.')
           else if (this.hasRun) refuse('Another tab has started a run.')
           else if (this.summing?.id === id) this.summing.sums.then(resolve, (error) => refuse(`The sums were lost: ${messageOf(error)}.`))
         })
@@ -122,14 +165,10 @@ export class TableSums {
           clearTimeout(timer)
           unsubscribe()
         }
-        this.coordinator.say({ asksSums: { id, about } })
+        this.coordinator.say({ asksSums: { id, ...asked } })
       })
-      const layout = layoutOf(wanted, sums)
-      if (JSON.stringify(layout).length > MAX_CHARACTERS) throw new RunRefused(tooLong)
-      return layout
     } finally {
       stop()
-      this.coordinator.say({ asksSums: null })
     }
   }
 
@@ -165,20 +204,21 @@ export class TableSums {
       this.summing.close()
       this.summing = null
       // A run has chosen its own partners by now.
-      if (!hasRun) this.room.meet([])
+      if (!hasRun && !asked) this.room.meet([])
     }
     if (asker && asked && !this.summing) {
       const question = this.question(asker)
-      if (question.about === asked.about && question.members.includes(this.room.selfId)) this.begin(asked.id, question)
+      if (question.about === asked.about && question.members.includes(this.room.selfId)) this.begin(asked, question)
     }
     this.summing?.goOn()
   }
 
-  private begin(id: string, { owners, members, wanted, isMasked }: ReturnType<TableSums['question']>): void {
+  private begin({ id, validation }: Asked, { owners, members, wanted, isMasked }: ReturnType<TableSums['question']>): void {
     const { room, table } = this
     const self = room.selfId
     if (!wanted || (owners.includes(self) && !table)) return
-    const values = piecesOf(sumsOf(table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }, wanted))
+    const own = table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }
+    const part = validation ? validated(own, validation, owners.indexOf(self)) : sumsOf(own, wanted)
     const partners = gatherPartners(members.indexOf(self), members.length).map((rank) => members[rank])
     let [receive, goOn]: [Summing['receive'], () => void] = [null, () => {}]
     const exchange = new Exchange({
@@ -198,7 +238,11 @@ export class TableSums {
     const linked = new Promise<void>((resolve) => {
       goOn = () => void (room.reaches(partners) && resolve())
     })
-    const sums = linked.then(() => exchange.average([{ kind: 'evaluation', values }])).then(() => sumsFrom(values, members.length))
+    const sums = Promise.all([part, linked]).then(async ([own]) => {
+      const values = piecesOf(own)
+      await exchange.average([{ kind: 'evaluation', values }])
+      return sumsFrom(values, members.length)
+    })
     // Only the tab that asks waits for them.
     sums.catch(() => {})
     const missing = () => [...partners.filter((partner) => !room.reaches([partner])), ...exchange.waitingFor()]
@@ -219,6 +263,12 @@ export class TableSums {
     const names = this.room.getState().tabs.flatMap(({ id, name }) => (missing.includes(id) ? [name] : []))
     return `The tabs have not agreed on their columns within ${TIMEOUT_MS / 1000} seconds${names.length > 0 ? `; this one waited for ${names.join(', ')}` : ''}. Try again.`
   }
+}
+
+async function validated(own: Table, { table, seed }: NonNullable<Asked['validation']>, rank: number): Promise<bigint[]> {
+  const layout = readLayout(table)
+  if (!layout || !isWorthValidating(layout) || !fitsLayout(outlineOf(own), layout)) return noValidation()
+  return validationSums(encodeTable(own, layout), parseRunConfig({ ...tableRecipe(layout, 1), seed }), rank)
 }
 
 const tooLong = `The names of the columns and categories in this room are too long; allowed: ${MAX_CHARACTERS.toLocaleString('en-US')} characters of all tables together. Remove columns from the files.`

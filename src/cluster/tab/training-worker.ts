@@ -8,11 +8,11 @@ import {
   type BackendChoice,
   browserDatasets,
   isOnGpu,
-  isOwnData,
   LabError,
   type MetricEvent,
   openBackend,
   type RunConfig,
+  userDataOf,
   type WorkerState,
 } from '../../engine/index.ts'
 import { DirectLinks, Ledger, type PeerId, type Transport } from '../../p2p/index.ts'
@@ -240,7 +240,7 @@ export class TrainingWorker {
     }
     const options = { ...shared, onPaused, saved, ownPictures, signal: place.stopping.signal }
     // Each thread opens the files itself, so they must be there before.
-    if (config.dataset !== 'shapes10' && !isOwnData(config.dataset)) await this.platform.ownFiles?.openDataset(config.dataset)
+    if (config.dataset !== 'shapes10' && !userDataOf(config)) await this.platform.ownFiles?.openDataset(config.dataset)
     const cores = await this.platform.takeCores(Math.min(this.maxThreads, maxThreads(choice, config)))
     const threads = Math.max(1, cores.count)
     try {

@@ -29,6 +29,8 @@ export interface Batch {
   images: Float32Array | StoredImages
   /** the class of each image, or for text the token after each token */
   labels: Uint8Array
+  /** for regression: the standardized target of each example, which takes the place of its label */
+  targets?: Float32Array
   /** a random number for each image, from which dropout chooses; needed to train a model that has it */
   seeds?: Uint32Array
   /** whether a gradient is taken with BatchNorm's running statistics, which then stay as they are */
@@ -38,9 +40,9 @@ export interface Batch {
 export interface EvaluationResult {
   /** the class with the largest logit for each image, or for text the likeliest token after each token */
   predictions: Uint8Array
-  /** the softmax probability of that class */
+  /** the softmax probability of that class; for regression, the model's output */
   probabilities: Float32Array
-  /** sum of cross-entropies in nats */
+  /** sum of cross-entropies in nats, or for regression of half the squared errors */
   lossSum: number
 }
 

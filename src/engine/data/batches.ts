@@ -14,6 +14,8 @@ export interface Batches {
   /** the next mini-batch, whose buffers the following call uses again */
   take(): Batch
   readonly batchesPerEpoch: number
+  /** after so many batches the examples are shuffled anew; absent: after an epoch */
+  readonly batchesPerPass?: number
   readonly imagesPerStep: number
   /** number of characters of a token, on average; 1 for images */
   readonly charactersPerLabel: number
@@ -40,6 +42,7 @@ export interface BatchPosition {
  * Of a passage of text, a batch has as much as the model reads at a time, from a random place on.
  */
 export class BatchStream implements Batches {
+  readonly batchesPerPass: number
   readonly batchesPerEpoch: number
   readonly imagesPerStep: number
   /** number of characters of a token, on average over the shard; 1 for images */
@@ -74,11 +77,13 @@ export class BatchStream implements Batches {
       context?: number
       /** the round in which a client goes through its images; its last batch has what is left. Absent: batches are equal, and what is left waits */
       round?: number
+      /** Goes through the shard itself, however long an epoch is, so that a pass uses no example twice. The accountant of DP-SGD counts on that. */
+      oncePerPass?: boolean
     },
     /** number of images in an epoch */
     size = shard.labels.length,
   ) {
-    const { batchSize, augment, seed, worker, context, round } = options
+    const { batchSize, augment, seed, worker, context, round, oncePerPass } = options
     const { length } = shard.labels
     const isClient = round !== undefined
     if (batchSize > size && !isClient)
@@ -88,7 +93,8 @@ export class BatchStream implements Batches {
       )
     this.batchesPerEpoch = isClient ? Math.ceil(size / batchSize) : Math.floor(size / batchSize)
     this.charactersPerLabel = context ? charactersIn(shard.images) / shard.images.length : 1
-    this.order = Uint32Array.from({ length: Math.ceil(size / length) * length }, (_, i) => i % length)
+    this.batchesPerPass = oncePerPass ? batchesPerPass(length, batchSize) : this.batchesPerEpoch
+    this.order = Uint32Array.from({ length: oncePerPass ? length : Math.ceil(size / length) * length }, (_, i) => i % length)
     this.imagesPerStep = batchSize
     const whose = isClient ? [worker, round] : [worker]
     this.epoch = round ?? 0
@@ -100,7 +106,7 @@ export class BatchStream implements Batches {
     this.labels = new Uint8Array(batchSize)
     this.seeds = new Uint32Array(batchSize)
     this.firstSeed = randomStream(seed, 'dropout', ...whose).bits()
-    this.next = this.batchesPerEpoch
+    this.next = this.batchesPerPass
   }
 
   save(): BatchPosition {
@@ -120,7 +126,7 @@ export class BatchStream implements Batches {
 
   /** Returns the next mini-batch. The following call uses its buffers again. */
   take(): Batch {
-    if (this.next === this.batchesPerEpoch) {
+    if (this.next === this.batchesPerPass) {
       shuffle(this.order, this.shuffling)
       this.next = 0
       this.epoch++
@@ -144,10 +150,12 @@ export class BatchStream implements Batches {
       return nextTokenBatch(bytes, starts, context)
     }
     if (augmenting) this.crop(augmenting, count)
-    this.next++
+    const { targets } = this.shard
+    const first = batchSize * this.next++
     return {
       images: { ...this.images, bytes, crops: this.images.crops.subarray(0, 3 * count) },
       labels,
+      ...(targets && { targets: Float32Array.from(this.order.subarray(first, first + count), (from) => targets[from]) }),
       seeds: this.seeds.subarray(0, count),
     }
   }
@@ -164,3 +172,6 @@ export class BatchStream implements Batches {
     }
   }
 }
+
+/** A shard that is smaller than a batch is one batch. */
+export const batchesPerPass = (examples: number, batchSize: number): number => Math.max(1, Math.floor(examples / batchSize))

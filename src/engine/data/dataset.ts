@@ -23,10 +23,6 @@ export interface ImageFormat {
 
 /** Data sets that nobody prepares: each worker brings its own pictures, texts or table, and keeps them to itself. */
 export const ownDatasets = ['own', 'own-texts', 'own-table'] as const
-export const isOwnData = (dataset: unknown): boolean => ownDatasets.some((name) => name === dataset)
-
-/** What messages to the user call the data that workers bring. */
-export const ownThings = (dataset: unknown): string => (dataset === 'own' ? 'images' : dataset === 'own-texts' ? 'texts' : 'tables')
 
 /** What messages to the user call the records of a data set. */
 export const recordsIn = ({ kind }: Pick<ImageFormat, 'kind'>): string => (kind === 'text' ? 'passages' : (kind ?? 'images'))

@@ -21,13 +21,9 @@ export interface ImagesOfRun extends ImageFormat {
   rowsFrom?: typeof backbone.name
 }
 
-/** Whether a run's model learns from rows of numbers. */
-export const hasRows = ({ dataset, startFrom }: { dataset?: unknown; startFrom?: unknown }): boolean =>
-  dataset === 'own-table' || startFrom === 'photos'
-
 /** Returns what is known about a run's images before its data set is opened. */
 export function imagesOf({ dataset, classNames, pictureSize, table, startFrom }: ImagesChoice): ImagesOfRun {
-  if (dataset === 'own-table') return rowsOf(readLayout(table))
+  if (dataset === 'own-table') return formatOfLayout(readLayout(table))
   const known = {
     ...datasetFormats,
     shapes10: shapes10.manifest,
@@ -45,5 +41,5 @@ export function imagesOf({ dataset, classNames, pictureSize, table, startFrom }:
 export const shownImagesOf = (choice: ImagesChoice): ImagesOfRun => imagesOf({ ...choice, startFrom: 'scratch' })
 
 /** Until the workers have agreed on their tables, the smallest one stands in for them. */
-const rowsOf = (layout: TableLayout | null): ImagesOfRun =>
+export const formatOfLayout = (layout: TableLayout | null): ImagesOfRun =>
   layout ? { ...rowFormat(widthOf(layout)), classNames: classNamesOf(layout), layout } : { ...rowFormat(1), classNames: ['no', 'yes'] }

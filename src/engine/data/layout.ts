@@ -19,6 +19,8 @@ const scaled = z.object({
   deviation: z.number().positive(),
   /** whether cells are missing. That may mean something, so a second number says it */
   hasGaps: z.boolean(),
+  /** as its cells name it, such as kg */
+  unit: name.optional(),
 })
 
 const categorical = z
@@ -34,11 +36,12 @@ const categorical = z
 const column = z.union([scaled, categorical])
 
 const layoutSchema = z
-  .object({ rows: z.int().min(1), label: column, columns: z.array(column).min(1).max(MAX_COLUMNS) })
+  .object({ version: z.literal(2).optional(), rows: z.int().min(1), label: column, columns: z.array(column).min(1).max(MAX_COLUMNS) })
   .refine((layout) => widthOf(layout) <= MAX_INPUTS)
 
 export type LaidOutColumn = z.output<typeof column>
-export type TableLayout = { rows: number; label: LaidOutColumn; columns: LaidOutColumn[] }
+/** Without a version it is of version 1, which belongs to `pipelineVersion` 5. */
+export type TableLayout = { version?: 2; rows: number; label: LaidOutColumn; columns: LaidOutColumn[] }
 
 /** Number of places that a column has in a row. */
 export const placesOf = (column: LaidOutColumn): number =>
@@ -63,20 +66,27 @@ function parsed(json: string): unknown {
   }
 }
 
-/**
- * A number to predict is rounded to the nearest of these steps, in deviations from its mean, and each step is a class. So everything that is made for
- * classes works with numbers. models/rows.ts says why that is the same as least squares.
- */
+/** In version 1, a target is rounded to the nearest of these steps, in deviations from its mean, and each step is a class (models/stepped-head.ts). */
 export const numberSteps: readonly number[] = Array.from({ length: 41 }, (_, i) => (i - 20) / 4)
 
 export const predictsNumber = (layout: TableLayout | null | undefined): boolean => Boolean(layout) && layout?.label.kind !== 'category'
 
-export function classNamesOf({ label }: TableLayout): string[] {
+/** A regression has no classes. To partition its rows and to stratify its test set, each target belongs to the nearest of these, in deviations. */
+const targetBins: readonly number[] = Array.from({ length: 9 }, (_, i) => (i - 4) / 2)
+
+export const binsOf = ({ version }: TableLayout): readonly number[] => (version ? targetBins : numberSteps)
+
+/** What a layout asks of the last layer of a model. */
+export const headOf = (layout: TableLayout | null | undefined): { regression?: true; number?: true } =>
+  predictsNumber(layout) ? (layout?.version ? { regression: true } : { number: true }) : {}
+
+export function classNamesOf(layout: TableLayout): string[] {
+  const { label } = layout
   if (label.kind === 'category') return label.categories
   const { mean, deviation } = label
   // The fewest digits that tell all steps apart.
   for (let digits = 3; ; digits++) {
-    const names = numberSteps.map((step) => String(Number((mean + step * deviation).toPrecision(digits))))
+    const names = binsOf(layout).map((step) => String(Number((mean + step * deviation).toPrecision(digits))))
     if (new Set(names).size === names.length || digits === 17) return names
   }
 }

@@ -1,9 +1,9 @@
 /* Divides the images of a data set among the workers. Their shards are IID, or non-IID with label skew from a Dirichlet distribution or fixed classes. */
 
 import { LabError } from '../errors.ts'
+import { userDataOf } from '../modalities/index.ts'
 import { gamma, type RandomSource, randomStream, shuffle } from '../random.ts'
 import { sum } from '../sums.ts'
-import { isOwnData } from './dataset.ts'
 
 /** Consecutive images of one class: positions [start, start + count) in the class's list. */
 export interface Piece {
@@ -308,4 +308,4 @@ export const hasSmallUnevenShards = ({ partition, sizeAlpha }: Pick<Division, 'p
 
 /** Whether workers have different numbers of images of a common data set, or of rows in their tables. */
 export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>
-  isOwnData(dataset) ? dataset === 'own-table' : ['dirichlet-uneven', 'classes', 'owners'].includes(partition) || sizeAlpha > 0
+  userDataOf({ dataset })?.isWeighted ?? (['dirichlet-uneven', 'classes', 'owners'].includes(partition) || sizeAlpha > 0)

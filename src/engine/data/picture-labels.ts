@@ -133,14 +133,27 @@ async function labelsIn(
   const certain = others.filter((column) => isLabel(columns[column]))
   const [label, another] = certain.length > 0 ? certain : others
   if (label === undefined) return null
-  if (another !== undefined)
+  const isOneHot =
+    another !== undefined &&
+    rows.every(({ cells }) => others.every((column) => /^(?:[01](?:\.0+)?|true|false|)$/i.test(cells[column] ?? '')))
+  const classIn = (cells: string[], line: number) => {
+    if (!isOneHot) return cells[label] ?? ''
+    const names = others.filter((column) => /^[1t]/i.test(cells[column] ?? '')).map((column) => columns[column])
+    if (names.length > 1)
+      throw new LabError(
+        'dataset',
+        `${table.file} marks ${shortened(names.join(' and '))} in line ${line}; allowed: one class for each image`,
+      )
+    return names[0] ?? ''
+  }
+  if (another !== undefined && !isOneHot)
     throw new LabError(
       'dataset',
       `${table.file} has the columns ${shortened(columns.join(', '))}, and it is not clear which one says the class. Call it label, and no other column class or label`,
     )
   const labels = new Map<number, string>()
   for (const { cells, line } of rows) {
-    const [file, name] = [cells[fileColumn] ?? '', cells[label] ?? '']
+    const [file, name] = [cells[fileColumn] ?? '', classIn(cells, line)]
     const places = positionsOf(file)
     if (places.length === 0 || name === '') continue
     // train.csv means train/1.png, and not test/1.png.
@@ -170,7 +183,7 @@ async function labelsIn(
       )
     labels.set(meant[0], name.normalize())
   }
-  return { file: table.file, column: columns[label], isCertain: certain.length > 0, labels }
+  return { file: table.file, column: isOneHot ? 'with a 1' : columns[label], isCertain: certain.length > 0, labels }
 }
 
 /** What lies beside the folder need not be about its images. */

@@ -13,10 +13,16 @@ export interface LabeledImages {
   labels: Uint8Array
   /** what the backbone has made of own pictures, if it has seen them already */
   rows?: Uint8Array
+  /** own images in the size that the backbone takes, if it has not */
+  detailed?: Uint8Array
+  /** for regression: the standardized targets, whose bins the labels are */
+  targets?: Float32Array
+  /** for tables: four bytes of a hash of each row's numbers, because rows that are only rounded to the same features are no duplicates */
+  fingerprints?: Uint8Array
 }
 
 /** Returns copies of the images at these positions. */
-export function imagesAt({ images, labels, rows }: LabeledImages, positions: number[]): LabeledImages {
+export function imagesAt({ images, labels, rows, detailed, targets, fingerprints }: LabeledImages, positions: number[]): LabeledImages {
   const chosenFrom = (all: Uint8Array) => {
     const bytes = all.length / labels.length
     const chosen = new Uint8Array(positions.length * bytes)
@@ -27,6 +33,9 @@ export function imagesAt({ images, labels, rows }: LabeledImages, positions: num
     images: chosenFrom(images),
     labels: Uint8Array.from(positions, (position) => labels[position]),
     ...(rows && { rows: chosenFrom(rows) }),
+    ...(detailed && { detailed: chosenFrom(detailed) }),
+    ...(fingerprints && { fingerprints: chosenFrom(fingerprints) }),
+    ...(targets && { targets: Float32Array.from(positions, (position) => targets[position]) }),
   }
 }
 

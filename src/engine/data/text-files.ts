@@ -82,10 +82,11 @@ async function openPlain(file: Blob): Promise<OpenedText | WhyNoText> {
   return guessed === null ? 'encoding' : { guessed, pieces: () => textIn(file, guessed) }
 }
 
-const encodingOf = (lines: Uint8Array) => olderEncoding(lines, (encoding) => decodeAs(encoding, lines))
+const encodingOf = (lines: Uint8Array, language?: string) => olderEncoding(lines, (encoding) => decodeAs(encoding, lines), language)
 
 /** Guesses the encoding of a file that is not in Unicode. Null if it is unclear. */
-export const guessedEncoding = async (file: Blob): Promise<string | null> => encodingOf(await linesBeyondAscii(file))
+export const guessedEncoding = async (file: Blob, language?: string): Promise<string | null> =>
+  encodingOf(await linesBeyondAscii(file), language)
 
 async function* textIn(file: Blob, encoding?: string): AsyncGenerator<string, void, void> {
   // White space that is at the end unless more text follows.

@@ -5,7 +5,7 @@ import { fast } from './fast.ts'
 import { gpt, isTextModel } from './gpt.ts'
 import { ownLayers } from './own-layers.ts'
 import { resnet } from './resnet.ts'
-import { rowModel } from './rows.ts'
+import { encodingMlp, rowModel } from './rows.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 import { vit } from './vit.ts'
 
@@ -23,6 +23,7 @@ export const modelNames = [
   'fast-wide-bn',
   'logistic',
   'mlp',
+  'mlp-ple',
   'own-layers',
   'cnn-niid',
   'cnn-dropout',
@@ -46,6 +47,7 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   // As in FLUTE (experiments/cv_lr_mnist) and FedML. These send its outputs through a sigmoid before the softmax, which keeps them from being sure.
   logistic: (data, extras) => rowModel('logistic', data, extras),
   mlp: (data, extras) => rowModel('mlp', data, extras),
+  'mlp-ple': encodingMlp,
   'own-layers': ownLayers,
   'cnn-niid': (data, extras) => benchmarkModel('cnn-niid', data, extras),
   'cnn-dropout': (data, extras) => benchmarkModel('cnn-dropout', data, extras),

@@ -1,7 +1,7 @@
-/* The small models for rows of numbers: a linear one, and one with a hidden layer. */
+/* The small models for rows of numbers: a linear one, and two MLPs. */
 
-import { numberSteps } from '../data/layout.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
+import { bell } from './stepped-head.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
 export const rowModelNames = ['logistic', 'mlp'] as const
@@ -22,20 +22,56 @@ export function denseAsUsual(g: ModelBuilder, at: string, x: Wire, out: number):
   return g.dense(at, x, out, { weight: init, bias: init })
 }
 
-/** Adds what gives the logits of the classes, or of the steps of a number. */
-export function withHead(g: ModelBuilder, x: Wire, classes: number, { number }: ModelExtras): void {
-  const head = denseAsUsual(g, 'head', x, number ? 1 : classes)
+/** Adds what gives the logits of the classes, or the output of a regression. */
+export function withHead(g: ModelBuilder, x: Wire, classes: number, { number, regression }: ModelExtras): void {
+  const head = denseAsUsual(g, 'head', x, number || regression ? 1 : classes)
   if (number) g.dense('steps', head, classes, { ...bell, rate: 0, biasRate: 0 })
 }
 
-/** Width of the bell, in deviations. From about two steps on, its sum over the steps does not depend on where it stands. */
-const WIDTH = 0.5
+/** Octiles of the standard normal distribution, and one knot in each tail. Features are standardized, so no quantile of anybody's rows is needed. */
+const KNOTS = [-2.5, -1.15, -0.67, -0.32, 0, 0.32, 0.67, 1.15, 2.5]
 
 /**
- * A fixed last layer that turns one output u into a bell around z = WIDTH u. Step c gets the logit -(c - z)^2 / (2 WIDTH^2), without the term in z^2,
- * which all steps share. The cross-entropy is then the squared error of z, except for a constant and a factor, and the mean step is z.
+ * Piecewise linear encoding (Gorishniy, Rubachev and Babenko 2022, arXiv 2203.05556): a feature becomes one ramp for each interval between two knots,
+ * from -1/2 to 1/2. A ramp is the difference of two ReLUs, so two frozen layers compute it, and a stored row keeps one byte for each feature.
  */
-const bell = {
-  weight: { kind: 'given', values: numberSteps.map((c) => c / WIDTH) },
-  bias: { kind: 'given', values: numberSteps.map((c) => -(c * c) / (2 * WIDTH * WIDTH)) },
-} satisfies Record<string, Init>
+function piecewiseLinear(g: ModelBuilder): Wire {
+  const frozen = (name: string, x: Wire, weight: number[], bias: number[]) =>
+    g.dense(name, x, bias.length, {
+      weight: { kind: 'given', values: weight },
+      bias: { kind: 'given', values: bias },
+      rate: 0,
+      biasRate: 0,
+    })
+  const widths = KNOTS.slice(1).map((knot, i) => knot - KNOTS[i])
+  const features = g.patches('features', g.input, { size: 1, shift: 0 })
+  const hinges = g.relu(
+    'knots.relu',
+    frozen(
+      'knots',
+      features,
+      KNOTS.map(() => 1),
+      KNOTS.map((knot) => -knot),
+    ),
+  )
+  const differences = KNOTS.flatMap((_, knot) => widths.map((width, ramp) => (Number(knot === ramp) - Number(knot === ramp + 1)) / width))
+  return g.flatten(
+    'encoded',
+    frozen(
+      'ramps',
+      hinges,
+      differences,
+      widths.map(() => -0.5),
+    ),
+  )
+}
+
+/** Two hidden layers for tables. The first also sees the features themselves, which go on beyond the outer knots. */
+export function encodingMlp({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
+  const g = new ModelBuilder(imageShape, extras)
+  const plain = denseAsUsual(g, 'dense1', g.flatten('flatten', g.input), HIDDEN)
+  const encoded = g.dense('dense1.encoded', piecewiseLinear(g), HIDDEN, { weight: { kind: 'constant', value: 0 }, bias: null })
+  const hidden = g.relu('dense1.relu', g.add('dense1.sum', plain, encoded))
+  withHead(g, g.relu('dense2.relu', denseAsUsual(g, 'dense2', hidden, HIDDEN)), classes, extras)
+  return g.build('mlp-ple')
+}

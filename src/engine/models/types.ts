@@ -135,7 +135,9 @@ export interface ModelExtras {
   biasRate?: number
   /** the share of each label that is divided among all classes */
   labelSmoothing?: number
-  /** for models of rows: whether the classes are the steps of a number (data/layout.ts) */
+  /** for models of rows: whether they have a single output, trained with the squared error */
+  regression?: boolean
+  /** the same in layouts of version 1, whose classes are the steps of a number (models/stepped-head.ts) */
   number?: boolean
   /** for `own-layers`: the layers, as JSON */
   layers?: string

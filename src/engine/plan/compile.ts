@@ -59,7 +59,8 @@ export function compilePlan(
   if (results) {
     const dLogits = purpose.endsWith('gradient') ? p.region('d logits', logits.size) : null
     const smoothing = model.extras.labelSmoothing ?? 0
-    p.emit({ op: 'cross-entropy', rows: batch * model.positions, classes: model.classes, smoothing, logits, results, dLogits })
+    if (model.extras.regression) p.emit({ op: 'squared-error', rows: batch, logits, results, dLogits })
+    else p.emit({ op: 'cross-entropy', rows: batch * model.positions, classes: model.classes, smoothing, logits, results, dLogits })
     if (dLogits) p.contribute(logits, () => dLogits)
     for (const { output, backward } of written.reverse()) {
       const gradient = p.gradientOf(output)

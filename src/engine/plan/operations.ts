@@ -118,6 +118,8 @@ export type Operation =
    * the mean cross-entropy, in which each label gives its share `smoothing` to all classes alike. There is a row for each image, or for text one for each byte.
    */
   | { op: 'cross-entropy'; rows: number; classes: number; smoothing: number; logits: Region; results: Region; dLogits: Region | null }
+  /** The loss of a regression: results [rows, 3] are (output - target)^2 / 2, 0 and the output; dLogits is the gradient of the mean loss. */
+  | { op: 'squared-error'; rows: number; logits: Region; results: Region; dLogits: Region | null }
 
 /** y = [relu] (scale (x - mean) / sqrt(var + epsilon) + bias [+ residual]). Statistics are pairs of mean and 1 / sqrt(var + epsilon). */
 export interface Norm {

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
-import { isOwnData } from '../data/dataset.ts'
+import { nounsOf, userDataOf, WHY_NO_CLIENTS } from '../modalities/index.ts'
 import { MAX_WORKERS, titlesWith } from './communication.ts'
 import type { Chosen, Issue, Setting } from './setting.ts'
 
@@ -59,8 +59,12 @@ function clientIssues(run: Run): Issue[] {
       field: 'clients',
       message: `allowed: 0 with ${title}, which needs every worker in each round. Clients go with: ${titlesWith('samplesWorkers')}`,
     },
-    isOwnData(dataset) && { field: 'clients', message: `allowed: 0 with --dataset ${dataset}, where each tab has images of its own` },
-    clients > images && { field: 'clients', message: `allowed: at most ${images}, the number of training images` },
+    userDataOf({ dataset }) !== undefined && {
+      field: 'clients',
+      message: `allowed with your own ${nounsOf(dataset).data}: 0; ${WHY_NO_CLIENTS}. To sample among workers, use --participation`,
+    },
+    !userDataOf({ dataset }) &&
+      clients > images && { field: 'clients', message: `allowed: at most ${images}, the number of training images` },
     ...Object.entries(others).map(
       ([field, value]) => run[field as keyof typeof others] !== value && { field, message: `allowed: ${value} with clients` },
     ),

@@ -3,15 +3,16 @@
 import { z } from 'zod'
 import { canaryProblem } from '../canary.ts'
 import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
-import { isOwnData, ownDatasets, ownThings, pictureSizes } from '../data/dataset.ts'
+import { ownDatasets, pictureSizes } from '../data/dataset.ts'
 import { readLayout } from '../data/layout.ts'
 import { drawVersions, hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../data/partition.ts'
 import { datasetFormats, formatNames } from '../data/sets/index.ts'
 import { shiftNames } from '../data/shift.ts'
 import { shown } from '../errors.ts'
-import { canHoldCanary, isText } from '../text-runs.ts'
+import { modalityOf, nounsOf, type UserSetting, userDataOf } from '../modalities/index.ts'
+import { canHoldCanary } from '../text-runs.ts'
 import { readNumber } from '../typed-number.ts'
-import { type Chosen, insteadOfImages, type Setting } from './setting.ts'
+import { type Chosen, chosenModality, type Setting } from './setting.ts'
 
 export const datasetNames = ['shapes10', ...formatNames, 'speeches', ...ownDatasets] as const
 
@@ -42,11 +43,11 @@ export interface Drawn {
 export const isDrawnAnew = (run: Drawn): boolean =>
   (run.clients > 0 && run.candidates > 0) || hasSmallUnevenShards(run, (run.trainImages - run.heldOutImages) / (run.clients || run.workers))
 
-const isShared = (chosen: Chosen) => !isOwnData(chosen('dataset'))
+const isShared = (chosen: Chosen) => !userDataOf({ dataset: chosen('dataset') })
 
-const setAside = (dataset: string) => `of own ${ownThings(dataset)} ${isText(dataset) ? 'a part' : 'a fifth'} is set aside to evaluate on`
+const setAside = (dataset: string) => `of own ${nounsOf(dataset).data} up to a fifth is set aside to evaluate on`
 
-const isTable = (chosen: Chosen) => chosen('dataset') === 'own-table'
+const applies = (setting: UserSetting, dataset: string) => Boolean(userDataOf({ dataset })?.settings.includes(setting))
 
 /** Enough for 1,000 columns with long names. */
 const MAX_LAYOUT_LENGTH = 300_000
@@ -81,14 +82,15 @@ export const data = {
       ),
     group: 'Data',
     label: 'Classes',
-    whyIdle: (chosen) => (isShared(chosen) || isTable(chosen) ? 'only own images and texts have classes of their own' : null),
+    whyIdle: (chosen) => (!applies('classNames', chosen('dataset')) ? 'only own images and texts have classes of their own' : null),
     // In a room, nobody says who has written a text.
     isAsked: (chosen) => chosen('dataset') !== 'own-texts',
     wrong: ({ dataset, classNames }: { dataset: string; classNames: string[] }) => {
       const repeated = classNames.find((name, i) => classNames.indexOf(name) < i)
-      if ((!isOwnData(dataset) || dataset === 'own-table') && classNames.length > 0)
+      if (!applies('classNames', dataset) && classNames.length > 0)
         return `allowed only with own images or texts; the classes of ${dataset} have names`
-      if (dataset === 'own' && classNames.length < 2) return `allowed with own images: 2 to ${MAX_CLASSES} names`
+      if (applies('classNames', dataset) && classNames.length < modalityOf({ dataset }).minClasses)
+        return `allowed with own images: 2 to ${MAX_CLASSES} names`
       return repeated === undefined ? null : `allowed: different names, and ${shown(repeated)} is there twice`
     },
   },
@@ -99,11 +101,11 @@ export const data = {
       .default('')
       .describe('The columns, categories and scales on which the workers have agreed, as JSON. The lab works it out from their tables'),
     group: 'Data',
-    whyIdle: (chosen) => (isTable(chosen) ? null : 'only tables have columns'),
+    whyIdle: (chosen) => (applies('table', chosen('dataset')) ? null : 'only tables have columns'),
     isAsked: () => false,
     wrong: ({ dataset, table }: { dataset: string; table: string }) => {
       if (table === '') return null
-      if (dataset !== 'own-table') return `allowed only with tables, and not with ${dataset}`
+      if (!applies('table', dataset)) return `allowed only with tables, and not with ${dataset}`
       return readLayout(table) ? null : 'allowed: what an earlier run of these tables has written. Leave it out, and the lab works it out'
     },
   },
@@ -115,9 +117,10 @@ export const data = {
         'Width and height in pixels to which your own images are scaled. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long',
       ),
     group: 'Data',
-    whyIdle: (chosen) => (chosen('dataset') === 'own' ? null : 'only own images are scaled, and not the images of other data sets'),
+    whyIdle: (chosen) =>
+      applies('pictureSize', chosen('dataset')) ? null : 'only own images are scaled, and not the images of other data sets',
     wrong: ({ dataset, pictureSize }: { dataset: string; pictureSize: number }) =>
-      dataset === 'own' || pictureSize === pictureSizes[0]
+      applies('pictureSize', dataset) || pictureSize === pictureSizes[0]
         ? null
         : `allowed: ${pictureSizes[0]}; only own images are scaled, and those of ${dataset} are not`,
   },
@@ -127,17 +130,17 @@ export const data = {
       .min(10)
       .max(MAX_TRAIN_IMAGES)
       .default(10_000)
-      .describe('Number of training images, divided among the workers. Your own images and texts are repeated to reach this number'),
+      .describe('Number of training examples, divided among the workers. Your own are repeated to reach this number'),
     group: 'Data',
     label: 'Training set',
     unit: 'images',
   },
   testImages: {
-    schema: z.int().min(10).max(MAX_TEST_IMAGES).default(500).describe('Number of test images'),
+    schema: z.int().min(10).max(MAX_TEST_IMAGES).default(500).describe('Number of test examples'),
     group: 'Data',
     label: 'Test set',
     unit: 'images',
-    whyIdle: (chosen) => (isShared(chosen) || isText(chosen('dataset')) ? null : setAside(chosen('dataset'))),
+    whyIdle: (chosen) => (isShared(chosen) || applies('testImages', chosen('dataset')) ? null : setAside(chosen('dataset'))),
     isAsked: (chosen) => !isPositive(chosen('heldOutImages')),
   },
   heldOutImages: {
@@ -147,24 +150,21 @@ export const data = {
       .max(25_000)
       .default(0)
       .describe(
-        'Training images set aside for evaluation, so that you can tune settings without looking at the test images; 0: evaluate on the test images',
+        'Training examples set aside as a validation set, so that you can tune settings without looking at the test set; 0: evaluate on the test set',
       ),
     group: 'Data',
-    label: 'Held-out images',
+    label: 'Validation set',
     unit: 'images',
-    whyIdle: (chosen) => (isShared(chosen) ? null : setAside(chosen('dataset'))),
-    wrong: ({ dataset, trainImages, heldOutImages }: { dataset: string; trainImages: number; heldOutImages: number }) => {
-      if (heldOutImages > trainImages / 2) return `allowed: at most half of the ${trainImages} training images`
-      if (!isOwnData(dataset) || heldOutImages === 0) return null
-      return `allowed with own ${ownThings(dataset)}: 0; a part of them is set aside in any case`
-    },
+    isAsked: isShared,
+    wrong: ({ trainImages, heldOutImages }: { trainImages: number; heldOutImages: number }) =>
+      heldOutImages > trainImages / 2 ? `allowed: at most half of the ${trainImages} training examples` : null,
   },
   partition: {
     schema: z
       .enum(partitionNames)
       .default('dirichlet')
       .describe(
-        'How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; or by owner, so that all images of one person stay together',
+        'How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; or by owner, so that all examples of one person stay together',
       ),
     group: 'Data',
     isAsked: isShared,
@@ -205,7 +205,7 @@ export const data = {
       .max(1e6)
       .default(0)
       .describe(
-        'Quantity skew, as the Dirichlet parameter of the number of images: with 1, some workers have ten times as many as others; 0: all have the same number',
+        'Quantity skew, as the Dirichlet parameter of the number of examples: with 1, some workers have ten times as many as others; 0: all have the same number',
       ),
     group: 'Data',
     label: 'α of shard sizes',
@@ -237,6 +237,19 @@ export const data = {
     idleValues: 'any',
     isAsked: (chosen) => chosen('drawVersion') === '4',
   },
+  pipelineVersion: {
+    schema: z
+      .literal([5, 6])
+      .default(6)
+      .describe(
+        'How your own data is read, scaled and split. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split',
+      ),
+    group: 'Data',
+    label: 'Data prepared as in version',
+    whyIdle: (chosen) => (isShared(chosen) ? 'only your own data is prepared' : null),
+    idleValues: ['5', '6'],
+    isAsked: (chosen) => chosen('pipelineVersion') === '5',
+  },
   shift: {
     schema: z
       .enum(shiftNames)
@@ -244,14 +257,13 @@ export const data = {
       .describe('Feature skew: how the images of each worker look different from those of the others, although their classes are the same'),
     group: 'Data',
     label: 'Feature skew',
-    whyIdle: (chosen) =>
-      isText(chosen('dataset')) || isTable(chosen) ? `${insteadOfImages(chosen)}, and has no looks that could differ; allowed: none` : null,
+    whyIdle: (chosen) => chosenModality(chosen).whyNot.featureSkew?.concat('; allowed: none') ?? null,
     idleValues: ['none'],
     isAsked: isShared,
-    wrong: ({ dataset, shift }: { dataset: string; shift: string }) =>
-      (isText(dataset) || dataset === 'own-table') && shift !== 'none'
-        ? `allowed with ${isText(dataset) ? 'text' : 'tables'}: none. The others change how images look`
-        : null,
+    wrong: ({ dataset, shift }: { dataset: string; shift: string }) => {
+      const { title, whyNot } = modalityOf({ dataset })
+      return shift !== 'none' && whyNot.featureSkew ? `allowed with ${title}: none; ${whyNot.featureSkew}` : null
+    },
   },
   secret: {
     schema: z

@@ -9,8 +9,8 @@
  */
 
 import { findAlgorithm } from '../algorithms/index.ts'
-import { isOwnData } from '../data/dataset.ts'
 import { cifarFormats } from '../data/sets/cifar-formats.ts'
+import { userDataOf } from '../modalities/index.ts'
 import type { ModelName } from '../models/index.ts'
 import { readNumber } from '../typed-number.ts'
 import { DEFAULT_ALGORITHM } from './communication.ts'
@@ -110,6 +110,9 @@ const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   'fast-wide-bn': fast,
 }
 
+/** The CNNs of published benchmarks. With the plain learning rate, Adam leaves them at or near chance, so they get the one of its paper. */
+const withoutNormalization: readonly unknown[] = ['cnn-niid', 'cnn-dropout', 'cnn-leaf', 'cnn-fedavg'] satisfies ModelName[]
+
 export const modelsWithRecipe = Object.keys(recipes) as ModelName[]
 
 const CIFAR_IMAGES = 50_000
@@ -124,11 +127,11 @@ export function modelRecipe(given: Given): Recipe {
   const model = given('model') ?? modelsFor({ dataset, startFrom: given('startFrom') })[0]
   const known = modelsWithRecipe.find((name) => name === model)
   const table = known && recipes[known]
-  if (!table) return {}
   const family = familyOf(given)
+  if (!table) return withoutNormalization.includes(model) && family.startsWith('adam') ? { learningRate: 0.001 } : {}
   const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, ...always } = { ...table.all, ...table[family] }
   // Workers share moments of their pixels to whiten them, which neither secure aggregation nor noise covers.
-  const mayWhiten = !isOwnData(dataset) && (given('privacy.id') ?? 'none') === 'none'
+  const mayWhiten = !userDataOf({ dataset }) && (given('privacy.id') ?? 'none') === 'none'
   const recipe: Recipe = {
     ...always,
     ...(isWholeCifar(given) ? oneEpoch(given, batchSize) : { batchSize: Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS) }),

@@ -1,13 +1,11 @@
 import { z } from 'zod'
 import { pictureSizes } from '../data/dataset.ts'
-import { hasRows, imagesOf } from '../data/images-of-run.ts'
-import { predictsNumber, readLayout } from '../data/layout.ts'
+import { imagesOf } from '../data/images-of-run.ts'
+import { headOf, readLayout } from '../data/layout.ts'
 import { LabError } from '../errors.ts'
-import { isTextModel } from '../models/gpt.ts'
-import { type ModelExtras, type ModelName, modelNames, textModelNames } from '../models/index.ts'
+import { type DataChoice, modalityOf } from '../modalities/index.ts'
+import { type ModelExtras, type ModelName, modelNames } from '../models/index.ts'
 import { DEFAULT_LAYERS, ownLayers } from '../models/own-layers.ts'
-import { rowModelNames } from '../models/rows.ts'
-import { isText } from '../text-runs.ts'
 import type { datasetNames } from './data.ts'
 import { type Issue, type Setting, unlessImages } from './setting.ts'
 
@@ -15,15 +13,8 @@ import { type Issue, type Setting, unlessImages } from './setting.ts'
 
 const DEFAULT_MODEL = 'cnn-tiny'
 
-/** The settings that decide what kind of data a model gets. They may not have been checked yet. */
-type DataChoice = { dataset?: unknown; startFrom?: unknown }
-
-const forRows = [...rowModelNames, 'own-layers'] as const
-const imageModelNames = modelNames.filter((name) => !isTextModel(name))
-
-/** The models that can learn from a run's data: text, rows or images. The first is the usual one. */
-export const modelsFor = (run: DataChoice): readonly ModelName[] =>
-  isText(run.dataset) ? textModelNames : hasRows(run) ? forRows : imageModelNames
+/** The models that can learn from a run's data. The first is the usual one. */
+export const modelsFor = (run: DataChoice): readonly ModelName[] => modalityOf(run).models
 
 export const canLearn = (model: string, run: DataChoice): boolean => modelsFor(run).some((name) => name === model)
 
@@ -44,7 +35,8 @@ export const hasTrainedStart = ({ dataset, model, pictureSize, whitening }: Star
   dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && !whitening
 
 function wrongForPhotos({ dataset, shift, whitening }: StartChoice & { shift: string }): string | Issue[] | null {
-  if (isText(dataset) || hasRows({ dataset })) return `allowed with ${dataset}: scratch; the pretrained backbone embeds images`
+  const why = modalityOf({ dataset }).whyNot.backbone
+  if (why) return `allowed with ${dataset}: scratch; ${why}`
   if (whitening) return [{ field: 'whitening', message: 'allowed with the pretrained backbone: false; its rows have no pixels to whiten' }]
   if (dataset !== 'own' || shift === 'none') return null
   return [{ field: 'shift', message: 'allowed with own images and the pretrained backbone: none; it sees them before they are divided' }]
@@ -62,11 +54,11 @@ export function extrasOf(run: {
 }): ModelExtras {
   return {
     ...(run.model === 'own-layers' && { layers: run.layers }),
-    ...(predictsNumber(readLayout(run.table)) && { number: true }),
+    ...headOf(readLayout(run.table)),
     ...(run.whitening && { whitening: true }),
     ...(run.identityStart && { identity: true }),
     ...(run.biasRate !== 1 && { biasRate: run.biasRate }),
-    ...(run.labelSmoothing > 0 && { labelSmoothing: run.labelSmoothing }),
+    ...(run.labelSmoothing > 0 && !headOf(readLayout(run.table)).regression && { labelSmoothing: run.labelSmoothing }),
   }
 }
 
@@ -85,17 +77,13 @@ export const model = {
       .enum(modelNames)
       .default(DEFAULT_MODEL)
       .describe(
-        'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer. own-layers is a network that you describe',
+        'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe',
       ),
     group: 'Training',
     isBasic: true,
     wrong: (run: { dataset: string; model: string; startFrom?: string }) => {
-      const { dataset, model } = run
-      if (canLearn(model, run)) return null
-      if (hasRows(run) && !isText(dataset)) return `allowed with rows of numbers: ${forRows.join(', ')}`
-      return isText(dataset)
-        ? `allowed with ${dataset}, which is text: ${textModelNames.join(', ')}`
-        : `allowed with ${dataset}: all but ${textModelNames.join(', ')}, which learn text; for them choose the data set own-texts or speeches`
+      const { title, models } = modalityOf(run)
+      return canLearn(run.model, run) ? null : `allowed with ${title}: ${models.join(', ')}`
     },
   },
   layers: {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { attackIssues, attackNames, byzantineBoundNames, type RobustRun, robustAggregationNames } from '../attacks.ts'
+import { modalityOf } from '../modalities/index.ts'
 import { privacyIssues, privacySchema } from '../privacy.ts'
-import { isText } from '../text-runs.ts'
 import type { Setting } from './setting.ts'
 
 /* Byzantine attacks, robust aggregation against them, and privacy. */
@@ -14,8 +14,8 @@ export const protection = {
       .describe('Byzantine attack: some workers send wrong vectors on purpose, or train on wrong labels'),
     group: 'Communication',
     wrong: ({ dataset, attack }: { dataset: string; attack: string }) =>
-      isText(dataset) && attack === 'wrong-labels'
-        ? 'allowed with text: all but label-flip. A text has no labels that could be wrong'
+      attack === 'wrong-labels' && modalityOf({ dataset }).whyNot.labelFlip
+        ? `allowed with ${dataset}: all but label-flip; ${modalityOf({ dataset }).whyNot.labelFlip}`
         : null,
   },
   attackers: {

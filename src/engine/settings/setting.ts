@@ -1,7 +1,6 @@
 import type { z } from 'zod'
 import { type AlgorithmDefinition, findAlgorithm } from '../algorithms/index.ts'
-import { hasRows } from '../data/images-of-run.ts'
-import { isText } from '../text-runs.ts'
+import { type Modality, modalityOf } from '../modalities/index.ts'
 
 /** A mistake in a setting that only shows beside the others: `field` is its path, such as `privacy.id`. */
 export interface Issue {
@@ -22,7 +21,7 @@ export type Chosen = (path: string) => string
  *     shift: {
  *       schema: z.enum(shiftNames).default('none').describe('How the images of each worker look different …'),
  *       label: 'Feature skew',
- *       whyIdle: (chosen) => (isText(chosen('dataset')) ? 'texts have no looks that could differ; allowed: none' : null),
+ *       whyIdle: (chosen) => chosenModality(chosen).whyNot.featureSkew,
  *       wrong: ({ dataset, shift }: { dataset: string; shift: string }) => …
  *     }
  */
@@ -53,12 +52,10 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
 const algorithmOf = (chosen: Chosen): AlgorithmDefinition | undefined =>
   findAlgorithm({ id: chosen('algorithm.id'), rule: chosen('algorithm.rule') })
 
+export const chosenModality = (chosen: Chosen): Modality => modalityOf({ dataset: chosen('dataset'), startFrom: chosen('startFrom') })
+
 /** What the model learns from instead of images, in the words of a refusal; null if it learns from images. */
-export function insteadOfImages(chosen: Chosen): string | null {
-  const [dataset, startFrom] = [chosen('dataset'), chosen('startFrom')]
-  if (isText(dataset)) return `--dataset ${dataset} is text`
-  return hasRows({ dataset, startFrom }) ? 'this run learns from rows of numbers' : null
-}
+export const insteadOfImages = (chosen: Chosen): string | null => chosenModality(chosen).whyNot.pixelSettings
 
 /** The reason why runs of text or rows have no use for a setting; null for those of images. */
 export const unlessImages = (chosen: Chosen): string | null =>

@@ -3,7 +3,6 @@
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
 import { optimizerSchema } from '../algorithms/local-step.ts'
-import { isText } from '../text-runs.ts'
 import { viewCounts } from '../trainer/test-time-augmentation.ts'
 import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
 import { titlesWith } from './communication.ts'
@@ -73,12 +72,12 @@ export const training = {
       .min(0)
       .max(10_000)
       .default(0)
-      .describe('How many times each worker goes through its training images; replaces the number of steps unless 0'),
+      .describe('How many times each worker goes through its training examples; replaces the number of steps unless 0'),
     group: 'Training',
     wrong: (run: Length) => (stepsOf(run) > MAX_STEPS ? `these are ${stepsOf(run)} steps, and at most ${MAX_STEPS} are allowed` : null),
   },
   batchSize: {
-    schema: z.int().min(1).max(1_024).default(32).describe('Images in each mini-batch'),
+    schema: z.int().min(1).max(1_024).default(32).describe('Examples in each mini-batch'),
     group: 'Training',
   },
   learningRate: {
@@ -204,11 +203,7 @@ export const training = {
     schema: z.boolean().default(true).describe('Random crop with padding 4 and horizontal flip; digits are only cropped'),
     group: 'Data',
     label: 'Crop and flip',
-    whyIdle: (chosen) =>
-      insteadOfImages(chosen)?.concat(
-        isText(chosen('dataset')) ? ', which is' : ', which are',
-        ' neither cropped nor mirrored; allowed: false',
-      ) ?? null,
+    whyIdle: (chosen) => insteadOfImages(chosen)?.concat(', so nothing is cropped or mirrored; allowed: false') ?? null,
     idleValues: ['false'],
   },
   cropBy: {
@@ -250,7 +245,7 @@ export const training = {
       .max(1_000_000)
       .default(0)
       .describe(
-        'On how many of the test images each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all',
+        'On how many of the test examples each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all',
       ),
     group: 'Training',
     label: 'Test own models on',

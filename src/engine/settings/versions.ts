@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod'
+import { userDataOf } from '../modalities/index.ts'
 import { isDrawnAnew } from './data.ts'
 import { ConfigError, completeConfig, configFields, issuesOf, type RunConfig } from './index.ts'
 import { leftToRecipe, type Recipe } from './model-recipes.ts'
@@ -46,8 +47,9 @@ const upgrades: readonly ((settings: WrittenConfig) => void)[] = [
     if (isObject(algorithm) && algorithm.id === 'fedadagrad') leftOut(algorithm, 'outerBeta', 0.9)
     if (String(sizeAlpha) !== '0' || String(candidates) !== '0') leftOut(settings, 'drawVersion', 4)
   },
-  // In version 5, models had no recipes.
+  // In version 5, models had no recipes, and user data was prepared in another way.
   (settings) => {
+    if (userDataOf(settings)) leftOut(settings, 'pipelineVersion', 5)
     for (const name of Object.keys(leftToRecipe(settings))) settings[name] = configFields.shape[name as keyof Recipe].parse(undefined)
   },
 ]
@@ -63,6 +65,7 @@ export const RECIPES_VERSION = 6
  */
 export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
+  if (userDataOf(config) && config.pipelineVersion > 5) return 6
   if ((algorithm.id === 'fedadagrad' && algorithm.outerBeta === 0) || (drawVersion === 5 && isDrawnAnew(config))) return 5
   return (algorithm.id === 'diloco' && algorithm.weighted) || (defence !== 'none' && defendAgainst !== 'fixed-share') ? 4 : 3
 }

@@ -1,10 +1,11 @@
 /* Turns the cells of a table into the rows that a model learns from. Everything is centered, so a missing cell, which becomes 0, is an average one. */
 
-import { numberSteps, placesOf, type TableLayout, widthOf } from '../data/layout.ts'
+import { binsOf, placesOf, type TableLayout, widthOf } from '../data/layout.ts'
 import { setAside } from '../data/own-data.ts'
 import { rowByte } from '../data/rows.ts'
 import type { LabeledImages } from '../data/shard.ts'
 import { LabError } from '../errors.ts'
+import { mixBits } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { labeledRows, labelsIn } from './sums.ts'
 import { byNameIn, codesAmong, MAX_ROW_BYTES, numbersOf, rowsAt, type Table } from './table.ts'
@@ -34,7 +35,7 @@ export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
         bytes[row * width + place + code] = present[code]
       }
     } else {
-      const values = numbersOf(find(column.name), rows)
+      const values = numbersOf(find(column.name), rows, column.unit)
       for (let row = 0, at = place; row < rows; row++, at += width) {
         bytes[at] = rowByte((values[row] - column.mean) / column.deviation)
         if (column.hasGaps && Number.isNaN(values[row])) bytes[at + 1] = rowByte(1)
@@ -48,20 +49,37 @@ export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
 /** Returns the rows whose label is known, with their classes. @throws as `inputsIn` */
 export function encodeTable(whole: Table, layout: TableLayout): LabeledImages {
   const table = labeledRows(whole, layout.label)
-  return { images: inputsIn(table, layout), labels: classesIn(table, layout) }
+  const { label, version } = layout
+  const examples = { images: inputsIn(table, layout), labels: classesIn(table, layout), fingerprints: fingerprintsOf(table, layout) }
+  if (label.kind === 'category' || !version) return examples
+  return { ...examples, targets: Float32Array.from(labelsIn(table, label), (value) => (value - label.mean) / label.deviation) }
+}
+
+function fingerprintsOf({ rows, columns }: Table, layout: TableLayout): Uint8Array {
+  const [hashes, find] = [new Uint32Array(rows), byNameIn(columns)]
+  const bits = new DataView(new ArrayBuffer(8))
+  for (const { name } of layout.columns.filter(({ kind }) => kind !== 'category'))
+    numbersOf(find(name), rows).forEach((value, row) => {
+      // NaN has many bit patterns.
+      bits.setFloat64(0, value || 0)
+      hashes[row] = mixBits(mixBits(hashes[row] ^ bits.getUint32(0)) ^ bits.getUint32(4))
+    })
+  return new Uint8Array(hashes.buffer)
 }
 
 /** Returns the rows that a run only evaluates on. */
 export function rowsSetAside(whole: Table, layout: TableLayout, config: RunConfig): Table {
   const table = labeledRows(whole, layout.label)
-  return rowsAt(table, [...setAside(classesIn(table, layout), config, 0)])
+  return rowsAt(table, [...setAside(encodeTable(table, layout), config, 0)])
 }
 
-/** A number gets its nearest step. */
-function classesIn(table: Table, { label }: TableLayout): Uint8Array {
+/** A number gets its nearest bin. */
+function classesIn(table: Table, layout: TableLayout): Uint8Array {
+  const { label } = layout
   const cells = labelsIn(table, label)
   if (label.kind === 'category') return new Uint8Array(cells)
-  const [lowest, second] = numberSteps
-  const stepOf = (value: number) => Math.max(0, Math.min(numberSteps.length - 1, Math.round((value - lowest) / (second - lowest))))
+  const bins = binsOf(layout)
+  const [lowest, second] = bins
+  const stepOf = (value: number) => Math.max(0, Math.min(bins.length - 1, Math.round((value - lowest) / (second - lowest))))
   return new Uint8Array(cells.map((value) => stepOf((value - label.mean) / label.deviation)))
 }

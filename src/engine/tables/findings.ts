@@ -5,7 +5,7 @@ import { asSentence } from '../errors.ts'
 import { randomStream, shuffle } from '../random.ts'
 import { meanOf, sum } from '../sums.ts'
 import { classify } from '../trained/classify.ts'
-import type { TrainedModel } from '../trained/trained-model.ts'
+import { modelOf, type TrainedModel } from '../trained/trained-model.ts'
 import { readAllowed } from '../typed-number.ts'
 import { inputsIn } from './encode.ts'
 import { labelsIn } from './sums.ts'
@@ -22,17 +22,19 @@ export type RowAnswer = { probabilities: number[] } | { number: number }
 export async function answersFor(trained: TableModel, table: Table): Promise<RowAnswer[]> {
   const { label } = trained.layout
   return (await probabilitiesOf(trained, inputsIn(table, trained.layout))).map((own) =>
-    label.kind === 'category' ? { probabilities: [...own] } : { number: label.mean + label.deviation * meanStep(own) },
+    label.kind === 'category' ? { probabilities: [...own] } : { number: label.mean + label.deviation * targetOf(own) },
   )
 }
 
 async function probabilitiesOf(trained: TableModel, rows: Uint8Array): Promise<Float32Array[]> {
   const all = await classify(trained, rows)
-  const classes = trained.classNames.length
+  const { classes } = modelOf(trained)
   return Array.from({ length: all.length / classes }, (_, row) => all.subarray(row * classes, (row + 1) * classes))
 }
 
-const meanStep = (probabilities: Float32Array) => probabilities.reduce((mean, share, step) => mean + share * numberSteps[step], 0)
+/** The standardized target: the model's only output, or in a layout of version 1 the mean of its steps. */
+const targetOf = (outputs: Float32Array) =>
+  outputs.length === 1 ? outputs[0] : outputs.reduce((mean, share, step) => mean + share * numberSteps[step], 0)
 
 /** How good answers are on some rows. */
 export interface TableScore {
@@ -91,7 +93,7 @@ export async function importantColumns(trained: TableModel, table: Table): Promi
   const images = inputsIn(rowsAt(table, some), layout)
   const usual = await probabilitiesOf(trained, images)
   const distance = (a: Float32Array, b: Float32Array) =>
-    predictsNumber(layout) ? Math.abs(meanStep(a) - meanStep(b)) : a.reduce((total, share, i) => total + Math.abs(share - b[i]), 0)
+    predictsNumber(layout) ? Math.abs(targetOf(a) - targetOf(b)) : a.reduce((total, share, i) => total + Math.abs(share - b[i]), 0)
   const changes: number[] = []
   let place = 0
   for (const column of layout.columns) {

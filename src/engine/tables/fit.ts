@@ -9,8 +9,9 @@ import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
 import { type LaidOutColumn, MAX_COLUMNS, MAX_INPUTS, type TableLayout } from '../data/layout.ts'
 import { didYouMean } from '../near-names.ts'
 import { sum } from '../sums.ts'
-import { MIN_OF_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
+import { isNamedAsId, MIN_OF_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
 import { byNameIn, keyOfName, MAX_ROW_BYTES } from './table.ts'
+import { conversion } from './units.ts'
 
 const name = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)
 
@@ -29,12 +30,16 @@ export const columnChoiceSchema = z.object({
 export type ColumnChoice = z.output<typeof columnChoiceSchema>
 
 const wantedColumn = z.union([
-  z.object({ name, kind: z.enum(['number', 'date']) }),
+  z.object({ name, kind: z.enum(['number', 'date']), unit: name.optional() }),
   z.object({ name, kind: z.literal('category'), categories: z.array(name).max(MAX_CLASSES) }),
 ])
 
 /** The columns from which a run learns, before their scales are known. */
-export const wantedSchema = z.object({ label: wantedColumn, columns: z.array(wantedColumn).max(MAX_COLUMNS) })
+export const wantedSchema = z.object({
+  version: z.literal(2).optional(),
+  label: wantedColumn,
+  columns: z.array(wantedColumn).max(MAX_COLUMNS),
+})
 
 export type WantedColumn = z.output<typeof wantedColumn>
 export type Wanted = z.output<typeof wantedSchema>
@@ -93,16 +98,28 @@ export function fitTables(tables: readonly NamedOutline[], choice: ColumnChoice)
   const [ignored, kept] = [choice.ignored, choice.kept].map((some = []) => new Set(some.map(keyOfName)))
   const labelKey = keyOfName(choice.label)
   keys.delete(labelKey)
-  const judged = [...keys].map((key) => {
-    const name = names.get(key) as string
-    return judge(name, copiesOf(name), { isIgnored: ignored.has(key), isKept: kept.has(key) })
-  })
+  const judgeAll = (isNeeded: (name: string) => boolean) =>
+    [...keys].map((key) => {
+      const name = names.get(key) as string
+      return judge(name, copiesOf(name), { isIgnored: ignored.has(key), isKept: kept.has(key) || isNeeded(name) })
+    })
+  const strict = judgeAll(() => false)
+  // Years from 1 to 30 look like row numbers, but if there is nothing else, they are what the user means.
+  const judged = strict.some((column) => 'kind' in column) ? strict : judgeAll((name) => !isNamedAsId(name))
   const used = judged.filter((column) => 'kind' in column)
   const leftOut = judged.filter((column) => 'why' in column)
 
   const label = labelOf(names.get(labelKey) as string, copiesOf(choice.label), choice.isNumber)
-  const problem = typeof label === 'string' ? label : whyUnusable(used, Math.max(...able.map(({ rows }) => rows)))
-  return { members, used, leftOut, outside, problem, wanted: typeof label === 'string' || problem ? null : { label, columns: used } }
+  const problem = typeof label === 'string' ? label : whyUnusable(used, leftOut, Math.max(...able.map(({ rows }) => rows)))
+  return {
+    members,
+    used,
+    leftOut,
+    outside,
+    problem,
+    wanted:
+      typeof label === 'string' || problem ? null : { ...(able.every(({ version }) => version) && { version: 2 }), label, columns: used },
+  }
 }
 
 function whyOutside(rows: number, label: OutlinedColumn | undefined, name: string): string | null {
@@ -112,8 +129,9 @@ function whyOutside(rows: number, label: OutlinedColumn | undefined, name: strin
   return label.kind === 'text' ? `has nothing to predict in “${name}”: no numbers, and no value that ${MIN_OF_CATEGORY} rows share` : null
 }
 
-function whyUnusable(used: readonly WantedColumn[], rows: number): string | null {
-  if (used.length === 0) return 'No column is left to learn from.'
+function whyUnusable(used: readonly WantedColumn[], leftOut: readonly LeftOutColumn[], rows: number): string | null {
+  if (used.length === 0)
+    return ['No column is left to learn from.', ...leftOut.slice(0, 3).map(({ name, reason }) => `“${name}” ${reason}.`)].join(' ')
   const width = sum(used.map((column) => (column.kind === 'category' ? column.categories.length : 2)))
   if (rows * width > MAX_ROW_BYTES)
     return `${rows} rows with ${width} categories and numbers each are too many; allowed: ${MAX_ROW_BYTES} in all. Leave out columns with many categories.`
@@ -145,7 +163,16 @@ function judge(
     return out('same', `is the same in nearly all rows of ${copies.length > 1 ? 'each' : 'the'} table`)
   if (isIgnored) return out('ignored', 'was left out by choice')
   if (!isKept && columns.some(({ isId }) => isId)) return out('id', 'seems to number the rows')
-  return isScaled ? { name, kind: are('date') ? 'date' : 'number' } : { name, kind: 'category', categories: categoriesIn(copies) }
+  if (!isScaled) return { name, kind: 'category', categories: categoriesIn(copies) }
+  const numbers = are('date') ? { name, kind: 'date' as const } : numbersIn(name, copies)
+  return typeof numbers === 'string' ? out('differs', numbers) : numbers
+}
+
+/** A column of numbers in the first unit that a table names, or why the units do not go together. */
+function numbersIn(name: string, copies: readonly Copy[]): WantedColumn | string {
+  const [unit, ...others] = copies.flatMap(({ column }) => column?.unit ?? [])
+  const other = others.find((own) => conversion(own, unit) === null)
+  return other ? `is in ${unit} in one table, and in ${other} in another` : { name, kind: 'number', ...(unit && { unit }) }
 }
 
 /** Returns the column to predict, or a sentence on why it cannot be. */
@@ -154,8 +181,10 @@ function labelOf(name: string, copies: readonly Copy[], isNumber: boolean | unde
   const areClasses = copies.every(({ column }) => column?.categories)
   const categories = categoriesIn(copies)
   if (!areNumbers && !areClasses) return `“${name}” ${kindsIn(copies)}, so it cannot be predicted.`
-  if (isNumber ?? (areNumbers && (!areClasses || categories.length > MAX_GUESSED_CLASSES)))
-    return areNumbers ? { name, kind: 'number' } : `“${name}” ${kindsIn(copies)}, so it cannot be predicted as a number.`
+  if (isNumber ?? (areNumbers && (!areClasses || categories.length > MAX_GUESSED_CLASSES))) {
+    const numbers = areNumbers ? numbersIn(name, copies) : kindsIn(copies)
+    return typeof numbers === 'string' ? `“${name}” ${numbers}, so it cannot be predicted as a number.` : numbers
+  }
   if (!areClasses) return `“${name}” has too many different numbers for classes. Predict it as a number.`
   return categories.length > 1
     ? { name, kind: 'category', categories }

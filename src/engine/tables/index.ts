@@ -1,3 +1,4 @@
+export * from './audit.ts'
 export * from './encode.ts'
 export * from './examples.ts'
 export * from './findings.ts'

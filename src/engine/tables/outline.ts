@@ -26,9 +26,15 @@ const outlined = z.object({
   categories: z.array(name).max(MAX_CLASSES).optional(),
   /** whether it seems to number the rows, or the people in them */
   isId: z.boolean().optional(),
+  unit: name.optional(),
 })
 
-export const outlineSchema = z.object({ rows: z.int().min(0), columns: z.array(outlined).max(MAX_COLUMNS) })
+/** `version` is that of the layout for which the table was read. */
+export const outlineSchema = z.object({
+  version: z.literal(2).optional(),
+  rows: z.int().min(0),
+  columns: z.array(outlined).max(MAX_COLUMNS),
+})
 
 export type Outline = z.output<typeof outlineSchema>
 export type OutlinedColumn = z.output<typeof outlined>
@@ -42,13 +48,17 @@ export function outlineOf(table: Table): Outline {
   return outline
 }
 
-function newOutline({ rows, columns }: Table): Outline {
+function newOutline({ rows, columns, isLegacy }: Table): Outline {
   const most = Math.min(MAX_CLASSES, Math.floor(MAX_NAMED / Math.max(1, columns.filter(({ kind }) => kind === 'category').length)))
   const find = byNameIn(columns)
-  return { rows, columns: columns.filter((column) => find(column.name) === column).map((column) => outlineOfColumn(column, most)) }
+  return {
+    ...(!isLegacy && { version: 2 }),
+    rows,
+    columns: columns.filter((column) => find(column.name) === column).map((column) => outlineOfColumn(column, most, isLegacy)),
+  }
 }
 
-function outlineOfColumn(column: Column, most: number): OutlinedColumn {
+function outlineOfColumn(column: Column, most: number, isLegacy = false): OutlinedColumn {
   const name = shortName(column.name)
   if (column.kind === 'text') return { name, kind: 'text' }
   if (column.kind === 'category') {
@@ -63,9 +73,10 @@ function outlineOfColumn(column: Column, most: number): OutlinedColumn {
   const { kind, values } = column
   if (values.every(Number.isNaN) || values.some((value) => Math.abs(value) > MAX_MAGNITUDE)) return { name, kind: 'text' }
   if (kind === 'date') return { name, kind }
-  if (isId(name, values)) return { name, kind, isId: true }
+  const { unit, isTyped } = column
+  if (!unit && !isTyped && (isId(name, values) || (!isLegacy && isShuffledId(name, values)))) return { name, kind, isId: true }
   const categories = asCategories(values)
-  return categories.length > 0 ? { name, kind, categories } : { name, kind }
+  return { name, kind, ...(categories.length > 0 && { categories }), ...(unit && { unit }) }
 }
 
 const commonest = (counted: [name: string, count: number][], most: number) =>
@@ -100,4 +111,23 @@ function isId(name: string, values: Float64Array): boolean {
   // A part of a numbered table has gaps.
   const span = values[values.length - 1] - values[0]
   return span < 10 * values.length && values.every((value, row) => row === 0 || value > values[row - 1])
+}
+
+/** Also what pandas and R call the column of a saved index. */
+export const isNamedAsId = (name: string): boolean =>
+  ID_NAME.test(name.replace(/([a-z])([A-Z])/g, '$1 $2')) || /^(?:Unnamed: \d+|level_0|\.\.\.1|row[ _.]?(?:names|number))$/i.test(name)
+
+/** If chance would repeat so many values and none is repeated, somebody has handed them out. */
+const MIN_EXPECTED_REPEATS = 10
+
+/** Identifiers in any order: whole numbers that never repeat although they lie close together, or mostly differ and are called an id. */
+function isShuffledId(name: string, values: Float64Array): boolean {
+  if (!values.every((value) => Number.isInteger(value) || Number.isNaN(value))) return false
+  const known = values.filter((value) => !Number.isNaN(value)).sort()
+  const { length } = known
+  const different = known.reduce((count, value, i) => count + Number(value !== known[i - 1]), 0)
+  if (different <= MAX_AS_CATEGORIES) return false
+  if (/(?:^|[\s_.-])(?:id|ID|Id)$|[a-z]I[dD]$|^Unnamed: 0$/.test(name)) return true
+  const expectedRepeats = (length * length) / (2 * (known[length - 1] - known[0] + 1))
+  return different === length && (isNamedAsId(name) || expectedRepeats >= MIN_EXPECTED_REPEATS)
 }

@@ -1,8 +1,11 @@
 /* How tables are learned unless somebody chooses otherwise. Tabs and the command line take it from here, so both get the same model. */
 
+import { batchesPerPass } from '../data/batches.ts'
 import type { TableLayout } from '../data/layout.ts'
 import { LabError } from '../errors.ts'
+import { epochOf, learnedOf } from '../pipeline/epoch.ts'
 import type { RunConfigInput } from '../settings/index.ts'
+import { noiseFor } from '../trainer/dp-sgd.ts'
 import { type ColumnChoice, type Fit, fitTables } from './fit.ts'
 import { outlineOf } from './outline.ts'
 import { addedSums, layoutOf, sumsOf } from './sums.ts'
@@ -11,9 +14,6 @@ import type { Table } from './table.ts'
 /** With two workers, each could subtract its own part from the sum. */
 export const MIN_SECURE_AGGREGATION_WORKERS = 3
 
-/** Share of the rows that a run learns from. */
-const LEARNED = 0.8
-const MAX_EPOCH_EXAMPLES = 60_000
 /** With many rows, the data say more than a short run with small batches can find out. */
 const MANY_ROWS = 5_000
 const paces = {
@@ -30,13 +30,14 @@ export function tableRecipe(
   workers: number,
   masks = workers >= MIN_SECURE_AGGREGATION_WORKERS,
 ): RunConfigInput {
-  const rows = Math.round(LEARNED * (layout?.rows ?? 0))
+  const rows = learnedOf(layout?.rows ?? 0)
   const { batchSize, localSteps, outerBeta, ...pace } = rows < MANY_ROWS ? paces.few : paces.many
   const classes = layout?.label.kind === 'category' ? layout.label.categories.length : 0
   const steps = classes > 0 ? pace.stepsForClasses : pace.stepsForNumber
   return {
     dataset: 'own-table',
     table: layout ? JSON.stringify(layout) : '',
+    ...(layout && !layout.version && { pipelineVersion: 5 }),
     partition: 'owners',
     model: 'logistic',
     // It weighs workers by their rows, so that every row counts the same.
@@ -44,7 +45,7 @@ export function tableRecipe(
     privacy: { id: masks ? 'masks' : 'none' },
     workers,
     batchSize,
-    trainImages: Math.max(workers * batchSize, Math.min(rows, MAX_EPOCH_EXAMPLES)),
+    trainImages: epochOf(layout?.rows ?? 0, workers, batchSize),
     steps,
     // Least squares diverge beyond 2 / curvature, and if all columns say the same, the curvature is their number.
     learningRate: classes > 0 ? pace.rateForClasses : rounded(Math.min(0.05, 1 / (layout?.columns.length ?? 1))),
@@ -56,6 +57,30 @@ export function tableRecipe(
     // GPUs are no faster with so few weights, and round differently.
     backend: 'simd',
   }
+}
+
+/** What `mlp-ple` needs beside `tableRecipe`. Tuned on held-out training rows; docs/guides/tabular-data.md names the tables. */
+export function mlpRecipe({ rows, label }: TableLayout): RunConfigInput {
+  const learned = Math.max(learnedOf(rows), 10)
+  const steps = learned < MANY_ROWS ? 600 : 1_500
+  return {
+    model: 'mlp-ple',
+    steps,
+    evaluateEvery: steps / 10,
+    learningRate: label.kind === 'category' ? 0.2 : 0.1,
+    clipNorm: 3,
+    weightDecay: rounded(3 / learned),
+  }
+}
+
+/** The epsilon at which the noise of a table's run aims, unless somebody chooses a noise multiplier. */
+export const DEFAULT_EPSILON = 4
+
+/** What DP-SGD needs beside `tableRecipe`: few passes, and noise that fits the smallest table. */
+export function privateRecipe({ rows }: TableLayout, smallest: number, chosen: { steps?: number; batchSize: number }) {
+  const { steps = learnedOf(rows) < MANY_ROWS ? 100 : 300, batchSize } = chosen
+  const noise = Math.min(1_000, noiseFor(DEFAULT_EPSILON, Math.ceil(steps / batchesPerPass(learnedOf(smallest), batchSize))))
+  return { steps, evaluateEvery: Math.ceil(steps / 10), learningRate: 0.1, clip: 1, noise }
 }
 
 /** Settings are shown to people. */

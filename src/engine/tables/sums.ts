@@ -6,6 +6,7 @@
 import type { LaidOutColumn, TableLayout } from '../data/layout.ts'
 import { LabError } from '../errors.ts'
 import type { Wanted, WantedColumn } from './fit.ts'
+import { withoutOutliers } from './outliers.ts'
 import { MIN_OF_CATEGORY, outlineOf } from './outline.ts'
 import { byNameIn, codesAmong, keyOfName, numbersOf, rowsAt, type Table } from './table.ts'
 
@@ -17,7 +18,7 @@ const whole = (value: number) => BigInt(Math.round(value * Number(UNIT)))
 /** Returns what is to be predicted for each row: the place of its class or -1, or its number or NaN. */
 export function labelsIn(table: Table, label: WantedColumn): Int32Array | Float64Array {
   const column = byNameIn(table.columns)(label.name)
-  return label.kind === 'category' ? codesAmong(column, label.categories, table.rows) : numbersOf(column, table.rows)
+  return label.kind === 'category' ? codesAmong(column, label.categories, table.rows) : numbersOf(column, table.rows, label.unit)
 }
 
 /** Returns the rows from which something can be learned, because their label is known. */
@@ -33,11 +34,14 @@ export function labeledRows(table: Table, label: WantedColumn): Table {
 }
 
 /** Returns a table's part of the sums. Of categories, it counts only those in its own outline, so that nobody can ask it for a name. */
-export function sumsOf(table: Table, { label, columns }: Wanted): bigint[] {
+export function sumsOf(table: Table, { version, label, columns }: Wanted): bigint[] {
   const { rows, columns: own } = labeledRows(table, label)
   const [find, outlined] = [byNameIn(own), byNameIn(outlineOf(table).columns)]
   const parts = [label, ...columns].flatMap((column) => {
-    if (column.kind !== 'category') return moments(numbersOf(find(column.name), rows))
+    if (column.kind !== 'category') {
+      const values = numbersOf(find(column.name), rows, column.unit)
+      return moments(version && column !== label ? withoutOutliers(values) : values)
+    }
     const named = new Set(outlined(column.name)?.categories?.map(keyOfName))
     const counts = new Uint32Array(column.categories.length)
     for (const code of codesAmong(find(column.name), column.categories, rows)) if (code >= 0) counts[code]++
@@ -88,12 +92,21 @@ export function layoutOf(wanted: Wanted, sums: readonly bigint[]): TableLayout {
     const deviation = Math.sqrt(Number((squares * count - total * total) / (count * count))) / Number(UNIT)
     const mean = Number(total / count) / Number(UNIT)
     const hasGaps = rows - Number(count) >= MIN_OF_CATEGORY
-    return deviation > 0 ? { name, kind: column.kind, mean: rounded(mean, 12), deviation: rounded(deviation, 4), hasGaps } : null
+    return deviation > 0
+      ? {
+          name,
+          kind: column.kind,
+          mean: rounded(mean, 12),
+          deviation: rounded(deviation, 4),
+          hasGaps,
+          ...(column.unit && { unit: column.unit }),
+        }
+      : null
   })
   const varying = columns.filter((column) => column !== null)
   if (!label) throw new LabError('dataset', `“${wanted.label.name}” is the same in all rows, so there is nothing to predict.`)
   if (varying.length === 0) throw new LabError('dataset', 'Each column to learn from is the same in all rows.')
-  return { rows, label, columns: varying }
+  return { ...(wanted.version && { version: wanted.version }), rows, label, columns: varying }
 }
 
 /** Sums travel in pieces of 16 bits. The mean of 128 of those is so exact in float32 that their sum follows from it. */

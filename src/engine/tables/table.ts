@@ -1,6 +1,7 @@
 /* What a table is, whatever file it came from: columns of numbers, dates or categories, kept compactly because there may be a million rows. */
 
 import { foldedName, MAX_CLASS_NAME_LENGTH } from '../class-names.ts'
+import { conversion } from './units.ts'
 
 export const MAX_ROWS = 1_000_000
 /** Most rows times columns. A number takes 8 bytes, and a phone's browser has a gigabyte or two. */
@@ -16,10 +17,23 @@ export interface Table {
   columns: Column[]
   /** sentences on what was guessed or left out when it was read */
   notes: string[]
+  /** It was read by the rules of `pipelineVersion` 5, and everything that follows from it keeps to them. */
+  isLegacy?: boolean
 }
 
-export type Column = { name: string } & (
-  | /** NaN: missing. Dates are days since 1970 */ { kind: 'number' | 'date'; values: Float64Array }
+export const columnTypes = ['number', 'category', 'date'] as const
+export type ColumnType = (typeof columnTypes)[number]
+
+/** What a front end calls the choices to which notes point. */
+export type Controls = Record<'missing' | 'notMissing' | 'types', string>
+export const flagControls: Controls = { missing: '--missing', notMissing: '--not-missing', types: '--types' }
+
+/** The category of the empty cells in a column of tick marks. */
+export const UNTICKED = 'no (empty cell)'
+
+/** `isTyped`: the user has said what it holds, so it is not taken for an identifier. */
+export type Column = { name: string; isTyped?: boolean } & (
+  | /** NaN: missing. Dates are days since 1970 */ { kind: 'number' | 'date'; values: Float64Array; unit?: string }
   | /** -1: missing */ { kind: 'category'; categories: string[]; codes: Int32Array }
   | /** says nothing, like names, free text and empty columns; its cells are not kept */ { kind: 'text' }
 )
@@ -48,17 +62,21 @@ export function rowsAt(table: Table, positions: ArrayLike<number>): Table {
   return { ...table, rows: positions.length, columns }
 }
 
-/** Returns a column's cells as numbers; all are missing if it has none. */
-export const numbersOf = (column: Column | undefined, rows: number): Float64Array =>
-  column && 'values' in column ? column.values : new Float64Array(rows).fill(Number.NaN)
+/** Returns a column's cells as numbers, in this unit if both name one. All are missing if it has none, or if they cannot be converted. */
+export function numbersOf(column: Column | undefined, rows: number, unit?: string): Float64Array {
+  if (!column || !('values' in column)) return new Float64Array(rows).fill(Number.NaN)
+  const factor = conversion(column.unit, unit) ?? Number.NaN
+  return factor === 1 ? column.values : column.values.map((value) => factor * value)
+}
 
 /** Returns the place of each cell among these categories, or -1. A number is the category that is written like it. */
 export function codesAmong(column: Column | undefined, categories: readonly string[], rows: number): Int32Array {
-  const codes = new Int32Array(rows).fill(-1)
+  const empty = column ? categories.indexOf(UNTICKED) : -1
+  const codes = new Int32Array(rows).fill(empty)
   if (column?.kind === 'category') {
     const places = new Map(categories.map((name, place) => [keyOfName(name), place]))
     const own = column.categories.map((name) => places.get(keyOfName(name)) ?? -1)
-    for (let row = 0; row < rows; row++) codes[row] = own[column.codes[row]] ?? -1
+    for (let row = 0; row < rows; row++) codes[row] = own[column.codes[row]] ?? empty
   } else if (column?.kind === 'number') {
     const places = new Map(categories.map((name, place) => [Number(name), place]))
     places.delete(Number.NaN)

@@ -9,7 +9,7 @@ import type { TrainedModel } from './trained-model.ts'
 const TOGETHER = 16
 
 /**
- * Classifies images on the CPU. Resolves with a probability for each image and class, [count, classes]. Works in a page, a worker and
+ * Classifies images on the CPU. Resolves with a probability for each image and class, [count, classes], or with the outputs of a regression. Works in a page, a worker and
  * Node.
  * @param images as in `LabeledImages`, in the model's shape
  * @throws LabError `model` if the model learns text
@@ -31,6 +31,7 @@ export async function classify(trained: TrainedModel, images: Uint8Array): Promi
       const batch = { images: { bytes, crops: new Int8Array(size * 3), table }, labels: new Uint8Array(size) }
       probabilities.set(await runner.logits(at, batch, 'evaluation'), first * model.classes)
     }
+    if (model.extras.regression) return probabilities
     for (let image = 0; image < count; image++) softmax(probabilities.subarray(image * model.classes, (image + 1) * model.classes))
     return probabilities
   } finally {

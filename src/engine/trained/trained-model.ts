@@ -1,11 +1,19 @@
 import { backbone } from '../backbone/network.ts'
 import { type ImageShape, pictureSizes } from '../data/dataset.ts'
 import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
-import { predictsNumber, type TableLayout } from '../data/layout.ts'
+import { headOf, type TableLayout } from '../data/layout.ts'
 import { LabError, shortened } from '../errors.ts'
 import { buildModel, initialParameters, isTextModel, type Model, type Parameter, type StateSlot } from '../models/index.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { Snapshot } from '../trainer/worker-state.ts'
+
+/** How a program has passed its data to the library, so that `predict` takes and answers in the same way. */
+export interface AsGiven {
+  /** absent: strings */
+  labels?: 'boolean' | 'number'
+  /** of rows that were arrays */
+  rowLength?: number
+}
 
 /** A trained model, with everything needed to use it. */
 export interface TrainedModel extends ImagesOfRun {
@@ -14,6 +22,7 @@ export interface TrainedModel extends ImagesOfRun {
   whitening?: boolean
   /** those of `own-layers`, as JSON */
   layers?: string
+  given?: AsGiven
   /** the parameters, followed by the running statistics if the model has any */
   weights: Float32Array
 }
@@ -22,7 +31,7 @@ export const modelOf = ({ model, imageShape, classNames, whitening, layout, laye
   buildModel(
     model,
     { imageShape, classes: classNames.length },
-    { ...(predictsNumber(layout) && { number: true }), ...(whitening && { whitening }), ...(model === 'own-layers' && { layers }) },
+    { ...headOf(layout), ...(whitening && { whitening }), ...(model === 'own-layers' && { layers }) },
   )
 
 /** The shape in which a model should be shown pictures. */
@@ -52,7 +61,7 @@ export const joinedWeights = (parameters: Float32Array, state: Float32Array | nu
 
 const inputsOf = (layout?: TableLayout) =>
   JSON.stringify([
-    predictsNumber(layout),
+    headOf(layout),
     layout?.columns.map((column) => [column.name, column.kind === 'category' ? column.categories : column.hasGaps]),
   ])
 

@@ -4,9 +4,10 @@ import { partOf } from '../backends/parts.ts'
 import { countOf } from '../backends/plans.ts'
 import type { Batch, ModelRunner } from '../backends/types.ts'
 import { drawnClients } from '../data/clients.ts'
+import type { MetricEvent } from '../events.ts'
 import { differentialPrivacyOf } from '../privacy.ts'
 import { normal, type RandomSource } from '../random.ts'
-import { hasClients, imagesPerWorker, type RunConfig } from '../settings/index.ts'
+import { hasClients, type RunConfig } from '../settings/index.ts'
 import type { Vector } from '../vector.ts'
 
 /*
@@ -53,15 +54,26 @@ export async function noisyGradient(
  * Epsilon of (epsilon, DELTA) differential privacy: a limit for what a run has revealed about any image after so many steps. Null without
  * noise.
  *
- * Each image is in one batch per epoch. Epsilon would be smaller if the others did not know in which, but they do: the order follows from the
+ * Each example is in at most one batch of each pass over its shard. Epsilon would be smaller if the others did not know in which, but they do: the order follows from the
  * run's seed. With clients, it is a limit for what was revealed about any client, and follows from the one that has taken part most often.
+ * @param passes of the worker that has gone through its shard most often, which is the one with the smallest
  */
-export function epsilonAfter(steps: number, config: RunConfig): number | null {
+export function epsilonAfter(steps: number, config: RunConfig, passes: number): number | null {
   const noise = differentialPrivacyOf(config)
   if (!noise) return null
   if (hasClients(config)) return epsilonOf(maxTurns(config, steps), noise.noise)
-  const batchesPerEpoch = Math.floor(imagesPerWorker(config) / config.batchSize)
-  return epsilonOf(Math.ceil(steps / batchesPerEpoch), noise.noise)
+  return epsilonOf(Math.ceil(passes), noise.noise)
+}
+
+/** The passes for `epsilonAfter`, from the last steps that the workers have reported. */
+export const passesIn = (events: readonly MetricEvent[]): number =>
+  events.reduce((most, event) => (event.type === 'step' ? Math.max(most, event.epoch) : most), 0)
+
+/** The smallest noise multiplier, in tenths, with which so many passes stay within an epsilon. */
+export function noiseFor(epsilon: number, passes: number): number {
+  let tenths = 1
+  while (deltaOf(epsilon, (10 * Math.sqrt(passes)) / tenths) > DELTA) tenths++
+  return tenths / 10
 }
 
 /** How often the client that took part most often has done so, after each round. Pages ask again and again, also about earlier rounds. */

@@ -15,6 +15,7 @@ import { yieldToMessages } from '../yield.ts'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
 import type { JointPredictions, Predictions } from './insight.ts'
+import { balancedAccuracyOf, errorSums, explainedIn, regressionMetrics } from './metrics.ts'
 import { evaluateViews, type ViewCount } from './test-time-augmentation.ts'
 
 /** Evaluations may send this share of the training bytes. */
@@ -25,7 +26,7 @@ const bytesPerValue = (workers: number) => ((workers <= 8 ? 2 : workers <= 64 ? 
 /** The result of an evaluation that all workers do together. */
 export interface JointEvaluation {
   scores: Omit<EvaluationEvent, 'type' | 'rank' | 'step' | 'epoch' | 'payloadBytes' | 'framingBytes' | 'seconds'>
-  /** null for text, where a token says nothing about an author */
+  /** null for regression, and for text, where a token says nothing about an author */
   predictions: JointPredictions | null
   /** null when the averaged model was not evaluated */
   averaged: {
@@ -53,6 +54,8 @@ export interface EvaluatorParts {
   clients?: ClientSample
   /** number of classes; for text, of authors */
   classes: number
+  /** for regression: by what the targets were divided */
+  targetDeviation?: number
   /** positions of the test images whose predictions are reported one by one */
   strip: number[]
   /** the model with which the run began, from which distances are measured; absent: they are not */
@@ -78,13 +81,15 @@ interface EvaluatedVectors {
  */
 export class Evaluator {
   private readonly drift: Drift
+  private readonly classifies: boolean
   /** for text: how many tokens the model reads at a time; null for images */
   private readonly context: number | null
   /** positions of the test images whose predictions are reported one by one */
   private readonly strip: number[]
 
   constructor(private readonly parts: EvaluatorParts) {
-    const { positions } = parts.runner.model
+    const { positions, extras } = parts.runner.model
+    this.classifies = positions === 1 && !extras.number && !extras.regression
     this.context = positions > 1 ? positions : null
     this.strip = this.context ? [] : parts.strip
     this.drift = new Drift(parts.evaluated)
@@ -110,7 +115,7 @@ export class Evaluator {
     if (!(await averageWhatDiffers(arrays, communicator, alone && sent)) && alone)
       return {
         scores: { ...alone.scores, ...notAveraged, distanceFromStart },
-        predictions: this.context ? null : { ...alone.predictions, averagedConfusion: null, averagedStrip: null },
+        predictions: this.classifies ? { ...alone.predictions, averagedConfusion: null, averagedStrip: null } : null,
         averaged: null,
       }
     const parameters = (mean.point ?? mean.model).values
@@ -124,6 +129,11 @@ export class Evaluator {
         averagedAccuracy: accuracy,
         averagedClassAccuracy: classAccuracy,
         averagedLoss: loss,
+        averagedBalancedAccuracy: scores.balancedAccuracy,
+        classSupport: this.classifies ? this.rowsOf(confusion).map((row) => sum(row)) : null,
+        averagedR2: scores.r2,
+        averagedRmse: scores.rmse,
+        averagedMae: scores.mae,
         consensusDistance,
         drift: this.drift.next(own.model, mean.model.values, communicator.size),
         trackerError: mean.correction && relativeTo(Math.sqrt(squaredNorm(mean.correction.values)), correctionSize),
@@ -131,9 +141,9 @@ export class Evaluator {
         distanceFromStart,
         ...(await this.testClients(algorithm.model, communicator)),
       },
-      predictions: this.context
-        ? null
-        : { ...(alone?.predictions ?? { confusion, strip }), averagedConfusion: confusion, averagedStrip: strip },
+      predictions: this.classifies
+        ? { ...(alone?.predictions ?? { confusion, strip }), averagedConfusion: confusion, averagedStrip: strip }
+        : null,
       averaged: {
         parameters,
         models: { own: joinedWeights(own.model, own.state), averaged: joinedWeights(parameters, mean.state?.values ?? null) },
@@ -154,15 +164,24 @@ export class Evaluator {
   }
 
   /** Returns the share of correct predictions, that of each class (0 for a class without images), and the mean cross-entropy. */
-  private scoresOf({ confusion, lossSum, tested }: Pick<Score, 'confusion' | 'lossSum' | 'tested'>) {
-    const columns = confusion.length / this.parts.classes
-    const rows = Array.from({ length: this.parts.classes }, (_, label) => confusion.subarray(label * columns, (label + 1) * columns))
-    const correct = rows.map((row, label) => row[this.context ? RIGHT : label])
-    return {
-      accuracy: this.parts.runner.model.extras.number ? explainedIn(rows) : sum(correct) / sum(confusion),
-      loss: lossSum / tested,
-      classAccuracy: correct.map((count, label) => relativeTo(count, sum(rows[label]))),
+  private scoresOf({ confusion, errors, lossSum, tested }: Omit<Score, keyof Predictions>) {
+    const loss = lossSum / tested
+    if (errors.length > 0) {
+      const metrics = regressionMetrics(errors, tested, this.parts.targetDeviation)
+      return { accuracy: Math.max(0, metrics.r2), loss, classAccuracy: [], balancedAccuracy: null, ...metrics }
     }
+    const rows = this.rowsOf(confusion)
+    const support = rows.map((row) => sum(row))
+    const correct = rows.map((row, label) => row[this.context ? RIGHT : label])
+    const classAccuracy = correct.map((count, label) => relativeTo(count, support[label]))
+    const accuracy = this.parts.runner.model.extras.number ? explainedIn(rows) : sum(correct) / sum(confusion)
+    const balancedAccuracy = this.classifies ? balancedAccuracyOf(classAccuracy, support) : null
+    return { accuracy, loss, classAccuracy, balancedAccuracy, r2: null, rmse: null, mae: null }
+  }
+
+  private rowsOf(confusion: Uint32Array): Uint32Array[] {
+    const columns = confusion.length / this.parts.classes
+    return Array.from({ length: this.parts.classes }, (_, label) => confusion.subarray(label * columns, (label + 1) * columns))
   }
 
   private async vectorsOf(algorithm: Algorithm): Promise<EvaluatedVectors> {
@@ -207,11 +226,13 @@ export class Evaluator {
       part.tested,
       squaredToMean,
       own.correction ? squaredNorm(own.correction) : 0,
+      ...part.errors,
       ...part.confusion,
       ...(testIsOwn ? [] : [...ofStrip.classes, ...ofStrip.probabilities]),
     ])
     await communicator.average([toAverage(shared)])
     const [meanLossSum, meanTested, meanSquaredDistance, meanSquaredCorrection, ...sums] = shared
+    const errors = sums.splice(0, part.errors.length).map((mean) => mean * size)
     // These are means of whole numbers below 2^24, so multiplying by the number of workers gives whole numbers again.
     const whole = (mean: number) => Math.round(mean * size)
     const cells = part.confusion.length
@@ -223,6 +244,7 @@ export class Evaluator {
       confusion: Uint32Array.from(sums.slice(0, cells), whole),
       strip: testIsOwn ? ofStrip : jointStrip,
       lossSum: meanLossSum * size,
+      errors,
       tested: whole(meanTested),
       consensusDistance: Math.sqrt(meanSquaredDistance),
       distanceToMean: Math.sqrt(squaredToMean),
@@ -295,7 +317,7 @@ export class Evaluator {
       const labels = test.labels.subarray(first, first + size)
       const result = await (views && views.count > 1
         ? evaluateViews(runner, at, { images, labels }, views)
-        : runner.evaluate(at, { images, labels }))
+        : runner.evaluate(at, { images, labels, targets: test.targets?.subarray(first, first + size) }))
       labels.forEach((label, i) => {
         confusion[label * classes + result.predictions[i]]++
       })
@@ -303,7 +325,8 @@ export class Evaluator {
       probabilities.set(result.probabilities, first - start)
       lossSum += result.lossSum
     }
-    return { confusion, lossSum, tested: end - start, classes: predicted, probabilities }
+    const errors = test.targets ? errorSums(test.targets.subarray(start, end), probabilities) : []
+    return { confusion, errors, lossSum, tested: end - start, classes: predicted, probabilities }
   }
 
   /** Does the same with passages of text. */
@@ -326,7 +349,7 @@ export class Evaluator {
       lossSum += result.lossSum
       tested += charactersIn(batch.labels)
     }
-    return { confusion, lossSum, tested, classes: new Uint8Array(), probabilities: new Float32Array() }
+    return { confusion, errors: [], lossSum, tested, classes: new Uint8Array(), probabilities: new Float32Array() }
   }
 }
 
@@ -352,6 +375,11 @@ const notAveraged = {
   averagedAccuracy: null,
   averagedLoss: null,
   averagedClassAccuracy: null,
+  averagedBalancedAccuracy: null,
+  classSupport: null,
+  averagedR2: null,
+  averagedRmse: null,
+  averagedMae: null,
   consensusDistance: null,
   drift: null,
   trackerError: null,
@@ -394,6 +422,8 @@ const [RIGHT, WRONG] = [0, 1]
 interface Score extends Predictions {
   /** for text, with the columns RIGHT and WRONG */
   confusion: Uint32Array
+  /** for regression, as from `errorSums`; otherwise empty */
+  errors: number[]
   lossSum: number
   /** number of images, or of characters */
   tested: number
@@ -405,19 +435,6 @@ function predictionsAt({ classes, probabilities }: Predictions, positions: numbe
     classes: Uint8Array.from(positions, (position) => classes[position] ?? 0),
     probabilities: Float32Array.from(positions, (position) => probabilities[position] ?? 0),
   }
-}
-
-/**
- * For a number, whose classes are evenly spaced steps: the share of its variance that the predictions explain (R squared), or 0 if the mean would be
- * better. It takes the place of the accuracy.
- */
-function explainedIn(confusion: readonly Uint32Array[]): number {
-  const counts = confusion.map((row) => sum(row))
-  const mean = sum(counts.map((count, step) => count * step)) / sum(counts)
-  const squares = (weights: ArrayLike<number>, from: number) =>
-    sum(Array.from(weights, (count, step) => count * (step - from) * (step - from)))
-  const spread = squares(counts, mean)
-  return spread === 0 ? 0 : Math.max(0, 1 - sum(confusion.map(squares)) / spread)
 }
 
 const relativeTo = (value: number, whole: number) => (whole === 0 ? 0 : value / whole)

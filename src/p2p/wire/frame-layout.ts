@@ -28,7 +28,7 @@ import type { VectorKind } from '../../engine/index.ts'
  */
 
 /** Largest length of a message, before it is cut into chunks. */
-export const MAX_MESSAGE_BYTES = 64 * 2 ** 20
+export const MAX_MESSAGE_BYTES = 80 * 2 ** 20
 /** Largest number of elements of a vector, even if the message contains only a few of them. */
 export const MAX_ELEMENTS = 2 ** 28
 

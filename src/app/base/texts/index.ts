@@ -1,2 +1,2 @@
-export { atStep, axisNames, fieldLabel, fieldUnit, inWordsOf, optionLabel, shortLabel, stepsText } from './labels.ts'
+export { atStep, axisNames, fieldLabel, fieldUnit, optionLabel, shortLabel, stepsText } from './labels.ts'
 export { pageTexts } from './page.ts'

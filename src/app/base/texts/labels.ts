@@ -1,13 +1,4 @@
-import {
-  countedIn,
-  datasetFormats,
-  isText,
-  type RunConfig,
-  type StepOrRound,
-  settings,
-  speeches,
-  standardName,
-} from '../../../engine/index.ts'
+import { countedIn, datasetFormats, type RunConfig, type StepOrRound, settings, speeches, standardName } from '../../../engine/index.ts'
 import { formatCount } from '../format.ts'
 
 /** Names of parts of settings where splitting the schema's name into words is not good enough. Settings have their own in `engine/settings`. */
@@ -53,6 +44,7 @@ const optionLabels: Record<string, string> = {
   'own-table': 'Your own table',
   'own-layers': 'Layers of your own',
   mlp: 'One hidden layer',
+  'mlp-ple': 'MLP for tables',
   scratch: 'scratch',
   photos: 'the pretrained backbone',
   iid: 'even (IID)',
@@ -142,10 +134,3 @@ export const axisNames = <Names extends { steps: string }>(
   names: Names,
   counted: StepOrRound,
 ): Names | (Omit<Names, 'steps'> & { steps: string }) => (counted === 'round' ? { ...names, steps: 'Rounds' } : names)
-
-/** Words a sentence about pictures for the records of a data set: passages of text, or rows of a table. */
-export function inWordsOf(dataset: unknown, sentence: string): string {
-  const [word, capital] = isText(dataset) ? ['passage', 'Passage'] : dataset === 'own-table' ? ['row', 'Row'] : []
-  if (!word) return sentence
-  return sentence.replace(/\b(?:picture|image)(s?)\b/g, `${word}$1`).replace(/\b(?:Picture|Image)(s?)\b/g, `${capital}$1`)
-}

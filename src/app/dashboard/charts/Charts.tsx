@@ -1,4 +1,3 @@
-import { inWordsOf } from '../../base/texts/labels.ts'
 import { stepAt } from '../../lab/lessons/place.ts'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
@@ -8,7 +7,7 @@ import './charts.css'
 import { Button, Group, Stack } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
 import { useMemo } from 'react'
-import { hasClients, isText } from '../../../engine/index.ts'
+import { hasClients, isText, nounsOf, type Task, taskOf } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { axisNames } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -44,16 +43,17 @@ import { Numbers } from './Numbers.tsx'
 export function Charts({ only }: { only?: readonly string[] }) {
   const workers = useWorkerLines()
   // What has been trained decides about the charts, and the next run only if there is nothing else to draw.
-  const hasText = useLab(({ run, earlier, draft }) => isText((run?.config ?? earlier[0]?.config ?? draft).dataset))
-  const earlier = useEarlierRuns(hasText)
+  const shown = ({ run, earlier, draft }: LabState) => run?.config ?? earlier[0]?.config ?? draft
+  const task = useLab((state) => taskOf(shown(state)))
+  const earlier = useEarlierRuns(task)
   const hasMany = useLab(({ run }) => run !== null && hasClients(run.config))
   const watched = useLab(({ lesson }) => (lesson ? stepAt(lesson).charts : undefined))
   const charts = useMemo(() => {
-    const all = chartsFor(hasText, hasMany)
+    const all = chartsFor(task, hasMany)
     const first = (only ?? watched ?? []).flatMap((name) => all.filter((chart) => chart.name === name))
     return only && first.length > 0 ? first : [...new Set([...first, ...all])]
-  }, [hasText, hasMany, watched, only])
-  const { intro } = hasText ? chartTexts.ofText : chartTexts
+  }, [task, hasMany, watched, only])
+  const intro = useLab((state) => chartTexts.intro(nounsOf(shown(state).dataset)))
   const drawn = charts.map((chart, i) => (
     <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 && !only ? intro : undefined} />
   ))
@@ -167,7 +167,7 @@ function TakeAlong() {
   return (
     <Group gap="6px 12px">
       <Button size="sm" variant="light" leftSection={<DownloadIcon />} onClick={() => void savePage(model.name, model.trained)}>
-        {inWordsOf(finished?.config.dataset, chartTexts.takeAlong)}
+        {chartTexts.takeAlong(nounsOf(finished?.config.dataset))}
       </Button>
       <span className="dim">{model.trained.layout ? tableTexts.takeAlongHint : chartTexts.takeAlongHint}</span>
     </Group>
@@ -175,11 +175,11 @@ function TakeAlong() {
 }
 
 /** The earlier runs that have the same charts, each named by its difference from the run on screen. */
-function useEarlierRuns(hasText: boolean): NamedRun[] {
+function useEarlierRuns(task: Task): NamedRun[] {
   const earlier = useLab((state) => state.earlier)
   const id = useLab((state) => state.run?.id)
   const config = useLab((state) => state.run?.config)
-  return useMemo(() => namedRuns(earlier, id !== undefined && config ? { id, config } : null, hasText), [earlier, id, config, hasText])
+  return useMemo(() => namedRuns(earlier, id !== undefined && config ? { id, config } : null, task), [earlier, id, config, task])
 }
 
 /** Legend for the lines of earlier runs. */

@@ -3,8 +3,20 @@ import { emptyText } from './LiveChart.tsx'
 import './numbers.css'
 import { Fragment } from 'react'
 import { spectralGapOf } from '../../../cluster/index.ts'
-import { epsilonAfter, hasClients, isText, meanOf, partnersOf, payloadKinds, privacyUnitOf, sum } from '../../../engine/index.ts'
-import { formatBytes, formatCount, formatNumber } from '../../base/format.ts'
+import {
+  epsilonAfter,
+  hasClients,
+  imagesOf,
+  meanOf,
+  named,
+  partnersOf,
+  passesIn,
+  payloadKinds,
+  privacyUnitOf,
+  sum,
+  taskOf,
+} from '../../../engine/index.ts'
+import { capitalized, formatBytes, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/index.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -12,7 +24,7 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { isAgreement, latestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { figuresOf, resultText } from '../../record/past-runs/kept-run.ts'
+import { figuresOf, moreMetrics, resultText } from '../../record/past-runs/kept-run.ts'
 import { reportTexts } from '../../record/past-runs/report/texts.ts'
 
 /** The latest figures of the run. */
@@ -45,8 +57,6 @@ function Parts({ parts }: { parts: string[] }) {
   ))
 }
 
-const capitalized = (text: string) => text.charAt(0).toUpperCase() + text.slice(1)
-
 interface Fact {
   name: string
   /** a list splits up the fact before it */
@@ -59,11 +69,13 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   const { step = 0, averagedStep = null, consensusDistance = null } = result ?? {}
   const earlier = averagedStep !== null && averagedStep < step ? ` (${atStep(run.config, averagedStep)})` : ''
   const figures = figuresOf(metrics)
-  const hasText = isText(run.config.dataset)
-  const names = (hasText ? chartTexts.ofText : chartTexts).results
+  const names = chartTexts.results[taskOf(run.config)]
   const resultOf = (which: keyof typeof names) => resultText(run.config, figures, which) ?? '–'
   const many = hasClients(run.config)
   if (result) facts.push({ name: names.averaged, value: `${resultOf('averaged')}${earlier}` })
+  for (const [name, value] of moreMetrics(result ?? {})) facts.push({ name, value })
+  const missed = imagesOf(run.config).classNames.filter((_, label) => result?.classification?.recall[label] === 0)
+  if (missed.length > 0 && step === run.config.steps) facts.push({ name: 'Never found', value: [named(missed)] })
   // Workers that play clients all have the same model.
   if (result && !many) facts.push({ name: names.mean, value: resultOf('mean') }, { name: names.worst, value: resultOf('worst') })
   if (consensusDistance !== null && metrics.workers.size > 1 && !many)
@@ -71,7 +83,7 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
       name: 'Consensus distance',
       value: isAgreement(consensusDistance) ? chartTexts.agreement : `${formatNumber(consensusDistance)}${earlier}`,
     })
-  const epsilon = epsilonAfter(metrics.maxStep, run.config)
+  const epsilon = epsilonAfter(metrics.maxStep, run.config, passesIn(metrics.lastEvents()))
   if (epsilon !== null) facts.push({ name: reportTexts.facts.epsilon(privacyUnitOf(run.config)), value: formatNumber(epsilon) })
   facts.push({ name: 'Sent per worker', value: formatBytes(figures.sentBytes) }, ...partsOf(metrics), {
     name: 'Sent by all',

@@ -1,7 +1,7 @@
 import { Box, Menu } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
 import { metricLines } from '../../../cluster/index.ts'
-import { hasClients, isText, messageOf } from '../../../engine/index.ts'
+import { hasClients, messageOf, taskOf } from '../../../engine/index.ts'
 import { eventTable, notebookOfRun, toCsv, workerTable } from '../../../export/index.ts'
 import { commandOf, repetitionOf, sweepOf } from '../../../form/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
@@ -37,7 +37,7 @@ interface ExportItemsProps {
 /** Menu items with the formats for exporting a run. */
 export function ExportItems({ find, load, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
-  const titles = chartsFor(isText(config.dataset), hasClients(config)).map(({ title }) => title)
+  const titles = chartsFor(taskOf(config), hasClients(config)).map(({ title }) => title)
   const save = async (write: (exported: Exportable, name: string) => void | Promise<void>) => {
     try {
       const exported = await load()
@@ -172,7 +172,7 @@ function picturesAsShown({ run, metrics }: Exportable) {
   return chartPicturesOf(run, metrics, {
     axis,
     smoothing,
-    earlier: onScreen?.id === run.id ? namedRuns(earlier, run, isText(run.config.dataset)) : [],
+    earlier: onScreen?.id === run.id ? namedRuns(earlier, run, taskOf(run.config)) : [],
   })
 }
 

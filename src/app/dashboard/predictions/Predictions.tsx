@@ -1,4 +1,4 @@
-import { countedIn, hasClients, shownImagesOf } from '../../../engine/index.ts'
+import { countedIn, hasClients, shownImagesOf, taskOf, userDataOf } from '../../../engine/index.ts'
 import './predictions.css'
 import { Group, NativeSelect } from '@mantine/core'
 import { useMemo, useState } from 'react'
@@ -32,6 +32,7 @@ export function Predictions() {
   const latest = useInsight(({ run: of, insight }) => (of === run?.id ? saidAt(insight, rank, Number.POSITIVE_INFINITY) : undefined))
   const recorded = kept === undefined ? latest : kept && saidAt(kept, rank, shownStep)
   const predictions = useMemo(() => recorded && { step: recorded.step, ...predictionsOf(recorded) }, [recorded])
+  if (run && taskOf(run.config) === 'regression') return <Card title={words.title} empty={words.noClasses} />
   if (!run || !pictures) return <Card title={words.title} help={words.help} empty={kept === null ? words.emptyRecording : emptyText(run)} />
   const nameOf = (rank: number) => run.workers[rank]?.name ?? `worker ${rank}`
   const about = {
@@ -39,7 +40,7 @@ export function Predictions() {
     classes: classNamesOf(run.config, predictions ? Math.sqrt(predictions.confusion.length) : MAX_CLASSES),
     shape: shownImagesOf(run.config).imageShape,
   }
-  const hasPictures = run.config.dataset !== 'own-table'
+  const hasPictures = userDataOf(run.config)?.isShown ?? true
   // Workers that play clients all have the same model.
   const haveOneModel = run.workers.length === 1 || hasClients(run.config)
   const alone = haveOneModel || predictions?.averagedConfusion === null

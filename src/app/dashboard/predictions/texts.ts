@@ -3,6 +3,7 @@ export const predictionTexts = {
   help: 'What this worker’s model and the averaged model see in the test images, and some of the images that the worker learns from.',
   empty: 'When a run starts, test images and the models’ answers appear here.',
   emptyWatching: 'This tab is not taking part in the run. Images and predictions stay in the tabs that train.',
+  noClasses: 'A regression has no classes to confuse. Its R², RMSE and MAE are under Charts.',
   emptyRecording:
     'This recording has no images or predictions. They stay in the browser that did the training, and are not part of metrics files.',
   whose: 'Whose predictions',

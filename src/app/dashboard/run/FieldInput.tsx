@@ -7,12 +7,11 @@ import {
   Switch,
   TextInput,
 } from '@mantine/core'
-import { inWordsOf } from '../../base/texts/labels.ts'
 import { setField } from '../../lab/page-actions.ts'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
-import { countedIn, describeRange } from '../../../engine/index.ts'
+import { countedIn, describeRange, modalities, nounsOf } from '../../../engine/index.ts'
 import { type FieldSpec, fieldAdvice, fieldNote } from '../../../form/index.ts'
 import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/index.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -33,13 +32,13 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   const { path } = field
   const dataset = useLab(({ draft }) => draft.dataset)
   const counted = useLab(({ draft }) => countedIn({ clients: Number(draft.clients) }))
-  // The field that chooses between them speaks of both.
-  const help = path === 'dataset' ? field.help : inWordsOf(dataset, field.help)
-  const label = inWordsOf(dataset, fieldLabel(path))
+  const { help } = field
+  const label = fieldLabel(path)
   const range = field.kind === 'number' ? describeRange(field) : ''
   const error = issue && fieldAdvice(path, issue)
   const note = error ? null : fieldNote(path, value)
-  const unit = inWordsOf(dataset, fieldUnit(path, counted) ?? '')
+  const counts = fieldUnit(path, counted) ?? ''
+  const unit = counts === modalities.images.nouns.examples ? nounsOf(dataset).examples : counts
   const mark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
   const choice = {
     name: path,

@@ -1,5 +1,5 @@
 import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../../../cluster/index.ts'
-import { asSentence, isOwnData, isText } from '../../../engine/index.ts'
+import { asSentence, modalityOf, userDataOf } from '../../../engine/index.ts'
 import { checkDraft, recipeIn, withRecipe } from '../../../form/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -12,7 +12,7 @@ const words = runTexts.recipe
 /** Sets the network and how it is trained with one click. Once one of these settings has been changed, no recipe is marked. */
 export function RecipeChoice() {
   const draft = useLab((state) => state.draft)
-  if (isText(draft.dataset) || draft.dataset === 'own-table') return null
+  if (modalityOf(draft).whyNot.backbone) return null
   return (
     <>
       <div className="field wide row">
@@ -33,7 +33,7 @@ export function RecipeChoice() {
 function EmbeddingTime() {
   const draft = useLab((state) => state.draft)
   const cores = useLab((state) => Math.min(state.cores, MAX_EMBEDDING_THREADS))
-  const config = draft.startFrom === 'photos' ? checkDraft(draft).config : null
-  if (!config || isOwnData(config.dataset)) return null
+  const config = modalityOf(draft).needsBackbone ? checkDraft(draft).config : null
+  if (!config || userDataOf(config)) return null
   return <p className="wide small dim">{asSentence(embeddingLine(imagesToEmbed(config), cores))}</p>
 }

@@ -1,4 +1,4 @@
-import { isText } from '../../../engine/index.ts'
+import { taskOf } from '../../../engine/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { formatCount } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -24,7 +24,7 @@ export function OwnPart() {
   const self = useLab(({ room }) => room.tabs.find((tab) => tab.self)?.id)
   const { metrics } = useLiveMetrics(evaluationsOf)
   // For text, the table with everybody's authors has room for all workers.
-  const shown = run && run.workers.length > MAX_NUMBERED && !isText(run.config.dataset) ? run : null
+  const shown = run && run.workers.length > MAX_NUMBERED && taskOf(run.config) === 'classification' ? run : null
   const samples = useOwnSamples(run?.id, shown && partitionChoiceOf(shown.config))
   const rank = shown ? shown.workers.findIndex(({ id }) => id === self) : -1
   const shard = shown?.shards?.[rank]

@@ -2,7 +2,7 @@ import './own-texts.css'
 import { ActionIcon, Button, FileButton, Group, Stack, Textarea } from '@mantine/core'
 import { FileUpIcon, Trash2Icon, XIcon } from 'lucide-react'
 import { useMemo } from 'react'
-import { MIN_PASSAGES } from '../../../engine/index.ts'
+import { MIN_EXAMPLES } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -37,7 +37,7 @@ function Collect() {
   const own = useOwnTexts()
   const passages = useMemo(() => countPassages(own), [own])
   const workers = useLab(simulatedWorkers)
-  const fewest = MIN_PASSAGES * (workers ?? 1)
+  const fewest = MIN_EXAMPLES * (workers ?? 1)
   return (
     <Stack gap={8}>
       <Textarea

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useState } from 'react'
-import { type ImageShape, isOwnData, shownImagesOf } from '../../../engine/index.ts'
+import { type ImageShape, shownImagesOf, userDataOf } from '../../../engine/index.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
 import { MAX_SAMPLES, type PlannedPartition, sampledShards, samplesFor } from '../../lab/run/planned-shards.ts'
 import { useLab } from '../../lab/store.ts'
@@ -43,7 +43,7 @@ const SETTLED_MS = 200
  */
 export function useSamples({ config, run }: Deal, wanted: boolean): SamplesOfDeal {
   const [samples, setSamples] = useState(none)
-  const isOwn = isOwnData(config?.dataset)
+  const isOwn = userDataOf(config ?? {}) !== undefined
   const key = JSON.stringify(wanted && !isOwn ? config : null)
   useEffect(() => {
     const partition: PlannedPartition | null = JSON.parse(key)

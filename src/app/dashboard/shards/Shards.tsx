@@ -1,5 +1,4 @@
-import { hasClients, isText, predictsNumber, readLayout } from '../../../engine/index.ts'
-import { inWordsOf } from '../../base/texts/labels.ts'
+import { hasClients, isText, taskOf } from '../../../engine/index.ts'
 import './shards.css'
 import { Slider } from '@mantine/core'
 import { useEffect, useState } from 'react'
@@ -16,7 +15,7 @@ import { useLab } from '../../lab/store.ts'
 import { showsText } from '../../record/cluster-view.ts'
 import { latestByClass } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { passageTexts, shardTexts as words } from '../../record/shard-texts.ts'
+import { passageTexts, shardTextsOf, shardTexts as words } from '../../record/shard-texts.ts'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { ClientShards } from './ClientShards.tsx'
 import { OwnTextsCard } from './OwnTextsCard.tsx'
@@ -42,19 +41,12 @@ export function Shards() {
   const drafted = useLab(({ draft }) => draft.dataset)
   if ((config?.dataset ?? drafted) === 'own-texts') return <OwnTextsCard deal={deal} />
   const hasText = config ? isText(config.dataset) : plannedText
-  const { title, help, perWorker, wholeOwners, empty, emptyOver } = hasText ? passageTexts : words
+  const { title, help, perWorker, wholeOwners, empty, emptyOver, namedUnit } = shardTextsOf(config ?? { dataset: drafted })
   // What has been trained may be on the same screen, and have other pictures.
   const data = config?.dataset ?? drafted
   const next = !run && <span className="tag">{words.nextRun(typeof data === 'string' ? shortLabel(data) : undefined)}</span>
   if (!shards?.length || !config)
-    return (
-      <Card
-        title={inWordsOf(data, title)}
-        unit={next}
-        help={inWordsOf(data, help)}
-        empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)}
-      />
-    )
+    return <Card title={title} unit={next} help={help} empty={problem ?? (run && run.phase !== 'preparing' ? emptyOver : empty)} />
   if (hasClients(config))
     return (
       <Card
@@ -72,22 +64,22 @@ export function Shards() {
       </Card>
     )
   // What each worker can predict of an author or of the step of a number says little, so there is no choice for these.
-  const latest = run && !hasText && !predictsNumber(readLayout(config.table)) ? latestByClass(metrics) : null
+  const latest = run && taskOf(config) === 'classification' ? latestByClass(metrics) : null
   const named = wish === 'names' ? latest : null
   const classes = classNamesOf(config, shards[0].length)
   const facts = named
-    ? [words.namedUnit(atStep(config, named.step))]
+    ? [namedUnit(atStep(config, named.step))]
     : [perWorker(...sizesOf(shards)), config.partition === 'owners' && wholeOwners]
   return (
     <Card
       className="shards"
-      title={inWordsOf(data, named ? words.namedTitle : title)}
+      title={named ? words.namedTitle : title}
       unit={
         <>
-          {next} {inWordsOf(data, facts.filter(Boolean).join(' · '))}
+          {next} {facts.filter(Boolean).join(' · ')}
         </>
       }
-      help={inWordsOf(data, help)}
+      help={help}
       legend={latest && <Choice label={words.choice} options={words.choices} value={wish} onChange={setWish} />}
     >
       {hasText ? (

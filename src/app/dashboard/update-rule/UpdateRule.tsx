@@ -1,4 +1,3 @@
-import { inWordsOf } from '../../base/texts/labels.ts'
 import { changeMethod } from '../../lab/page-actions.ts'
 import './update-rule.css'
 import 'katex/dist/katex.min.css'
@@ -231,7 +230,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
     meaning: updateRuleTexts.ownNumber(line),
   }))
   const notions = [
-    { tex: 'F_i', meaning: inWordsOf(config.dataset, updateRuleTexts.loss(config.batchSize, many ? 'client' : 'worker')) },
+    { tex: 'F_i', meaning: updateRuleTexts.loss(config, many ? 'client' : 'worker') },
     ...(many && has(String.raw`\localSteps`) ? [{ tex: 'K', meaning: updateRuleTexts.clientSteps }] : []),
     ...(has('W_{ij}') ? [{ tex: 'W_{ij}', meaning: updateRuleTexts.mixing(optionLabel(topology)) }] : []),
     ...compressed.map(({ letter, choice }) => ({

@@ -1,3 +1,4 @@
+import { nounsOf, type RunConfig, scores, taskOf } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 export const updateRuleTexts = {
@@ -41,7 +42,8 @@ export const updateRuleTexts = {
   workers: 'Number of workers',
   clients: 'Number of clients in a round',
   clientSteps: 'Number of steps that the client takes in a round',
-  loss: (batchSize: number, who: string) => `Cross-entropy on a mini-batch of ${formatCount(batchSize)} images from ${who} i’s own shard`,
+  loss: (config: RunConfig, who: string) =>
+    `${scores[taskOf(config)].loss} on a mini-batch of ${formatCount(config.batchSize)} ${nounsOf(config.dataset).examples} from ${who} i’s own shard`,
   mixing: (topology: string) => `Weight of worker j’s vector at worker i in gossip; 0 unless they are neighbors (${topology})`,
   compressor: (name: string, share: string | null) =>
     share ? `What is sent of a vector v: ${name}, ${share} of its entries` : `What is sent of a vector v: ${name}`,

@@ -1,6 +1,6 @@
 import { Button, Group } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
-import { bitsPerCharacter, countedIn, hasClients, isText } from '../../../engine/index.ts'
+import { bitsPerCharacter, countedIn, hasClients, scores, type Task, taskOf } from '../../../engine/index.ts'
 import { forPasting } from '../../../export/index.ts'
 import { formatBits, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
@@ -35,13 +35,15 @@ interface Measure {
   averaged?: EvaluationColumn
 }
 
-function measureOf(result: Result, hasText: boolean): Measure {
+function measureOf(result: Result, task: Task): Measure {
   const unit = words.units[result]
-  if (result === 'accuracy') return { unit, factor: 100, format: (percent) => percent.toFixed(1), averaged: 'averagedAccuracy' }
+  const percent = { factor: 100, format: (percent: number) => percent.toFixed(1) }
+  if (result === 'r2') return { ...percent, unit, averaged: 'averagedR2' }
+  if (result === 'accuracy') return { ...percent, unit: task === 'regression' ? words.units.r2 : unit, averaged: 'averagedAccuracy' }
   if (result !== 'loss') return { unit, factor: 1, format: formatNumber }
-  return hasText
+  return scores[task].field === 'loss'
     ? { unit: chartTexts.ofText.unit, factor: bitsPerCharacter(1), format: formatBits, averaged: 'averagedLoss' }
-    : { unit, factor: 1, format: formatNumber, averaged: 'averagedLoss' }
+    : { unit: task === 'regression' ? '' : unit, factor: 1, format: formatNumber, averaged: 'averagedLoss' }
 }
 
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
@@ -55,10 +57,10 @@ export function Results() {
   if (run && hasClients(run.config)) return null
   if (!run || metrics.evaluationCount === 0) return <Card title={words.title} help={words.help} empty={workerTexts.invariantsEmpty} />
   const counted = countedIn(run.config)
-  const hasText = isText(run.config.dataset)
+  const task = taskOf(run.config)
   const results = resultsIn(metrics, run)
   const result = results.includes(wish) ? wish : results[0]
-  const measure = measureOf(result, hasText)
+  const measure = measureOf(result, task)
   const columns = workerColumns(metrics, run, result, measure, own)
   const all = Math.max(...metrics.ranked().map(({ evaluations }) => evaluations.length))
   const most = Math.min(MAX_ROWS, Math.max(MIN_ROWS, Math.floor(MAX_CELLS / columns.length)))
@@ -85,7 +87,7 @@ export function Results() {
       help={words.help}
       legend={
         <Group gap={8}>
-          {results.length > 1 && <Choice label={words.choice} options={optionsOf(results, hasText)} value={result} onChange={setWish} />}
+          {results.length > 1 && <Choice label={words.choice} options={optionsOf(results, task)} value={result} onChange={setWish} />}
           <CopyButton value={copied}>
             {({ copied, copy }) => (
               <Button size="compact-xs" variant="default" onClick={copy}>
@@ -131,14 +133,18 @@ function resultsIn(metrics: MetricsStore, { config, workers }: ShownRun): Result
     (result) =>
       metrics.ranked().some(({ evaluations }) => evaluations.lastWith(result) >= 0) && (result !== 'distanceToMean' || workers.length > 1),
   )
-  return isText(config.dataset) ? measured.filter((result) => result !== 'accuracy') : measured
+  return scores[taskOf(config)].field === 'loss' || measured.includes('r2') ? measured.filter((result) => result !== 'accuracy') : measured
 }
 
-const optionsOf = (results: Result[], hasText: boolean) =>
-  Object.fromEntries(results.map((result) => [result, hasText && result === 'loss' ? words.bits : words.choices[result]])) as Record<
-    Result,
-    string
-  >
+/** Earlier releases have stored R² as the accuracy. */
+const ownNames: Record<Task, Partial<Record<Result, string>>> = {
+  classification: {},
+  regression: { accuracy: words.choices.r2 },
+  'language-modeling': { loss: words.bits },
+}
+
+const optionsOf = (results: Result[], task: Task) =>
+  Object.fromEntries(results.map((result) => [result, ownNames[task][result] ?? words.choices[result]])) as Record<Result, string>
 
 interface Column {
   key: string | number

@@ -1,4 +1,5 @@
-import { formatCount, isolated } from '../../base/format.ts'
+import { nounsOf } from '../../../engine/index.ts'
+import { capitalized, formatCount, isolated } from '../../base/format.ts'
 
 export const classTexts = {
   door: 'Lead a class',
@@ -46,10 +47,10 @@ export const classTexts = {
   youWatch: 'you are watching this run and will join the next one',
   youAreBusy: 'you are running your own simulated workers and are not taking part',
   youCome: 'you will join the others in a few seconds',
-  yourShard: (classes: string) => `Most of your pictures are ${classes}.`,
+  yourShard: (classes: string, dataset: unknown) => `Most of your ${thingsIn(dataset)} are ${classes}.`,
   yourAuthors: (authors: string) => `Most of your texts are by ${authors}.`,
   yourTexts: (passages: string) => `You learn from ${passages} of your own.`,
-  overlaps: 'All pictures had already been handed out, so you share yours with others.',
+  overlaps: (dataset: unknown) => `All ${thingsIn(dataset)} had already been handed out, so you share yours with others.`,
   latecomers: 'Latecomers can train',
   latecomersHint: 'Tabs that join during a run start training right away. Otherwise they watch.',
   rank: (rank: number) => `rank ${rank}`,
@@ -64,7 +65,7 @@ export const classTexts = {
   right: (accuracy: string) => `${accuracy} correct`,
   notEvaluated: 'not evaluated yet',
   loss: (name: string, first: string, last: string) => `Loss of ${name}: from ${first} to ${last}`,
-  shard: (name: string, classes: string) => `Pictures of ${name}: ${classes}`,
+  shard: (name: string, classes: string, dataset: unknown) => `${capitalized(thingsIn(dataset))} of ${name}: ${classes}`,
   noDevice: 'device not known yet',
   manage: (name: string) => `Manage ${name}`,
   makeHost: 'Make host…',
@@ -96,3 +97,5 @@ export const classTexts = {
   moved: (name: string, rank: number) => `${name} is rank ${rank} in the next run.`,
   movedOut: (name: string) => `${name} sits out the next run.`,
 } as const
+
+const thingsIn = (dataset: unknown) => nounsOf(dataset).forPupils

@@ -42,7 +42,7 @@ const house: Line[] = [
 ]
 
 it('after five drawings of fish, this tab recognizes a house, which only its friend has drawn', async () => {
-  const config = parseRunConfig({ ...teachingRun(['Fish', 'Sun', 'House'], 3), workers: 3 })
+  const config = parseRunConfig({ ...teachingRun(['Fish', 'Sun', 'House'], 3, 60), workers: 3 })
   const drawn = drawingsOf('Fish', 5).map((picture) => atSize(picture, config.pictureSize))
   const images = new Uint8Array(drawn.length * drawn[0].length)
   drawn.forEach((picture, i) => images.set(picture, i * picture.length))

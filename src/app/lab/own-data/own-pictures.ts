@@ -1,10 +1,20 @@
 import { create } from 'zustand'
 import type { PictureCounts, TaughtClass } from '../../../cluster/index.ts'
-import { atSize, imageBytes, type LabeledImages, ownFormatOf, pictureSizes, type RunConfig, shapeOf } from '../../../engine/index.ts'
+import {
+  atSize,
+  backbone,
+  imageBytes,
+  imageFor,
+  keptImage,
+  type LabeledImages,
+  ownFormatOf,
+  pictureSizes,
+  type RunConfig,
+} from '../../../engine/index.ts'
 import { removeWithUndo } from '../page-actions.ts'
 import { useLab } from '../store.ts'
 import { sharper, withRowsOf } from './photo-rows.ts'
-import { shrunk } from './shrink.ts'
+import { pixelsOf } from './shrink.ts'
 
 /** Width and height of the largest pictures from which a run can learn. */
 export const largestPicture = pictureSizes[1]
@@ -18,13 +28,12 @@ export interface OwnPicture {
   bytes: Uint8Array
 }
 
-/** The backbone sees more than the models that learn from pixels. Halving this size gives theirs. */
-const SHARPER = 2 * largestPicture
-
-/** Returns the middle of a picture at the largest size that is of use. A picture with fewer pixels gets a smaller size, because it has nothing more to show. */
-export function keptForm(source: CanvasImageSource, width: number, height: number, largest = SHARPER): Uint8Array {
-  const size = [...pictureSizes, SHARPER].findLast((size) => Math.min(width, height, largest) >= size) ?? pictureSizes[0]
-  return shrunk(source, width, height, [size, size, 3])
+/** Returns an image as this tab keeps it. The backbone sees more than that, so a sharper version waits for it, unless there are too many. */
+export function keptForm(source: CanvasImageSource, width: number, height: number, withSharper = true): Uint8Array {
+  const pixels = pixelsOf(source, width, height)
+  const kept = keptImage(pixels)
+  if (withSharper) sharper.set(kept, imageFor(pixels, backbone.input.imageShape))
+  return kept
 }
 
 /** This tab's pictures, oldest first. Those of a removed class are kept in case the class returns. */
@@ -34,11 +43,7 @@ let lastId = 0
 
 /** @param added as `keptForm` returns them */
 export function addPictures(key: string, added: readonly Uint8Array[]): void {
-  const fresh = added.map((whole): OwnPicture => {
-    const bytes = shapeOf(whole)[0] > largestPicture ? atSize(whole, largestPicture) : whole
-    if (bytes !== whole) sharper.set(bytes, whole)
-    return { id: ++lastId, key, bytes }
-  })
+  const fresh = added.map((bytes): OwnPicture => ({ id: ++lastId, key, bytes }))
   useOwnPictures.setState(({ pictures }) => ({ pictures: [...pictures, ...fresh] }))
 }
 

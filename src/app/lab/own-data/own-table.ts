@@ -15,6 +15,7 @@ import {
   type Table,
   tablesByOwner,
   tablesInTurns,
+  type Wishes,
 } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { changeWithUndo, showScreen } from '../page-actions.ts'
@@ -31,13 +32,17 @@ const MAX_OWNERS = 32
 export const IN_TURNS = ' '
 
 /** What a person has chosen, from which the tables follow. */
-export interface TableSource {
+export interface ChosenFiles {
   /** one, or one for each simulated owner */
   files: readonly File[]
   /** name of the example that it is; null for somebody's own */
   example: string | null
   /** more spellings of "missing", with semicolons between them */
   missing: string
+  /** words that are values, in the same way. This and the next two are absent in what release 0.1.0 has stored, which is read as it was then */
+  notMissing?: string
+  types?: Wishes['types']
+  version?: 2
   sheet: string
   /** the column that says whose each row is, or IN_TURNS; empty if the rows are not divided */
   owners: string
@@ -46,7 +51,7 @@ export interface TableSource {
 }
 
 export interface OwnTable {
-  source: TableSource | null
+  source: ChosenFiles | null
   /** one for each file */
   read: readonly Table[]
   /** one for each owner; a single one if the rows are not divided */
@@ -72,17 +77,20 @@ export const useOwnTable = create<OwnTable & Reading>()(() => ({ ...nothing, pro
 let reading: AbortController | null = null
 
 /** Reads the files of a source in place of this tab's table. If that fails, the table stays, and `problem` says why. */
-export async function readSource(source: TableSource): Promise<boolean> {
-  const { files, sheet } = source
+export async function readSource(source: ChosenFiles): Promise<boolean> {
+  const { files, sheet, types, version } = source
   if (files.length > MAX_OWNERS) return refuse(words.tooMany(files.length, MAX_OWNERS))
   reading?.abort()
   reading = new AbortController()
   const { signal } = reading
-  const missing = source.missing.split(';').flatMap((word) => word.trim() || [])
+  const [missing, notMissing] = [source.missing, source.notMissing].map((typed = '') =>
+    typed.split(';').flatMap((word) => word.trim() || []),
+  )
+  const wishes = { missing, notMissing, types, controls: tableTexts.controls, isLegacy: !version }
   useOwnTable.setState({ progress: 0, problem: null })
   try {
     const tell = (progress: number) => void (signal.aborted || useOwnTable.setState({ progress }))
-    const read = await inThread((jobs) => jobs.readTables(files, { missing, sheet: sheet.trim() || undefined }, proxy(tell)), signal)
+    const read = await inThread((jobs) => jobs.readTables(files, { ...wishes, sheet: sheet.trim() || undefined }, proxy(tell)), signal)
     useOwnTable.setState({ ...tablesOf(source, read), progress: null })
     return true
   } catch (error) {
@@ -95,7 +103,7 @@ export function refuse(problem: string): false {
   return false
 }
 
-const plain = { example: null, missing: '', sheet: '', owners: '', only: '' }
+const plain = { example: null, missing: '', sheet: '', owners: '', only: '', version: 2 } as const
 
 /** Takes files that somebody has chosen, dropped or pasted. */
 export async function openTables(files: readonly File[]): Promise<void> {
@@ -113,7 +121,7 @@ export async function openExample({ name, owners = IN_TURNS, file }: ExampleTabl
   if (tabs.length > 1) divideTable({ only: parts[(tabs.find(({ self }) => self)?.place ?? 0) % parts.length].name })
 }
 
-export function divideTable(changes: Partial<Pick<TableSource, 'owners' | 'only'>>): void {
+export function divideTable(changes: Partial<Pick<ChosenFiles, 'owners' | 'only'>>): void {
   const { source, read } = useOwnTable.getState()
   if (source) useOwnTable.setState(tablesOf({ ...source, only: '', ...changes }, read))
 }
@@ -126,7 +134,7 @@ export const ownerColumns = (table: Table): { name: string; owners: string[] }[]
     owners.length > 1 && owners.length <= MAX_OWNERS ? [{ name, owners }] : [],
   )
 
-function tablesOf(source: TableSource, read: readonly Table[]): OwnTable {
+function tablesOf(source: ChosenFiles, read: readonly Table[]): OwnTable {
   const [first] = read
   const column = read.length === 1 ? byNameIn(first.columns)(source.owners) : undefined
   const owners = column && ownerColumns(first).find(({ name }) => name === source.owners)?.owners

@@ -9,8 +9,12 @@ import {
   MIN_SECURE_AGGREGATION_WORKERS,
   messageOf,
   outlineOf,
+  prepare,
+  type RunConfig,
+  type RunConfigInput,
   type Table,
   type TableLayout,
+  tableSource,
 } from '../../../engine/index.ts'
 import { showScreen } from '../page-actions.ts'
 import { mayBeTakenAlong } from '../room/home.ts'
@@ -22,6 +26,8 @@ export interface NextTables extends RoomTables {
   isSimulated: boolean
   /** whether a tab is asking for the sums, after which the run begins */
   isAgreeing: boolean
+  /** about the last run that this tab has started */
+  notes: readonly string[]
 }
 
 export const useNextTables = create<NextTables>()(() => ({
@@ -31,6 +37,7 @@ export const useNextTables = create<NextTables>()(() => ({
   isMasked: false,
   isSimulated: false,
   isAgreeing: false,
+  notes: [],
 }))
 
 /** Tells the room the outline of this tab's table, and keeps `useNextTables` up to date. When another tab brings the room's first table, this one follows. */
@@ -66,6 +73,7 @@ export function keepNextTables({ coordinator, tables, room }: Tab): void {
     if (held === before.held) return
     parts = held.length > 1 ? held.map((table) => ({ id: '', name: table.name, outline: outlineOf(table) })) : []
     known = ''
+    useNextTables.setState({ notes: [] })
     try {
       tables.bring(brought)
     } catch (error) {
@@ -91,6 +99,27 @@ export async function layoutFor({ tables }: Tab, simulated: number | null): Prom
   const { choice } = useNextTables.getState()
   if (!brought || !choice) throw new RunRefused(tableTexts.noTable)
   return agreeHere(tablesIn(simulated) ?? [brought], choice).layout
+}
+
+/** The settings with which the next tables are learned. @throws RunRefused, LabError `dataset` */
+export async function configureTables(
+  { tables }: Tab,
+  { model, isPrivate }: { model?: RunConfigInput['model']; isPrivate: boolean },
+): Promise<RunConfig> {
+  const { fit, choice, isMasked, isSimulated } = useNextTables.getState()
+  const given: RunConfigInput = { ...(model && { model }), ...(isPrivate && { privacy: { id: isMasked ? 'masks-and-noise' : 'noise' } }) }
+  const here = isSimulated && fit && tablesIn(fit.members.length)
+  useNextTables.setState({ isAgreeing: true, notes: [] })
+  try {
+    // The notes of the source are on the screen already.
+    const { config, notes } = await (here && choice
+      ? prepare({ ...tableSource(here, choice, { areOwned: true }), notes: [] }, given)
+      : tables.configure(() => given))
+    useNextTables.setState({ notes })
+    return config
+  } finally {
+    useNextTables.setState({ isAgreeing: tables.asker !== undefined })
+  }
 }
 
 /** The tables of a run's workers in this tab. Null for simulated workers that are not the owners, to whom the rows are dealt like images. */

@@ -1,5 +1,5 @@
 import type { Comparison } from '../../../cluster/index.ts'
-import { MAX_CELLS, MAX_COLUMNS, MAX_ROWS, MIN_OF_CATEGORY } from '../../../engine/index.ts'
+import { DEFAULT_EPSILON, MAX_CELLS, MAX_COLUMNS, MAX_ROWS, MIN_OF_CATEGORY } from '../../../engine/index.ts'
 import { formatCount, formatNumber, isolated } from '../../base/format.ts'
 
 const percent = (share: number) => `${Math.round(100 * share)} %`
@@ -18,6 +18,7 @@ export const tableTexts = {
   noModelOfPictures: 'is the model of a table, and cannot name pictures',
   yours: 'your table',
   noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
+  controls: { missing: '“Also counts as missing”', notMissing: '“Never counts as missing”', types: '“Type of a column”' },
 
   file: {
     title: 'Your table',
@@ -35,9 +36,14 @@ export const tableTexts = {
     notKept: 'It is too large for the browser to keep, so choose it again after a reload.',
     examples: 'Or try an example',
     save: 'Save this file',
-    more: 'Missing values and sheets',
+    more: 'Missing values, column types and sheets',
     missing: 'Also counts as missing',
     missingHelp: 'Empty cells, n/a and the like already do. Separate others with semicolons: -999; unknown',
+    notMissing: 'Never counts as missing',
+    notMissingHelp: 'For example NA, if that is a region',
+    typeOf: 'Type of a column',
+    holds: 'It holds',
+    types: { '': 'what it looks like', number: 'numbers', category: 'categories', date: 'dates' },
     sheet: 'Sheet of the Excel file',
     readAgain: 'Read again',
     owners: 'Divide the rows',
@@ -62,6 +68,7 @@ export const tableTexts = {
       names.slice(0, 4).map(isolated).join(', ') + (names.length > 4 ? ` and ${names.length - 4} more` : ''),
     kindOf: { number: 'numbers', date: 'dates' },
     gaps: (count: number) => `${formatCount(count)} missing`,
+    audit: 'Worth a look',
     misfits: 'These do not fit, and are left out:',
     showAll: (count: number) => `Show all ${formatCount(count)} columns`,
     nothing: `Nothing here can be predicted: that takes a column of numbers, or of classes with at least ${MIN_OF_CATEGORY} rows each.`,
@@ -74,8 +81,11 @@ export const tableTexts = {
     again: 'Train again',
     agreeing: 'Agreeing on columns and scales…',
     training: (workers: number, done: number) => `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${percent(done)}`,
-    hidden: 'With a hidden layer',
-    hiddenHelp: 'It can learn how columns work together, but needs more rows.',
+    model: 'Model',
+    models: { '': 'Chosen by validation', logistic: 'Linear', 'mlp-ple': 'MLP' },
+    modelHelp: 'An MLP (a small neural network) can learn curves and how columns work together, but needs more rows.',
+    private: 'Differential privacy',
+    privateHelp: `Noise limits what training reveals about any one row, to about ε = ${DEFAULT_EPSILON}. It costs accuracy, and does not cover averages, class sizes or test results.`,
     simulated: 'All of these are simulated in this tab.',
     masked: 'Sums and models are masked: nobody sees those of a single table.',
     twoTables: 'With two tables, each can work out the other’s averages and model. From three on, these are masked.',
@@ -111,6 +121,9 @@ export const tableTexts = {
           : `Always saying the commonest class is right for ${percent(guessing)}.`,
         ...(alone === null || isClear ? [] : ['A difference like this one can be chance.']),
       ].join(' '),
+    ofAll: 'On the test rows of all tables',
+    recall: (name: string) => `Recall of ${quoted(name)}`,
+    epsilon: 'Privacy loss per row (ε)',
     heads: { owner: 'Table', rows: 'Tested rows', alone: 'Alone', together: 'Together' },
     score: (value: number, isNumber: boolean) => (isNumber ? formatNumber : percent)(value),
     columns: 'Which columns matter most',

@@ -1,6 +1,5 @@
-import { hasClients, imagesPerWorker, parseRunConfig } from '../../../engine/index.ts'
+import { hasClients, imagesPerWorker, nounsOf, parseRunConfig } from '../../../engine/index.ts'
 import { type CheckedDraft, checkDraft, type Draft } from '../../../form/index.ts'
-import { inWordsOf } from '../../base/texts/labels.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
 import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'
@@ -23,7 +22,7 @@ function withFittingBatch(checked: CheckedDraft): CheckedDraft {
   const { config } = checked
   const most = config ? imagesPerWorker(config) : 0
   if (!config || hasClients(config) || config.batchSize <= most) return checked
-  return { config: null, issues: { batchSize: inWordsOf(config.dataset, runTexts.batchTooLarge(most)) } }
+  return { config: null, issues: { batchSize: runTexts.batchTooLarge(most, nounsOf(config.dataset)) } }
 }
 
 /** Number of workers of the next run in the room: all free tabs, but at least this one. Null for a simulated run. */

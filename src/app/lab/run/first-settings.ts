@@ -1,4 +1,4 @@
-import { cifarFormats, hasRows, isText, modelsFor, type RunConfig } from '../../../engine/index.ts'
+import { cifarFormats, modalityOf, modelsFor, type RunConfig } from '../../../engine/index.ts'
 import { changed, type Draft, draftOf, recipeIn, recipes, withRecipe } from '../../../form/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
@@ -102,7 +102,7 @@ function settingsFor(dataset: string | boolean | undefined, draft: Draft): Draft
   const protection = String(draft['privacy.id'] ?? 'none')
   // The fast CNN learns CIFAR best in a minute. Its BatchNorm mixes the images of a batch, which noise cannot hide.
   if (typeof dataset === 'string' && Object.hasOwn(cifarFormats, dataset))
-    return protection.includes('noise') || draft.startFrom === 'photos' ? {} : { model: recipes.fast.model }
+    return protection.includes('noise') || modalityOf(draft).needsBackbone ? {} : { model: recipes.fast.model }
   const settings = [textSettings, ownTextSettings].find((settings) => settings.dataset === dataset)
   if (!settings) return {}
   const { partition, 'compressor.id': compressor, ...others } = settings
@@ -121,7 +121,7 @@ export function withField(draft: Draft, path: string, value: string | boolean): 
   const leavesFast = ['model', 'dataset'].includes(path) && recipeIn(draft) === 'fast'
   const next = changed(leavesFast ? { ...withRecipe(draft, 'usual'), model: draft.model } : draft, path, value)
   if (path !== 'dataset') return next
-  if (draft.startFrom === 'photos' && (isText(value) || hasRows({ dataset: value })))
+  if (modalityOf(draft).needsBackbone && modalityOf({ dataset: value }).whyNot.backbone)
     return withField(withRecipe(draft, 'usual'), path, value)
   const before = settingsFor(draft.dataset, draft)
   const kept = Object.fromEntries(Object.entries(next).filter(([name, typed]) => name === 'dataset' || typed !== before[name]))

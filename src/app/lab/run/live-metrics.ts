@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'react'
 import { flushSync } from 'react-dom'
-import { buildModel, hasClients, imagesOf, isText } from '../../../engine/index.ts'
+import { buildModel, hasClients, imagesOf, isText, nounsOf } from '../../../engine/index.ts'
 import { formatRate } from '../../base/format.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { useLab } from '../store.ts'
@@ -95,8 +95,8 @@ const keepEqual = (before: Snapshot, now: Snapshot) => (before.metrics === now.m
  */
 export function useRateText(): (imagesPerSecond: number) => string {
   const config = useLab(({ run }) => run?.config)
-  if (config?.dataset === 'own-table') return (rowsPerSecond) => formatRate(rowsPerSecond, 'rows')
-  if (!config || !isText(config.dataset)) return formatRate
+  if (!config) return formatRate
+  if (!isText(config.dataset)) return (perSecond) => formatRate(perSecond, nounsOf(config.dataset).examples)
   const { imageShape, classNames } = imagesOf(config)
   const { positions } = buildModel(config.model, { imageShape, classes: classNames.length })
   return (imagesPerSecond) => formatRate(imagesPerSecond * positions, 'tokens')

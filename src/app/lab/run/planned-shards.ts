@@ -3,7 +3,6 @@ import {
   asSentence,
   browserDatasets,
   type Dataset,
-  isOwnData,
   LabError,
   loadShardSample,
   partitionOf,
@@ -11,6 +10,7 @@ import {
   shapes10,
   shifted,
   textOf,
+  userDataOf,
 } from '../../../engine/index.ts'
 import { useLab } from '../store.ts'
 import { checkRun, tabWorkers } from './check-run.ts'
@@ -71,7 +71,7 @@ export function usePlannedShards(choice: PlannedPartition | null): PlannedShards
     let isCurrent = true
     const show = (shards: PlannedShards) => isCurrent && setPlanned(shards)
     // Workers keep their own pictures and texts, so there is no partition.
-    if (partition && !isOwnData(partition.dataset)) shardsOf(partition).then(show)
+    if (partition && !userDataOf(partition)) shardsOf(partition).then(show)
     else show(unknown)
     return () => {
       isCurrent = false

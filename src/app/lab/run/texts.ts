@@ -1,3 +1,4 @@
+import type { Nouns } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 /** The form of the next run. */
@@ -43,10 +44,10 @@ export const runTexts = {
   },
   nextStart: 'Changes apply to the next run.',
   advanced: (changed: number) => (changed === 0 ? 'Advanced' : `Advanced (${changed} changed)`),
-  batchTooLarge: (most: number) =>
+  batchTooLarge: (most: number, { example, examples }: Nouns) =>
     most === 0
-      ? 'There are fewer training images than workers. Choose a larger training set.'
-      : `Each worker has only ${formatCount(most)} ${most === 1 ? 'image' : 'images'}. Choose a batch size of at most ${formatCount(most)}.`,
+      ? `There are fewer training ${examples} than workers. Choose a larger training set.`
+      : `Each worker has only ${formatCount(most)} ${most === 1 ? example : examples}. Choose a batch size of at most ${formatCount(most)}.`,
   datasetMissing: 'not available',
   drop: (files: string[]) => `To use it in this browser, drop ${inWords(files)} anywhere on this page.`,
   moreInArchive: 'Its ZIP file has more data sets: choose one under “Data set”, and drop the file again.',

@@ -1,6 +1,5 @@
 import { isSomebodysHome } from '../../../p2p/index.ts'
 import { isHost, isSteered, type ShownRun, type ShownTab } from '../../base/state.ts'
-import { inWordsOf } from '../../base/texts/labels.ts'
 import { useActions } from '../../lab/actions.ts'
 import './class.css'
 import { Button, Checkbox, Group, Modal, Stack, Tooltip } from '@mantine/core'
@@ -157,8 +156,8 @@ function shardText({ shard, rank }: ClassTile, run: ShownRun | null): string {
   const most = mostOf(shard, classNamesOf(run.config, shard.length), NAMED)
   const hasText = isText(run.config.dataset)
   if (run.config.dataset === 'own-texts') return classTexts.yourTexts(ownTextTexts.count(shard.reduce((sum, count) => sum + count, 0)))
-  const mine = hasText ? classTexts.yourAuthors(most) : inWordsOf(run.config.dataset, classTexts.yourShard(most))
-  return rank < run.config.workers ? mine : `${mine} ${inWordsOf(run.config.dataset, classTexts.overlaps)}`
+  const mine = hasText ? classTexts.yourAuthors(most) : classTexts.yourShard(most, run.config.dataset)
+  return rank < run.config.workers ? mine : `${mine} ${classTexts.overlaps(run.config.dataset)}`
 }
 
 interface OrderDialogProps {

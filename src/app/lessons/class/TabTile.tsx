@@ -1,7 +1,6 @@
 import { Progress } from '@mantine/core'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import { atStep } from '../../base/texts/index.ts'
-import { inWordsOf } from '../../base/texts/labels.ts'
 import { workerColor } from '../../base/theme.ts'
 import { TabLines, Tags } from '../../dashboard/room/TabLines.tsx'
 import { classTexts } from '../../lab/class/texts.ts'
@@ -121,7 +120,7 @@ interface ShardBarProps {
 /** A chart with one column per class, in the same place on every tile. Its height is the worker's number of images. */
 function ShardBar({ name, shard, most, classNames, color }: ShardBarProps) {
   const dataset = useLab(({ run }) => run?.config.dataset)
-  const label = inWordsOf(dataset, classTexts.shard(name, mostOf(shard, classNames, NAMED)))
+  const label = classTexts.shard(name, mostOf(shard, classNames, NAMED), dataset)
   const width = 100 / shard.length
   return (
     <svg className="shard-bar" viewBox={`0 0 100 ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>

@@ -1,12 +1,17 @@
 import { Checkbox, Group, NativeSelect, Stack } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import {
+  auditSpellings,
+  auditTable,
   byNameIn,
   type Column,
   type ColumnChoice,
   type Fit,
   keyOfName,
   type LeftOutColumn,
+  type NamedOutline,
+  type Table,
+  type Wanted,
   type WantedColumn,
 } from '../../../engine/index.ts'
 import { isActive, isSteered } from '../../base/state.ts'
@@ -70,7 +75,31 @@ export function Columns() {
         )}
         <From choice={choice} fit={fit} order={all} />
       </fieldset>
+      {fit.wanted && <Audit tabs={tabs} wanted={fit.wanted} />}
     </Card>
+  )
+}
+
+/** Warnings about this tab's own rows, which nobody else gets. */
+function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: Wanted }) {
+  const { read, brought } = useOwnTable()
+  // Every change in the room gives another object, and an audit looks at every cell.
+  const columns = JSON.stringify(wanted)
+  const own = useMemo(() => {
+    const audit = (table: Table) => auditTable(table, JSON.parse(columns), tableTexts.controls)
+    return read.length > 1 ? read.flatMap((table) => audit(table).map((note) => `${table.name}: ${note}`)) : brought ? audit(brought) : []
+  }, [read, brought, columns])
+  const notes = [...auditSpellings(tabs, wanted), ...own]
+  if (notes.length === 0) return null
+  return (
+    <>
+      <h3>{words.audit}</h3>
+      <Stack component="ul" gap={4} aria-label={words.audit}>
+        {notes.map((note) => (
+          <li key={note}>{note}</li>
+        ))}
+      </Stack>
+    </>
   )
 }
 

@@ -1,11 +1,14 @@
-import { Progress, Stack } from '@mantine/core'
+import { Group, Progress, Stack } from '@mantine/core'
 import { useEffect, useRef } from 'react'
-import type { TableFindings } from '../../../cluster/index.ts'
-import { predictsNumber } from '../../../engine/index.ts'
-import { formatCount } from '../../base/format.ts'
+import { classNotes, type TableFindings } from '../../../cluster/index.ts'
+import { epsilonAfter, imagesOf, passesIn, predictsNumber } from '../../../engine/index.ts'
+import { formatCount, formatNumber, formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { showScreen } from '../../lab/page-actions.ts'
+import { useLab } from '../../lab/store.ts'
+import { latestResult } from '../../record/metrics/latest.ts'
+import { moreMetrics } from '../../record/past-runs/kept-run.ts'
 import { useLearned } from './learning.ts'
 
 const words = tableTexts.findings
@@ -35,6 +38,7 @@ export function Findings() {
           </p>
           {known && <p className="dim">{words.basis(known.all, isNumber)}</p>}
           {known && known.owners.length > 1 && <Owners owners={known.owners} isNumber={isNumber} />}
+          <Metrics />
           <button type="button" className="plain more" onClick={() => showScreen('dashboard')}>
             {words.toDashboard}
           </button>
@@ -46,6 +50,46 @@ export function Findings() {
         </Card>
       )}
     </Stack>
+  )
+}
+
+/** The dashboard has the recall of more classes. */
+const MAX_RECALLS = 10
+
+/** What all workers have measured together at the end of the run. */
+function Metrics() {
+  const config = useLab(({ run }) => (run?.phase === 'finished' && run.config.table ? run.config : null))
+  const metrics = useLab((state) => state.metrics)
+  useLab((state) => state.metricsVersion)
+  const result = config && latestResult(metrics)
+  if (!result) return null
+  const { classNames } = imagesOf(config)
+  const recalls = classNames.length > MAX_RECALLS ? [] : (result.classification?.recall ?? [])
+  const r2 = result.regression?.r2.averaged ?? null
+  const epsilon = epsilonAfter(config.steps, config, passesIn(metrics.lastEvents()))
+  const facts = [
+    ...(r2 === null ? [] : [['R²', formatPercent(r2)]]),
+    ...moreMetrics(result),
+    ...recalls.flatMap((recall, label) => (recall === null ? [] : [[words.recall(classNames[label]), formatPercent(recall)]])),
+    ...(epsilon === null ? [] : [[words.epsilon, formatNumber(epsilon)]]),
+  ]
+  if (facts.length === 0) return null
+  return (
+    <>
+      <h3>{words.ofAll}</h3>
+      <ul className="rows" aria-label={words.ofAll}>
+        {facts.map(([name, value]) => (
+          <Group component="li" key={name} justify="space-between" wrap="nowrap">
+            <span className="cut">{name}</span> <span className="number">{value}</span>
+          </Group>
+        ))}
+      </ul>
+      {classNotes(result.classification, config).map((note) => (
+        <p key={note} className="note warn">
+          {note}
+        </p>
+      ))}
+    </>
   )
 }
 

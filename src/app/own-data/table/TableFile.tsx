@@ -1,12 +1,13 @@
 import { Button, FileButton, Group, NativeSelect, Progress, Stack, TextInput } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
-import { type ExampleTable, exampleTables } from '../../../engine/index.ts'
+import { columnTypes, type ExampleTable, exampleTables } from '../../../engine/index.ts'
 import { download } from '../../base/download.ts'
 import { isActive, isSteered } from '../../base/state.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useActions } from '../../lab/actions.ts'
 import {
+  type ChosenFiles,
   divideTable,
   IN_TURNS,
   openExample,
@@ -14,7 +15,6 @@ import {
   ownerColumns,
   readSource,
   removeTable,
-  type TableSource,
   useOwnTable,
 } from '../../lab/own-data/own-table.ts'
 import { useNextTables } from '../../lab/own-data/room-tables.ts'
@@ -134,7 +134,7 @@ function Credit({ example: { credit, license }, file }: { example: ExampleTable;
 }
 
 /** Divides the rows among owners, which this tab simulates, or of which it is one. */
-function Owners({ source: { owners, only } }: { source: TableSource }) {
+function Owners({ source: { owners, only } }: { source: ChosenFiles }) {
   const { read, parts } = useOwnTable()
   const columns = useMemo(() => (read.length === 1 ? ownerColumns(read[0]) : null), [read])
   return (
@@ -163,15 +163,23 @@ function Owners({ source: { owners, only } }: { source: TableSource }) {
   )
 }
 
-function ReadAgain({ source }: { source: TableSource }) {
-  const [{ missing, sheet }, setTyped] = useState<Pick<TableSource, 'missing' | 'sheet'>>(source)
+function ReadAgain({ source }: { source: ChosenFiles }) {
+  const [typed, setTyped] = useState<Pick<ChosenFiles, 'missing' | 'notMissing' | 'sheet' | 'types'>>(source)
+  const { missing, notMissing = '', sheet, types = [] } = typed
+  const names = useOwnTable(({ read }) => read)[0].columns.map(({ name }) => name)
+  const [chosen, choose] = useState('')
+  const name = names.includes(chosen) ? chosen : names[0]
+  const setType = (value: string) => {
+    const own = columnTypes.flatMap((type) => (type === value ? [{ name, type }] : []))
+    setTyped({ ...typed, types: [...types.filter((other) => other.name !== name), ...own] })
+  }
   return (
     <details>
       <summary>{words.more}</summary>
       <form
         onSubmit={(event) => {
           event.preventDefault()
-          void readSource({ ...source, missing, sheet })
+          void readSource({ ...source, missing, notMissing, sheet, types })
         }}
       >
         <Stack gap={8} mt={6} align="start">
@@ -179,13 +187,28 @@ function ReadAgain({ source }: { source: TableSource }) {
             label={words.missing}
             description={words.missingHelp}
             value={missing}
-            onChange={({ currentTarget }) => setTyped({ sheet, missing: currentTarget.value })}
+            onChange={({ currentTarget }) => setTyped({ ...typed, missing: currentTarget.value })}
           />
+          <TextInput
+            label={words.notMissing}
+            description={words.notMissingHelp}
+            value={notMissing}
+            onChange={({ currentTarget }) => setTyped({ ...typed, notMissing: currentTarget.value })}
+          />
+          <Group gap={8} grow w="100%">
+            <NativeSelect label={words.typeOf} value={name} data={names} onChange={({ currentTarget }) => choose(currentTarget.value)} />
+            <NativeSelect
+              label={words.holds}
+              value={types.find((one) => one.name === name)?.type ?? ''}
+              data={Object.entries(words.types).map(([value, label]) => ({ value, label }))}
+              onChange={({ currentTarget }) => setType(currentTarget.value)}
+            />
+          </Group>
           {/\.xls[xm]$/i.test(source.files[0].name) && (
             <TextInput
               label={words.sheet}
               value={sheet}
-              onChange={({ currentTarget }) => setTyped({ missing, sheet: currentTarget.value })}
+              onChange={({ currentTarget }) => setTyped({ ...typed, sheet: currentTarget.value })}
             />
           )}
           <Button type="submit" variant="default">

@@ -1,4 +1,4 @@
-import { Button, Checkbox, Group, Progress } from '@mantine/core'
+import { Button, Checkbox, Group, NativeSelect, Progress } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useState } from 'react'
 import { isActive, isSteered } from '../../base/state.ts'
@@ -15,16 +15,17 @@ const words = tableTexts.train
 /** The button that starts training, its progress, and who takes part. */
 export function TrainTables() {
   const actions = useActions()
-  const { tabs, fit, isAgreeing, isSimulated, isMasked } = useNextTables()
+  const { tabs, fit, isAgreeing, isSimulated, isMasked, notes } = useNextTables()
   const run = useLab((state) => state.run)
   const steered = useLab(({ room }) => isSteered(room))
   const hasTable = useOwnTable(({ brought }) => brought !== null)
   const isTrained = useLearned(({ trained }) => trained !== null)
-  const [hasHidden, setHidden] = useState(false)
+  const [model, setModel] = useState<keyof typeof words.models>('')
+  const [isPrivate, setPrivate] = useState(false)
   const workers = fit?.members.length ?? 0
   const active: boolean = isActive(run)
   // A refusal appears as a notice.
-  const start = () => void actions.learnFromTables(hasHidden ? 'mlp' : 'logistic').catch(() => {})
+  const start = () => void actions.learnFromTables({ model: model || undefined, isPrivate }).catch(() => {})
   const hiding = isSimulated
     ? words.simulated
     : isMasked
@@ -51,17 +52,31 @@ export function TrainTables() {
       {active && <TrainingProgress />}
       <div role="status">
         {isAgreeing && <p>{words.agreeing}</p>}
+        {notes.map((note) => (
+          <p key={note} className="dim">
+            {note}
+          </p>
+        ))}
         {steered && <p className="dim">{teachTexts.steered}</p>}
         {fit?.problem && <p className="problem">{fit.problem}</p>}
         {run?.config.dataset === 'own-table' && run.phase === 'failed' && <p className="problem">{run.message}</p>}
       </div>
       {!steered && (
-        <Checkbox
-          label={words.hidden}
-          description={words.hiddenHelp}
-          checked={hasHidden}
-          onChange={({ currentTarget }) => setHidden(currentTarget.checked)}
-        />
+        <>
+          <NativeSelect
+            label={words.model}
+            description={words.modelHelp}
+            value={model}
+            data={Object.entries(words.models).map(([value, label]) => ({ value, label }))}
+            onChange={({ currentTarget }) => setModel(currentTarget.value as typeof model)}
+          />
+          <Checkbox
+            label={words.private}
+            description={words.privateHelp}
+            checked={isPrivate}
+            onChange={({ currentTarget }) => setPrivate(currentTarget.checked)}
+          />
+        </>
       )}
       <h3>{words.owners}</h3>
       <ul className="rows">

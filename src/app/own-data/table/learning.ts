@@ -4,7 +4,7 @@ import { create } from 'zustand'
 import { type Tab, type TableFindings, trainedIn } from '../../../cluster/index.ts'
 import { isTableModel, messageOf, sum, type TableModel } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
-import { readSource, type TableSource, useOwnTable } from '../../lab/own-data/own-table.ts'
+import { type ChosenFiles, readSource, useOwnTable } from '../../lab/own-data/own-table.ts'
 import { keepNextTables, tablesIn } from '../../lab/own-data/room-tables.ts'
 import { TabStore } from '../../lab/own-data/tab-store.ts'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
@@ -54,10 +54,10 @@ export function keepTables(tab: Tab): void {
 /** Larger files would take long to store, and fill the place that browsers give a page. */
 const MAX_KEPT_BYTES = 30_000_000
 
-export const isKept = ({ files }: TableSource): boolean => sum(files.map(({ size }) => size)) <= MAX_KEPT_BYTES
+export const isKept = ({ files }: ChosenFiles): boolean => sum(files.map(({ size }) => size)) <= MAX_KEPT_BYTES
 
 /** Files are stored as bytes, because Safari's private windows store no File. */
-type KeptSource = Omit<TableSource, 'files'> & { files: { name: string; bytes: ArrayBuffer }[] }
+type KeptSource = Omit<ChosenFiles, 'files'> & { files: { name: string; bytes: ArrayBuffer }[] }
 
 async function keepSource(): Promise<void> {
   const tabStore = new TabStore<KeptSource>('tabswarm-own-table', tableTexts.yours)

@@ -14,7 +14,7 @@ import { latestResult } from '../../record/metrics/latest.ts'
 import { mayUsePhotos, photosSaid } from './looking.ts'
 import { PhotoNote } from './PhotoNote.tsx'
 import { forgetOpened, useTaught } from './taught-models.ts'
-import { adviceOn, photoAdviceOn, photoRun, pictureSizeIn, teachingRun } from './teaching-run.ts'
+import { adviceOn, photoAdviceOn, photoRun, pictureSizeIn, picturesIn, teachingRun } from './teaching-run.ts'
 
 /** The button that starts training, its progress, and what would improve the model. */
 export function TrainCard({ onStart }: { onStart(): void }) {
@@ -63,7 +63,9 @@ function Start({ onStart }: { onStart(): void }) {
     const names = room.classes.map(({ name }) => name)
     // A model from a file goes on with pictures of the size that it knows.
     const knownSize = opened && (pictureSizes.find((size) => size === opened.trained.imageShape[0]) ?? 32)
-    const config = withPhotos ? photoRun(names, workers) : teachingRun(names, workers, knownSize ?? size)
+    const config = withPhotos
+      ? photoRun(names, workers, picturesIn(room))
+      : teachingRun(names, workers, picturesIn(room), knownSize ?? size)
     const started = opened
       ? actions.startFrom(opened.trained, {
           startFrom: 'scratch',

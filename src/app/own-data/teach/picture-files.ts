@@ -1,4 +1,5 @@
 import {
+  cropNotes,
   cutOffLine,
   decodeText,
   HEIC_BYTES,
@@ -11,7 +12,7 @@ import {
   type SideFile,
   unpackZip,
 } from '../../../engine/index.ts'
-import { keptForm, largestPicture } from '../../lab/own-data/own-pictures.ts'
+import { keptForm } from '../../lab/own-data/own-pictures.ts'
 import { addToLog } from '../../lab/store.ts'
 
 export interface DroppedPictures {
@@ -27,7 +28,7 @@ export interface DroppedPictures {
 /** The mark at the end of a JPEG file. Browsers show a file that lacks it, but make no bitmap of it. */
 const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
 
-/** Of more pictures, the versions for the backbone would take too much memory: 49 KB each. */
+/** Of more pictures, the versions for the backbone would take too much memory: 29 KB each. */
 const MAX_SHARPER = 1_000
 
 type Shrink = (source: CanvasImageSource, width: number, height: number) => Uint8Array
@@ -52,7 +53,11 @@ export async function withoutZips(files: readonly File[]): Promise<File[]> {
  */
 export async function readPictures(files: readonly File[], onProgress?: (done: number) => void): Promise<DroppedPictures> {
   const read: DroppedPictures = { pictures: [], leftOut: [], beside: [], cutOff: [] }
-  const shrink: Shrink = (...source) => keptForm(...source, files.length > MAX_SHARPER ? largestPicture : undefined)
+  const sizes: { width: number; height: number }[] = []
+  const shrink: Shrink = (source, width, height) => {
+    sizes.push({ width, height })
+    return keptForm(source, width, height, files.length <= MAX_SHARPER)
+  }
   for (const [i, file] of files.entries()) {
     const path = pathOf(file)
     if (isOfSystem(path)) read.leftOut.push({ file: path, why: 'no image' })
@@ -66,6 +71,7 @@ export async function readPictures(files: readonly File[], onProgress?: (done: n
     }
     onProgress?.(i + 1)
   }
+  for (const note of cropNotes(sizes)) addToLog('info', note)
   return read
 }
 

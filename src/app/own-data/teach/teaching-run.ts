@@ -1,4 +1,4 @@
-import { MIN_PICTURES, type RunConfig, type RunConfigInput } from '../../../engine/index.ts'
+import { epochOf, MIN_EXAMPLES, type RunConfig, type RunConfigInput } from '../../../engine/index.ts'
 import { friendsIn, type Person } from '../../lab/own-data/friends.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
 import type { LabState } from '../../lab/store.ts'
@@ -7,28 +7,34 @@ import type { LabState } from '../../lab/store.ts'
 const ENOUGH = 10
 /** Longest time that a room waits for its slowest tab to learn from large pictures. */
 const MAX_SECONDS = 60
+const BATCH_SIZE = 16
 
 /**
  * The settings of a run that teaches a model. With three tabs that had 24 pictures each, nearly all of one class, the model recognized 115 of 126 new
  * pictures of apples, bicycles and sunflowers (CIFAR-100), even from scratch. One tab alone reached 83. Training takes seconds on one core.
  */
-export const teachingRun = (classNames: string[], workers: number, pictureSize: RunConfig['pictureSize'] = 32): RunConfigInput => ({
+export const teachingRun = (
+  classNames: string[],
+  workers: number,
+  count: number,
+  pictureSize: RunConfig['pictureSize'] = 32,
+): RunConfigInput => ({
   model: 'cnn-tiny',
-  batchSize: 16,
+  batchSize: BATCH_SIZE,
   steps: 200,
   dataset: 'own',
   classNames,
   pictureSize,
   algorithm: { id: 'pr-sgd-m', localSteps: 5 },
-  trainImages: 80 * workers,
+  trainImages: epochOf(count, workers, BATCH_SIZE),
   schedule: 'cosine',
   evaluateEvery: 50,
   evaluateAveraged: 'always',
 })
 
 /** The same behind the backbone. Pictures are large for tabs that have to look at theirs when the run begins. */
-export const photoRun = (classNames: string[], workers: number): RunConfigInput => ({
-  ...teachingRun(classNames, workers, 64),
+export const photoRun = (classNames: string[], workers: number, count: number): RunConfigInput => ({
+  ...teachingRun(classNames, workers, count, 64),
   startFrom: 'photos',
   model: 'logistic',
 })
@@ -62,10 +68,13 @@ export interface TeachingAdvice {
 
 const total = (pictures: { count: number }[]) => pictures.reduce((sum, { count }) => sum + count, 0)
 
-const learns = ({ pictures, busy, sitsOut }: Person) => total(pictures) >= MIN_PICTURES && !busy && !sitsOut
+const learns = ({ pictures, busy, sitsOut }: Person) => total(pictures) >= MIN_EXAMPLES && !busy && !sitsOut
 
 /** Who would train: the tabs with enough pictures, and simulated friends. */
 const learners = (room: LabState['room']): Person[] => [...room.tabs, ...friendsIn(room)].filter(learns)
+
+/** How many pictures they have. */
+export const picturesIn = (room: LabState['room']): number => total(learners(room).flatMap(({ pictures }) => pictures))
 
 /**
  * Decides from how many pixels of each picture the room learns, and says so. All tabs must learn from the same, so the slowest decides whether they can
@@ -104,11 +113,11 @@ export function adviceOn(room: LabState['room']): TeachingAdvice {
         : without.length === 0
           ? null
           : areBegun
-            ? words.tooFew(names, MIN_PICTURES)
+            ? words.tooFew(names, MIN_EXAMPLES)
             : words.without(names),
     hints: [
       ...few.map(({ name, count }) => words.few(name, count, ENOUGH)),
-      ...(tabs.length > 1 && own < MIN_PICTURES ? [words.watch(MIN_PICTURES)] : []),
+      ...(tabs.length > 1 && own < MIN_EXAMPLES ? [words.watch(MIN_EXAMPLES)] : []),
     ],
   }
 }

@@ -86,7 +86,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     if (room.classes.length > 0 && !hasMeasured) {
       hasMeasured = true
       // Every device has a CPU.
-      const large = parseRunConfig({ ...teachingRun(['one', 'another'], 1, 64), workers: 1, backend: 'simd' })
+      const large = parseRunConfig({ ...teachingRun(['one', 'another'], 1, 100, 64), workers: 1, backend: 'simd' })
       inThread((jobs) => jobs.measurePace(large, true)).then(
         ({ speed }) => coordinator.say({ largePicturesSeconds: imagesLearned(large) * speed.secondsPerImage }),
         // A device that cannot train on its CPU says nothing about its speed.

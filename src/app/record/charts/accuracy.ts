@@ -1,4 +1,4 @@
-import { bitsPerCharacter } from '../../../engine/index.ts'
+import { bitsPerCharacter, scores } from '../../../engine/index.ts'
 import { formatBits, formatPlace } from '../../base/format.ts'
 import { type Chart, overall } from './chart.ts'
 import { resultRows } from './rows.ts'
@@ -7,9 +7,9 @@ import { chartTexts } from './texts.ts'
 /** How good the models are on what nobody trained on. */
 export const accuracy: Chart = {
   name: 'accuracy',
-  of: 'images',
+  of: 'classification',
   title: 'Test accuracy',
-  help: 'Share of test images that a model gets right. Each worker tests its own model; the averaged model is the mean of all of them. It is tested less often if that would add more than 10 % to the data sent.',
+  help: 'Share of test examples that a model gets right. Each worker tests its own model; the averaged model is the mean of all of them. It is tested less often if that would add more than 10 % to the data sent.',
   format: (value) => `${value.toFixed(1)} %`,
   formatTick: (value) => `${value} %`,
   fromZero: true,
@@ -26,10 +26,23 @@ export const accuracy: Chart = {
   summary: 'averaged',
 }
 
+/** The same for regression. It has the name of the accuracy, under which embedded pages ask for it. */
+export const rSquared: Chart = {
+  ...accuracy,
+  of: 'regression',
+  title: scores.regression.title,
+  help: 'The coefficient of determination: the share of the target’s variance that a model explains in rows that nobody trained on. 100 % is perfect, 0 is no better than the mean, and below 0 is worse. Each worker tests its own model on its own rows; the averaged model is tested on those of all.',
+  fromZero: false,
+  rows: (metrics, axis, smoothing) =>
+    metrics.ranked().some(({ evaluations }) => evaluations.lastWith('r2') >= 0)
+      ? resultRows(metrics, axis, smoothing, { own: 'r2', averaged: 'averagedR2', factor: 100, worst: (values) => Math.min(...values) })
+      : accuracy.rows(metrics, axis, smoothing),
+}
+
 /** The same for text, where bits for each character say more than how many characters a model predicts correctly. */
 export const testBits: Chart = {
   name: 'testBits',
-  of: 'text',
+  of: 'language-modeling',
   title: 'Test texts',
   unit: chartTexts.ofText.unit,
   help: 'How wrong a model is about texts that nobody trained on: how many bits it needs for each character. For the presidents’ speeches, guessing among all tokens takes 4.1, and knowing only how frequent each one is 3.6. The less, the better. Each worker tests its own model; the averaged model is the mean of all of them.',

@@ -1,4 +1,4 @@
-import type { StepOrRound } from '../../../engine/index.ts'
+import type { StepOrRound, Task } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { workerColor } from '../../base/theme.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
@@ -25,7 +25,7 @@ import { chartTexts } from './texts.ts'
 export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'log' | 'fromZero'> {
   name: string
   /** the runs that have it; absent: all */
-  of?: 'images' | 'text' | 'clients'
+  of?: Task | 'clients'
   /** it is about single workers, or what they send to each other. Runs with clients, whose workers all have the same model, do not have it */
   aboutWorkers?: true
   rows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing): ChartRow[]

@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest'
+import { scores, type Task } from '../../../engine/index.ts'
 import { axisFor, type Chart } from './chart.ts'
 import { chartsFor } from './index.ts'
 
 it('has no chart of single workers for runs with clients, whose workers only play them', () => {
   const namesOf = (...kind: Parameters<typeof chartsFor>) => chartsFor(...kind).map(({ name }) => name)
-  expect(namesOf(false)).toEqual(['accuracy', 'bytes', 'loss', 'consensus', 'price'])
-  expect(namesOf(false, true)).toEqual(['accuracy', 'clients', 'loss'])
-  expect(namesOf(true, true)).toEqual(['testBits', 'clients', 'trainingBits'])
+  expect(namesOf('classification')).toEqual(['accuracy', 'bytes', 'loss', 'consensus', 'price'])
+  expect(namesOf('classification', true)).toEqual(['accuracy', 'clients', 'loss'])
+  expect(namesOf('language-modeling', true)).toEqual(['testBits', 'clients', 'trainingBits'])
   expect([axisFor('megabytes', 'step'), axisFor('megabytes', 'round'), axisFor('seconds', 'round')]).toEqual([
     'megabytes',
     'steps',
@@ -17,7 +18,7 @@ it('has no chart of single workers for runs with clients, whose workers only pla
 it('lists every chart of this folder', () => {
   const files = import.meta.glob<Record<string, Partial<Chart>>>(['./*.ts', '!./*.test.ts'], { eager: true })
   const written = Object.values(files).flatMap((file) => Object.values(file).filter((value) => value?.rows && value.follows))
-  const listed = [false, true].flatMap((hasText) => [...chartsFor(hasText), ...chartsFor(hasText, true)])
+  const listed = (Object.keys(scores) as Task[]).flatMap((task) => [...chartsFor(task), ...chartsFor(task, true)])
   expect(
     written
       .filter((chart) => !listed.includes(chart as Chart))

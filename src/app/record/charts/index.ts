@@ -1,17 +1,28 @@
-import { accuracy, testBits } from './accuracy.ts'
+import type { Task } from '../../../engine/index.ts'
+import { accuracy, rSquared, testBits } from './accuracy.ts'
 import { bytes } from './bytes.ts'
 import type { Chart } from './chart.ts'
 import { clients } from './clients.ts'
 import { consensus } from './consensus.ts'
-import { loss, trainingBits } from './loss.ts'
-import { price, priceInBits } from './price.ts'
+import { loss, squaredError, trainingBits } from './loss.ts'
+import { price, priceInBits, priceInRSquared } from './price.ts'
 
 /** The charts of the dashboard, in their order. Reports, exports and comparisons have the same. What explains single workers is in `workers`. */
-const charts: readonly Chart[] = [accuracy, testBits, bytes, clients, loss, trainingBits, consensus, price, priceInBits]
+const charts: readonly Chart[] = [
+  accuracy,
+  rSquared,
+  testBits,
+  bytes,
+  clients,
+  loss,
+  squaredError,
+  trainingBits,
+  consensus,
+  price,
+  priceInRSquared,
+  priceInBits,
+]
 
-/** The charts of runs that learn from text or from images, and of those with many clients. */
-export const chartsFor = (hasText: boolean, hasMany = false): readonly Chart[] =>
-  charts.filter(
-    ({ of, aboutWorkers }) =>
-      !(aboutWorkers && hasMany) && (of === undefined || (of === 'clients' ? hasMany : (of === 'text') === hasText)),
-  )
+/** The charts of a task, and of runs with many clients. */
+export const chartsFor = (task: Task, hasMany = false): readonly Chart[] =>
+  charts.filter(({ of, aboutWorkers }) => !(aboutWorkers && hasMany) && (of === undefined || (of === 'clients' ? hasMany : of === task)))

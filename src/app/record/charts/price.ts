@@ -1,4 +1,4 @@
-import { accuracy, testBits } from './accuracy.ts'
+import { accuracy, rSquared, testBits } from './accuracy.ts'
 import { type Chart, overall } from './chart.ts'
 
 /** What accuracy costs: a chart of test results over the megabytes that were sent for them. */
@@ -28,4 +28,10 @@ export const priceInBits = priceOf(testBits, {
   name: 'priceInBits',
   title: 'Bits against MB',
   help: 'What better predictions cost: bits for each character against the megabytes that each worker has sent.',
+})
+
+export const priceInRSquared = priceOf(rSquared, {
+  name: 'price',
+  title: 'R² against MB',
+  help: 'What better predictions cost: R² against the megabytes that each worker has sent.',
 })

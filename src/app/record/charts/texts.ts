@@ -1,4 +1,4 @@
-import { isChanging, type PayloadKind, type StepOrRound } from '../../../engine/index.ts'
+import { isChanging, type Nouns, type PayloadKind, type StepOrRound, type Task } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { XAxis } from './rows.ts'
 
@@ -6,7 +6,7 @@ export const chartTexts = {
   numbers: 'Latest numbers',
   empty: 'No data yet: press Start',
   emptySteered: 'Your teacher will start the run',
-  intro: 'Every worker trains the same network on its own images, and then they average what they have learned.',
+  intro: ({ data }: Nouns) => `Every worker trains the same network on its own ${data}, and then they average what they have learned.`,
   emptyPreparing: (counted: StepOrRound) => `Getting ready. Data appears with the first ${counted}`,
   emptyEvaluation: (at: string) => `Next evaluation after ${at}`,
   emptyOver: 'This run ended before there was any data',
@@ -18,9 +18,6 @@ export const chartTexts = {
   ofText: {
     unit: 'bits a character',
     bits: (bits: string) => `${bits} bits`,
-    /** how good the models are at the last evaluation */
-    results: { averaged: 'Averaged model', mean: 'Mean of workers', worst: 'Worst worker' },
-    intro: 'Every worker trains the same network on texts of its own authors, and then they average what they have learned.',
   },
   xAxis: { steps: 'Steps', epochs: 'Epochs', megabytes: 'MB', seconds: 'Seconds' } satisfies Record<XAxis, string>,
   xAxisUnits: { steps: 'steps', epochs: 'epochs', megabytes: 'MB sent per worker', seconds: 'seconds' } satisfies Record<XAxis, string>,
@@ -49,7 +46,7 @@ export const chartTexts = {
     same: 'same settings',
     switch: { true: 'on', false: 'off' },
   },
-  takeAlong: 'Try it on your own images',
+  takeAlong: ({ examples }: Nouns) => `Try it on your own ${examples}`,
   takeAlongHint: 'Saves the model as a page. Open it, and it says what is in an image, also offline.',
   agreement: '0, within rounding',
   spectralGap: 'spectral gap',
@@ -67,11 +64,12 @@ export const chartTexts = {
     state: 'running statistics',
     framingBytes: 'headers',
   } satisfies Record<PayloadKind | 'framingBytes', string>,
+  /** how good the models are at the last evaluation */
   results: {
-    averaged: 'Accuracy of averaged model',
-    mean: 'Accuracy, mean of workers',
-    worst: 'Accuracy, worst worker',
-  },
+    classification: { averaged: 'Accuracy of averaged model', mean: 'Accuracy, mean of workers', worst: 'Accuracy, worst worker' },
+    regression: { averaged: 'R² of averaged model', mean: 'R², mean of workers', worst: 'R², worst worker' },
+    'language-modeling': { averaged: 'Averaged model', mean: 'Mean of workers', worst: 'Worst worker' },
+  } satisfies Record<Task, object>,
   ofThis: 'of this',
 } as const
 

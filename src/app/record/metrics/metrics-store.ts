@@ -49,7 +49,7 @@ const NEWEST = MAX_STEPS / 4
 const [STEP, EVALUATION, NOTE, FINISHED] = [0, 1, 2, 3]
 
 /** Accuracy on the test images of each class. */
-export type ClassAccuracies = Pick<EvaluationEvent, 'classAccuracy' | 'averagedClassAccuracy'>
+export type ClassAccuracies = Pick<EvaluationEvent, 'classAccuracy' | 'averagedClassAccuracy' | 'classSupport'>
 
 /** Everything one worker has reported in this run. */
 export class WorkerMetrics {
@@ -325,7 +325,11 @@ export class MetricsStore {
     if (!isStep(event.step) || (evaluations.length > 0 && event.step <= evaluations.last('step'))) return
     this.arrivals.push({ kind: EVALUATION, rank: event.rank, row: evaluations.length })
     evaluations.push(event)
-    byClass.push({ classAccuracy: event.classAccuracy, averagedClassAccuracy: event.averagedClassAccuracy })
+    byClass.push({
+      classAccuracy: event.classAccuracy,
+      averagedClassAccuracy: event.averagedClassAccuracy,
+      classSupport: event.classSupport,
+    })
     this.evaluationCount++
   }
 

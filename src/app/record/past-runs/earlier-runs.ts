@@ -1,5 +1,5 @@
 import type { Evaluation } from '../../../cluster/index.ts'
-import { hasClients, isText, type RunConfig } from '../../../engine/index.ts'
+import { hasClients, type RunConfig, type Task, taskOf } from '../../../engine/index.ts'
 import type { Method } from '../../../export/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { Chart } from '../charts/chart.ts'
@@ -87,20 +87,18 @@ const earlierRun = ({ id, config }: Identified, metrics: MetricsStore, look: Run
 })
 
 function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
-  const curves = chartsFor(isText(config.dataset), hasClients(config)).flatMap(
-    ({ name, rows: rowsOf, summary: key }): [string, KeptPoint[]][] => {
-      if (key === undefined) return []
-      const overAxis = mapOf(xAxes, (axis) => rowsOf(metrics, axis, 'off'))
-      const smoothed = mapOf(smoothings, (smoothing) => rowsOf(metrics, 'steps', smoothing))
-      // The same points are drawn for every axis and smoothing, so their indices match.
-      const points = smoothed.off.flatMap(({ [key]: raw }, i) =>
-        raw === undefined
-          ? []
-          : [{ x: mapOf(xAxes, (axis) => overAxis[axis][i].x), y: mapOf(smoothings, (smoothing) => smoothed[smoothing][i][key] ?? raw) }],
-      )
-      return [[name, points]]
-    },
-  )
+  const curves = chartsFor(taskOf(config), hasClients(config)).flatMap(({ name, rows: rowsOf, summary: key }): [string, KeptPoint[]][] => {
+    if (key === undefined) return []
+    const overAxis = mapOf(xAxes, (axis) => rowsOf(metrics, axis, 'off'))
+    const smoothed = mapOf(smoothings, (smoothing) => rowsOf(metrics, 'steps', smoothing))
+    // The same points are drawn for every axis and smoothing, so their indices match.
+    const points = smoothed.off.flatMap(({ [key]: raw }, i) =>
+      raw === undefined
+        ? []
+        : [{ x: mapOf(xAxes, (axis) => overAxis[axis][i].x), y: mapOf(smoothings, (smoothing) => smoothed[smoothing][i][key] ?? raw) }],
+    )
+    return [[name, points]]
+  })
   return new Map(curves)
 }
 
@@ -109,8 +107,8 @@ const mapOf = <K extends string, V>(keys: readonly K[], value: (key: K) => V) =>
 
 /** The compared runs for a figure. Those that differ only in their seeds are one algorithm. Runs of text are left out if the first is of images. */
 export function comparedMethods(runs: readonly EarlierRun[]): Method[] {
-  const hasText = isText(runs[0]?.config.dataset)
-  const alike = runs.filter(({ config }) => isText(config.dataset) === hasText)
+  const task = taskOf(runs[0]?.config ?? {})
+  const alike = runs.filter(({ config }) => taskOf(config) === task)
   const names = namesAmong(alike.map(({ config }) => config))
   return [...new Set(names)].map((name) => {
     const own = alike.filter((_, i) => names[i] === name)
@@ -127,9 +125,9 @@ export interface NamedRun extends Omit<EarlierRun, 'config' | 'figures' | 'chose
  * The compared runs by letter, without the run on screen. Each is named by its difference from that run, or by its own settings if there is none.
  * Charts of text and of images have different units, so only runs of one kind are shown at a time.
  */
-export const namedRuns = (earlier: readonly EarlierRun[], run: Pick<ShownRun, 'id' | 'config'> | null, hasText: boolean): NamedRun[] =>
+export const namedRuns = (earlier: readonly EarlierRun[], run: Pick<ShownRun, 'id' | 'config'> | null, task: Task): NamedRun[] =>
   earlier
-    .filter(({ id, config }) => id !== run?.id && isText(config.dataset) === hasText)
+    .filter(({ id, config }) => id !== run?.id && taskOf(config) === task)
     .sort(byLetter)
     .map(({ config, figures: _, chosen: __, ...other }) => ({
       ...other,

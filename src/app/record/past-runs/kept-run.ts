@@ -3,6 +3,7 @@ import {
   type Evaluation,
   type MetricHeader,
   metricHeader,
+  type RunResult,
   type Scores,
   sentByClients,
   serverBytesOf,
@@ -11,16 +12,16 @@ import {
 import {
   type AlgorithmConfig,
   type BackendChoice,
-  bitsPerCharacter,
   findAlgorithm,
   hasClients,
-  isText,
   meanOf,
   nameOfRule,
   partnersOf,
   type RunConfig,
+  scores,
+  taskOf,
 } from '../../../engine/index.ts'
-import { formatBits, formatPercent } from '../../base/format.ts'
+import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
 import { shortLabel } from '../../base/texts/index.ts'
 import { chartTexts } from '../charts/texts.ts'
@@ -42,6 +43,8 @@ export interface RunFigures {
   accuracy: Scores | null
   /** the same for the loss in nats, of which the worst is the highest; absent in runs that earlier versions have stored */
   loss?: Scores | null
+  /** for regression, whose `accuracy` is its R² but at least 0 */
+  regression?: RunResult['regression']
   /** payload and framing that a worker has sent, as the mean over the workers */
   sentBytes: number
   /** what a server would have received from all workers or clients, known once they have finished; absent in runs that earlier versions have stored */
@@ -93,6 +96,7 @@ export function figuresOf(metrics: MetricsStore): RunFigures {
     seconds: metrics.seconds,
     accuracy: result?.accuracy ?? null,
     loss: result?.loss ?? null,
+    ...(result?.regression && { regression: result.regression }),
     sentBytes: metrics.isEmpty ? 0 : meanOf(metrics.ranked().map(({ sentBytes }) => sentBytes)),
     ...(serverBytes && { serverBytes }),
   }
@@ -104,15 +108,16 @@ export function averagedCurveOf(metrics: MetricsStore, config: RunConfig): Evalu
   return hasClients(config) ? sentByClients(curve, figuresOf(metrics).serverBytes ?? 0, config.steps) : curve
 }
 
-/** How good a run's models are: an accuracy, or for text the bits that they need for a character. */
+/** How good a run's models are: an accuracy, R², or for text the bits that they need for a character. */
 export function resultText(
   { dataset }: Pick<RunConfig, 'dataset'>,
-  { accuracy, loss }: Pick<RunFigures, 'accuracy' | 'loss'>,
+  figures: Pick<RunFigures, 'accuracy' | 'loss' | 'regression'>,
   which: 'averaged' | 'mean' | 'worst' = 'averaged',
 ): string | null {
-  const reached = (isText(dataset) ? loss : accuracy)?.[which]
+  const { field, factor, unit } = scores[taskOf({ dataset })]
+  const reached = (figures.regression?.r2 ?? figures[field])?.[which]
   if (reached == null) return null
-  return isText(dataset) ? chartTexts.ofText.bits(formatBits(bitsPerCharacter(reached))) : formatPercent(reached)
+  return unit ? formatPercent(reached) : chartTexts.ofText.bits(formatBits(factor * reached))
 }
 
 /** The record that would be stored for the run on screen now. */
@@ -184,4 +189,11 @@ export function replayedRun({ id, simulated, config, seats, backends, shards, pa
     message: '',
     simulation: simulated ? { backend: backends[0] ?? null, preparing: null } : null,
   }
+}
+
+/** The metrics of the averaged model beside its score, by name. */
+export function moreMetrics({ regression, classification }: Partial<Pick<RunResult, 'regression' | 'classification'>>): [string, string][] {
+  if (classification) return [['Balanced accuracy', formatPercent(classification.balancedAccuracy)]]
+  const errors = regression ? Object.entries({ RMSE: regression.rmse, MAE: regression.mae }) : []
+  return errors.flatMap(([name, { averaged }]): [string, string][] => (averaged === null ? [] : [[name, formatNumber(averaged)]]))
 }

@@ -3,7 +3,7 @@
 import { Button, Group, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { lazy, Suspense, useEffect, useState } from 'react'
-import { allowedNames, type ConfigIssue, isText, shown } from '../../../engine/index.ts'
+import { allowedNames, type ConfigIssue, shown, taskOf } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
@@ -64,7 +64,7 @@ const watch = (element: HTMLDivElement) => tellHeight(element)
 function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
   const name = new URLSearchParams(location.search).get('embed')
   const { draft } = useLab.getState()
-  const names = chartsFor(isText(draft.dataset), Number(draft.clients) > 0).map((chart) => chart.name)
+  const names = chartsFor(taskOf(draft), Number(draft.clients) > 0).map((chart) => chart.name)
   if (name && names.includes(name)) return { chart: [name], problems: [] }
   if (name) return { chart: [names[0]], problems: [{ field: 'embed', message: `got ${shown(name)}; ${allowedNames(name, names)}` }] }
   return { chart: hasSettings() ? [names[0]] : null, problems: [] }

@@ -6,6 +6,7 @@ import { type ImageShape, imageBytes } from '../../data/dataset.ts'
 import { LabError } from '../../errors.ts'
 import { ModelBuilder, type Wire } from '../../models/builder.ts'
 import { ownLayers } from '../../models/own-layers.ts'
+import { encodingMlp } from '../../models/rows.ts'
 import type { AttentionMask, Init, Model, ModelExtras, Parameter } from '../../models/types.ts'
 import { randomStream } from '../../random.ts'
 import { type Backend, type Batch, chooseBackend, openBackend } from '../index.ts'
@@ -97,6 +98,7 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
       images: noise(random, count * imageBytes(model.imageShape)),
       labels: Uint8Array.from({ length: count }, () => random.integer(CLASSES)),
       seeds: Uint32Array.from({ length: count }, () => random.bits()),
+      ...(model.extras.regression && { targets: noise(random, count) }),
     }
     const mine = await compute(own, model, parameters, batch)
     const its = await compute(reference, model, parameters, batch)
@@ -268,5 +270,8 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         settings,
       )
     })
+
+    it('a regression with the squared error, behind a piecewise linear encoding', () =>
+      compareModel(37, encodingMlp({ imageShape: [1, 7, 1], classes: CLASSES }, { regression: true })))
   })
 }

@@ -29,18 +29,18 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
     for (const address of taken) heap.release(address)
   }
   try {
-    const labels = plan.batch * plan.model.positions
+    const labelBytes = plan.batch * plan.model.positions * (plan.model.extras.regression ? 4 : 1)
     const slots = plan.memory.slots.map(take)
     const layout: Layout = {
       of: ({ id }) => slots[plan.memory.slotOf.get(id) as number],
-      labels: take(Math.ceil(labels / 4)),
+      labels: take(Math.ceil(labelBytes / 4)),
       pixels: take(plan.images.size / 4),
       crops: take(plan.batch),
       seeds: take(plan.batch),
       table: take(plan.model.imageShape[2] * 256),
     }
     // A plan can run with fewer images than it has room for, and the labels of the others must be valid.
-    heap.bytes(layout.labels, labels).fill(0)
+    heap.bytes(layout.labels, labelBytes).fill(0)
     const steps = plan.operations.map((operation) => ({ operation, ...stepOf(operation, heap.kernels, layout) }))
     const scratch = take(Math.max(0, ...steps.map((step) => step.scratch ?? 0)))
     return { plan, layout, steps, scratch, bytes, destroy }

@@ -163,10 +163,11 @@ export async function helpWithBatches(port: ThreadPort, backend: BackendName): P
   port.postMessage('ready')
 }
 
-function copyOf({ images, labels, seeds, isFrozen }: Batch): Batch {
+function copyOf({ images, labels, targets, seeds, isFrozen }: Batch): Batch {
   return {
     isFrozen,
     labels: labels.slice(),
+    ...(targets && { targets: targets.slice() }),
     ...(seeds && { seeds: seeds.slice() }),
     images: images instanceof Float32Array ? images.slice() : { ...images, bytes: images.bytes.slice(), crops: images.crops.slice() },
   }

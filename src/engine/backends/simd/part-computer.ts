@@ -71,8 +71,9 @@ export class PartComputer {
   /** Writes a batch into the plan's memory. @returns the steps that compute with it, and their places */
   private load({ layout, plan, scratch, steps }: PlanInMemory, at: SimdVector, batch: Batch, gradient: number) {
     const { heap } = this
-    const { images, labels } = batch
-    heap.bytes(layout.labels, labels.length).set(labels)
+    const { images, labels, targets } = batch
+    if (targets) heap.floats(layout.labels, targets.length).set(targets)
+    else heap.bytes(layout.labels, labels.length).set(labels)
     const seeds = seedsFor(plan, batch)
     if (seeds) heap.integers(layout.seeds, seeds.length).set(seeds)
     const asTheyAre = images instanceof Float32Array

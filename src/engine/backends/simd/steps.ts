@@ -217,6 +217,9 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
     }
   },
 
+  'squared-error': ({ rows, logits, results, dLogits }, k, { of, labels }) => ({
+    run: () => k.squaredError(of(logits), labels, of(results), dLogits ? of(dLogits) : 0, rows),
+  }),
   'cross-entropy': ({ rows, classes, smoothing, logits, results, dLogits }, k, { of, labels }) => ({
     run: () => k.crossEntropy(of(logits), labels, of(results), dLogits ? of(dLogits) : 0, rows, classes, smoothing),
   }),

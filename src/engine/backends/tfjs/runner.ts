@@ -39,7 +39,7 @@ export function tfjsRunner(model: Model): ModelRunner {
         const logits = rowsOf(
           forward(parameters, batch, modeOf(batch) ?? 'training', ({ name }, values) => newState.set(name, tf.keep(values))),
         )
-        loss = tf.keep(tf.mean(crossEntropies(logits, labelsOf(batch))) as tf.Scalar)
+        loss = tf.keep(tf.mean(lossesOf(model, logits, batch)) as tf.Scalar)
         return smoothed(loss, logits, model.extras.labelSmoothing)
       }
       return tf.concat1d(
@@ -81,8 +81,8 @@ export function tfjsRunner(model: Model): ModelRunner {
     async evaluate(at: Vector, batch: Batch): Promise<EvaluationResult> {
       const results = tf.tidy(() => {
         const logits = rowsOf(forward(parametersOf(model, at), batch, 'evaluation'))
-        const labels = labelsOf(batch)
-        return [tf.argMax(logits, 1), tf.max(tf.softmax(logits), 1), tf.sum(crossEntropies(logits, labels))]
+        const outputs = model.extras.regression ? logits : tf.softmax(logits)
+        return [tf.argMax(logits, 1), tf.max(outputs, 1), tf.sum(lossesOf(model, logits, batch))]
       })
       const [predictions, probabilities, [lossSum]] = await Promise.all(results.map((result) => result.data()))
       tf.dispose(results)
@@ -139,10 +139,8 @@ function smoothed(loss: tf.Scalar, logits: tf.Tensor2D, share = 0): tf.Scalar {
   return tf.sub(tf.mul(loss, 1 - share), tf.mul(tf.mean(tf.logSoftmax(logits)), share))
 }
 
-function crossEntropies(logits: tf.Tensor2D, labels: tf.Tensor1D): tf.Tensor {
-  return tf.neg(tf.sum(tf.mul(tf.oneHot(labels, logits.shape[1]), tf.logSoftmax(logits)), 1))
-}
-
-function labelsOf(batch: Batch): tf.Tensor1D {
-  return tf.tensor1d(Int32Array.from(batch.labels), 'int32')
+/** The loss of each prediction: its cross-entropy, or for regression half its squared error. */
+function lossesOf({ extras }: Model, logits: tf.Tensor2D, { labels, targets }: Batch): tf.Tensor {
+  if (extras.regression) return tf.mul(0.5, tf.squaredDifference(logits.flatten(), targets?.slice() ?? 0))
+  return tf.neg(tf.sum(tf.mul(tf.oneHot(tf.tensor1d(Int32Array.from(labels), 'int32'), logits.shape[1]), tf.logSoftmax(logits)), 1))
 }

@@ -21,19 +21,19 @@ const GRADIENT_SCALE = 2 ** 8
 export function storeAsHalves(operations: Operation[]): number {
   const exact = new Set(operations.flatMap(exactRegions))
   for (const region of operations.flatMap(regionsOf)) region.half = !exact.has(region)
-  const loss = operations.find((operation) => operation.op === 'cross-entropy')
+  const loss = operations.find((operation) => 'dLogits' in operation)
   return loss ? GRADIENT_SCALE * 2 ** (32 - Math.clz32(loss.rows - 1)) : 1
 }
 
 function exactRegions(operation: Operation): Region[] {
-  if (operation.op === 'images' || operation.op === 'cross-entropy') return regionsOf(operation)
+  if (operation.op === 'images' || 'dLogits' in operation) return regionsOf(operation)
   if ('statistics' in operation) return [operation.statistics]
   return 'logSums' in operation ? [operation.logSums] : []
 }
 
 /** Lets a kernel multiply the gradient of the logits by the loss scale, and divide the gradients of weights by it. */
 export function scaleLoss(kernel: Kernel, operation: Operation | null, lossScale: number): Kernel {
-  const dLogits = operation?.op === 'cross-entropy' ? operation.dLogits : null
+  const dLogits = operation && 'dLogits' in operation ? operation.dLogits : null
   const scaled = (binding: Binding): Binding => {
     if (binding.at === 'gradient') return { ...binding, factor: 1 / lossScale }
     return binding.at === dLogits ? { ...binding, factor: lossScale } : binding

@@ -96,10 +96,10 @@ export class TrainingSteps {
 export function recordNetworks(commands: Commands, { plan, placeOf, dispatches }: PlanOnDevice, inputs: readonly NetworkInput[]): void {
   const { size, stateSize } = plan.model
   inputs.forEach(({ at, state, batch }, network) => {
-    const { images, labels } = batch
+    const { images, labels, targets } = batch
     commands.copy(at, placeOf('parameters', network), size * 4)
     if (state) commands.copy(state, placeOf('state', network), stateSize * 4)
-    commands.write(Uint32Array.from(labels), placeOf('labels', network))
+    commands.write(targets?.slice() ?? Uint32Array.from(labels), placeOf('labels', network))
     const seeds = seedsFor(plan, batch)
     if (seeds) commands.write(seeds, placeOf('seeds', network))
     if (images instanceof Float32Array) return

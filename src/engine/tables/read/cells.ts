@@ -195,3 +195,17 @@ const MISSING =
 
 /** Whether people or programs write this word for a value that they do not have. */
 export const meansMissing = (word: string): boolean => MISSING.test(keyOfName(word))
+
+/** Removes the single quotes in which SQL dumps and Weka put cells, and Python's b'…'. */
+export const withoutSingleQuotes = (cell: Cell): Cell =>
+  typeof cell === 'string' && cell.length > 1 && "'’".includes(cell[cell.length - 1]) ? cell.replace(/^b?['‘](.*)['’]$/, '$1').trim() : cell
+
+/** A category without what comes from typing it: full-width letters, invisible characters, and a punctuation mark at its end. */
+export const plainSpelling = (word: string): string =>
+  word
+    .replace(/[\uff01-\uff9f]+/g, (wide) => wide.normalize('NFKC'))
+    .replace(/[\u00ad\u200b\u200e\u200f\ufeff]/g, '')
+    .replace(/^([^.]*[\p{L}\d])\s?[.,;!。]$/u, '$1') || word
+
+/** What people write into a cell for yes, if they leave it empty for no. */
+export const isTick = (word: string): boolean => /^(?:[x×✓✔✗✘☑☒✅√•●○〇*+1yj]\ufe0f?|yes|true|ja|oui|s[ií]|on|checked)$/iu.test(word)

@@ -6,8 +6,9 @@
 import { byName } from '../../class-names.ts'
 import { named } from '../../data/picture-folder.ts'
 import { shortened, shown } from '../../errors.ts'
-import { type Column, keyOfName } from '../table.ts'
-import { type Cell, Form, isDate, isNumber, meaningOf, meansMissing, textOf, withMonthFirst } from './cells.ts'
+import { type Column, type ColumnType, keyOfName, UNTICKED } from '../table.ts'
+import { type Cell, Form, isDate, isNumber, isTick, meaningOf, meansMissing, plainSpelling, textOf, withMonthFirst } from './cells.ts'
+import { Quantities } from './quantities.ts'
 
 /** A column with more different words than this is text. */
 const MAX_WORDS = 1_000
@@ -41,6 +42,8 @@ export interface Surroundings {
   separator: string | null
   /** more spellings of "missing" */
   missing: readonly string[]
+  /** words that are values, although they usually mean a missing one */
+  notMissing: readonly string[]
   /** takes sentences about the column */
   notes: string[]
   /** takes the words that were taken for missing */
@@ -59,11 +62,17 @@ export class CellsOfColumn {
   /** the first cell with two meanings */
   private unclear = ''
 
-  /** @param isKept whether it has categories, however many words there are */
+  private readonly isKept: boolean
+  private readonly quantities: Quantities | null
+
+  /** @param rules `isKept`: it has categories, however many words there are. `type`: what the user says that it holds */
   constructor(
     readonly name: string,
-    private readonly isKept: boolean,
-  ) {}
+    private readonly rules: { isKept?: boolean; type?: ColumnType; isLegacy?: boolean },
+  ) {
+    this.isKept = Boolean(rules.isKept) || rules.type === 'category'
+    this.quantities = rules.isLegacy || rules.type === 'category' ? null : new Quantities()
+  }
 
   has(word: string): boolean {
     return this.words.has(word)
@@ -73,9 +82,11 @@ export class CellsOfColumn {
   set(row: number, cell: Cell): void {
     if (row >= this.forms.length) this.resize(Math.ceil(1.5 * row))
     const known = typeof cell === 'string' && this.words.size > 0 ? this.words.get(cell) : undefined
-    if (known !== undefined) return void this.put(row, Form.word, known)
-    const { form, value } = meaningOf(cell)
-    if (form === Form.word) return void this.put(row, form, this.listed(String(cell)))
+    const { form, value } = known === undefined ? meaningOf(cell) : { form: Form.word, value: known }
+    if (form === Form.word) {
+      this.quantities?.add(row, String(cell))
+      return void this.put(row, form, known ?? this.listed(String(cell)))
+    }
     if (isNumber(form)) this.sum += value
     if (this.unclear === '' && (form === Form.pointOrGroups || form === Form.commaOrGroups || form === Form.dayOrMonth))
       this.unclear = String(cell)
@@ -85,14 +96,60 @@ export class CellsOfColumn {
   /** Call it once, after the last row. */
   finish(rows: number, around: Surroundings): Column {
     this.resize(rows)
+    const units = this.takeQuantities()
     const guess = this.settle(around)
+    const ticks = this.ticks(around.notes)
     this.emptyMissing(around)
-    const column = this.decide(around.notes)
+    for (const { rows, factor } of units) for (const row of rows) this.values[row] *= factor
+    const column = ticks ?? this.decide(around.notes)
+    if (this.rules.type) column.isTyped = true
+    if (column.kind === 'number' && units.length > 0) {
+      column.unit = units[0].name
+      const converted = units.filter(({ factor }) => factor !== 1).map(({ name }) => name)
+      around.notes.push(
+        `Read ${shortened(this.name)} as numbers in ${column.unit}${converted.length > 0 ? `, converting ${named(converted)}` : ''}.`,
+      )
+    }
     if (guess && (column.kind === 'number' || column.kind === 'date')) around.notes.push(guess)
     this.values = new Float64Array()
     this.forms = new Uint8Array()
     this.words.clear()
     return column
+  }
+
+  /** Turns words such as 78.5 kg into their numbers, which are still in their own units. */
+  private takeQuantities(): ReturnType<Quantities['take']> {
+    const { forms, values, counts, quantities } = this
+    if (!quantities || counts[Form.word] === 0) return []
+    const isMissing = [...this.words.keys()].map(meansMissing)
+    const words = forms.reduce((total, form, row) => total + Number(form === Form.word && !isMissing[values[row]]), 0)
+    const units = quantities.take(this.rules.type === 'number' ? 0 : words, this.count(isNumber))
+    for (const unit of units)
+      for (const [i, row] of unit.rows.entries()) {
+        const [form, value] = [unit.forms[i], unit.values[i]]
+        this.empty(row)
+        this.put(row, form, value)
+        if (form === Form.pointOrGroups) this.unclear ||= value.toFixed(3)
+        if (form === Form.commaOrGroups) this.unclear ||= value.toFixed(3).replace('.', ',')
+      }
+    return units
+  }
+
+  /** Returns the column if it has nothing but one kind of tick mark and empty cells. */
+  private ticks(notes: string[]): Column | null {
+    const { name, forms, rules } = this
+    if (rules.isLegacy || rules.type) return null
+    const words = [...this.words.keys()]
+    const first = forms.findIndex((form) => form !== Form.empty)
+    const tick = first < 0 ? '' : (this.textAt(first, words) ?? '').toLowerCase()
+    if (!isTick(tick) || !forms.includes(Form.empty)) return null
+    if (forms.some((form, row) => form !== Form.empty && this.textAt(row, words)?.toLowerCase() !== tick)) return null
+    notes.push(`${shortened(name)} has only ${shown(tick)} and empty cells, so an empty one means no.`)
+    return { name, kind: 'category', categories: [UNTICKED, tick], codes: Int32Array.from(forms, (form) => Number(form !== Form.empty)) }
+  }
+
+  private count(is: (form: number) => boolean): number {
+    return this.counts.reduce((sum, cells, form) => sum + (is(form) ? cells : 0), 0)
   }
 
   private put(row: number, form: Form, value: number): void {
@@ -147,12 +204,14 @@ export class CellsOfColumn {
     return `In ${shortened(this.name)}, took ${this.unclear} for ${meant}, which is a guess. If it is wrong, ${advice}.`
   }
 
-  private emptyMissing({ missing, takenAsMissing }: Surroundings): void {
+  private emptyMissing({ missing, notMissing, takenAsMissing }: Surroundings): void {
     const { forms, values } = this
-    const keys = new Set(missing.map(keyOfName))
+    const [keys, kept] = [missing, notMissing].map((some) => new Set(some.map(keyOfName)))
     const words = [...this.words.keys()]
     // Beside +, - is the result of a test.
-    const isMissing = words.map((word) => keys.has(keyOfName(word)) || (meansMissing(word) && !(word === '-' && this.has('+'))))
+    const isMissing = words.map(
+      (word) => keys.has(keyOfName(word)) || (meansMissing(word) && !kept.has(keyOfName(word)) && !(word === '-' && this.has('+'))),
+    )
     for (const word of words.filter((_, i) => isMissing[i])) takenAsMissing.add(word)
     const meanings = missing.map((word) => ({ word, ...meaningOf(word.trim()) })).filter(({ form }) => form > Form.word)
     for (let row = 0; row < forms.length; row++) if (forms[row] === Form.word && isMissing[values[row]]) this.empty(row)
@@ -166,11 +225,13 @@ export class CellsOfColumn {
 
   private decide(notes: string[]): Column {
     const { name, forms, values, counts } = this
-    const count = (is: (form: number) => boolean) => counts.reduce((sum, cells, form) => sum + (is(form) ? cells : 0), 0)
-    const [numbers, dates] = [count(isNumber), count(isDate)]
+    const { type } = this.rules
+    const [numbers, dates] = [this.count(isNumber), this.count(isDate)]
     const filled = numbers + dates + counts[Form.word]
     if (filled === 0) return { name, kind: 'text' }
-    const [kind, fits, fitting] = dates > numbers ? (['date', isDate, dates] as const) : (['number', isNumber, numbers] as const)
+    const [kind, fits, fitting] = (type ? type === 'date' : dates > numbers)
+      ? (['date', isDate, dates] as const)
+      : (['number', isNumber, numbers] as const)
     const strays = filled - fitting
     const words = [...this.words.keys()]
     const [different, strayTexts] = [new Set<number>(), new Set<string>()]
@@ -181,7 +242,7 @@ export class CellsOfColumn {
     }
     const measures = different.size > FEW_VALUES && (fitting >= strays || strayTexts.size <= 3)
     const areSlips = !this.isKept && (50 * strays <= filled || (5 * strays <= filled && strays === strayTexts.size))
-    if (strays > 0 && !measures && !areSlips) return this.categories(words, filled)
+    if (type ? type === 'category' : strays > 0 && !measures && !areSlips) return this.categories(words, filled, notes)
 
     for (let row = 0; row < forms.length; row++) if (!fits(forms[row])) values[row] = Number.NaN
     if (strays > 0) {
@@ -198,7 +259,7 @@ export class CellsOfColumn {
   }
 
   /** Categories are sorted by name, and each is written as most of its cells are. */
-  private categories(words: readonly string[], filled: number): Column {
+  private categories(words: readonly string[], filled: number, notes: string[]): Column {
     const { name, forms } = this
     const cells = new Map<string, number>()
     for (let row = 0; row < forms.length; row++) {
@@ -207,16 +268,20 @@ export class CellsOfColumn {
       if (text === undefined || (cells.size > MAX_WORDS && !this.isKept)) return { name, kind: 'text' }
       cells.set(text, (cells.get(text) ?? 0) + 1)
     }
+    const spelled = this.rules.isLegacy ? String : plainSpelling
     const groups = new Map<string, { name: string; spellings: string[]; cells: number }>()
     for (const [text, count] of [...cells].sort(([a, ofA], [b, ofB]) => ofB - ofA || (a < b ? -1 : 1))) {
-      const group = groups.get(keyOfName(text)) ?? { name: text.normalize().replace(/\s+/g, ' '), spellings: [], cells: 0 }
+      const plain = spelled(text)
+      const group = groups.get(keyOfName(plain)) ?? { name: plain.normalize().replace(/\s+/g, ' '), spellings: [], cells: 0 }
       group.spellings.push(text)
       group.cells += count
-      groups.set(keyOfName(text), group)
+      groups.set(keyOfName(plain), group)
     }
     const singles = [...groups.values()].filter((group) => group.cells === 1).length
     if (!this.isKept && filled >= MIN_FOR_TEXT && 2 * singles > filled) return { name, kind: 'text' }
 
+    const changed = [...cells.keys()].filter((text) => spelled(text) !== text).map((text) => `${shown(text)} as ${shown(spelled(text))}`)
+    if (changed.length > 0) notes.push(`In ${shortened(name)}, read ${named(changed)}.`)
     const sorted = [...groups.values()].sort((a, b) => byName(a.name, b.name))
     const codeOf = new Map(sorted.flatMap(({ spellings }, code) => spellings.map((text) => [text, code] as const)))
     const codes = new Int32Array(forms.length).fill(-1)

@@ -5,7 +5,8 @@ import { shortened } from '../../errors.ts'
 import { TextError, textStream } from '../../text-bytes.ts'
 import { MAX_ROWS, type Table } from '../table.ts'
 import { type FileRow, Form, meaningOf } from './cells.ts'
-import { Gatherer, type Wishes } from './gather.ts'
+import { Gatherer } from './gather.ts'
+import type { Wishes } from './wishes.ts'
 
 /** If several fit equally well, the first is taken. */
 const SEPARATORS = ['\t', ';', '|', ',']
@@ -33,8 +34,9 @@ export async function readCsv(file: Blob, name: string, wishes: Wishes, onProgre
   } catch (error) {
     if (!(error instanceof OtherEncoding)) throw error
   }
-  // A table has too few words for a sure guess. A wrong letter does no harm here, as long as it is the same in every row.
-  const encoding = (await guessedEncoding(file)) ?? 'windows-1252'
+  // A table has too few words for a sure guess. So the code page of the user's language comes first.
+  const language = wishes.isLegacy ? undefined : (globalThis.navigator?.language ?? Intl.DateTimeFormat().resolvedOptions().locale)
+  const encoding = (await guessedEncoding(file, language)) ?? 'windows-1252'
   const table = await read(encoding)
   const note = `Read the file as ${encoding}, which is a guess. If letters are wrong, save it again as “CSV UTF-8”.`
   return { ...table, notes: [note, ...table.notes] }
@@ -87,6 +89,12 @@ async function tableIn(pieces: AsyncIterable<string>, name: string, gathererFor:
   let number = 0
   const take = (end: number): Gatherer => {
     if (!reading) {
+      const csv = arffAsCsv(rest)
+      if (csv !== null) {
+        const shorter = rest.length - csv.length
+        rest = csv
+        return take(end - shorter)
+      }
       const [hint = '', named] = /^"?sep=(.)"?[,;\t]*\n/i.exec(rest) ?? []
       const separator = named ?? separatorOf(parse, rest.slice(0, Math.min(end, rest.indexOf('\n', START_LENGTH) + 1 || end)))
       reading = { separator, gatherer: gathererFor(separator) }
@@ -119,6 +127,16 @@ async function tableIn(pieces: AsyncIterable<string>, name: string, gathererFor:
   const gatherer = take(rest.length)
   if (rest !== '') throw unfinished()
   return gatherer.finish(name)
+}
+
+/** Replaces the declarations of a Weka (ARFF) file by a header; its rows are CSV. Null for other files. */
+function arffAsCsv(start: string): string | null {
+  const data = /^\s*[%@]/.test(start) && /^@relation\s/im.test(start) ? /^@data\s*\n(?:%.*\n+)*/im.exec(start) : null
+  if (!data) return null
+  const rows = start.slice(data.index + data[0].length)
+  if (rows.startsWith('{')) throw new TextError('is a sparse ARFF file. Open it in Weka, and save it as CSV')
+  const names = [...start.matchAll(/^[ \t]*@attribute\s+(?:'([^']*)'|"([^"]*)"|([^\s{]+))/gim)].map(([, a, b, c]) => a ?? b ?? c)
+  return `sep=,\n${names.map((name) => `"${name.replaceAll('"', '""')}"`).join(',')}\n${rows}`
 }
 
 const unquoted = (cell: string) => (cell.endsWith('"') ? cell.replace(/^=?"(.*)"$/, '$1').trim() : cell)

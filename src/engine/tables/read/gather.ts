@@ -4,22 +4,16 @@ import { MAX_COLUMNS } from '../../data/layout.ts'
 import { named } from '../../data/picture-folder.ts'
 import { shortened } from '../../errors.ts'
 import { TextError } from '../../text-bytes.ts'
-import { keyOfName, MAX_CELLS, MAX_ROWS, type Table } from '../table.ts'
-import { type Cell, type FileRow, isNumber, meaningOf, textOf } from './cells.ts'
-import { CellsOfColumn, habitsOf } from './columns.ts'
+import { MAX_CELLS, MAX_ROWS, type Table } from '../table.ts'
+import { type Cell, type FileRow, isNumber, meaningOf, textOf, withoutSingleQuotes } from './cells.ts'
+import type { CellsOfColumn } from './columns.ts'
 import { beginningOf, FIRST_ROWS, filledIn, kindOf, namesOf } from './header.ts'
+import { emptyColumn, finishColumns, type Wishes } from './wishes.ts'
 
 /** Sums and footnotes are among so many rows at the end. */
 const LAST_ROWS = 30
 const SUMMARY =
   /^(?:(?:grand |sub)?totals?|totale|totaal|sum|summe|suma|somme|gesamt(?:summe|ergebnis)?|insgesamt|ergebnis|mean|average|avg|median|mittelwert|durchschnitt|moyenne|count|anzahl|min(?:imum)?|max(?:imum)?|std|Σ|Ø)(?!\p{L})/iu
-
-export interface Wishes {
-  /** more spellings of "missing", such as -999 */
-  missing?: readonly string[]
-  /** columns whose words stay categories, however many different ones there are: the label and the owners */
-  keep?: readonly string[]
-}
 
 const count = (number: number) => number.toLocaleString('en-US')
 
@@ -69,7 +63,7 @@ export class Gatherer {
   add(row: FileRow): void {
     if (row.cells.length > MAX_COLUMNS && row.cells.slice(MAX_COLUMNS).some((cell) => cell !== ''))
       throw new TextError(`has ${count(row.cells.length)} columns; at most ${count(MAX_COLUMNS)} are allowed. Delete some`)
-    this.held.push(row)
+    this.held.push(this.wishes.isLegacy ? row : { ...row, cells: row.cells.map(withoutSingleQuotes) })
     if (this.held.length < FIRST_ROWS) return
     const columns = this.columns ?? this.begin()
     for (const one of this.held.splice(0, this.held.length - LAST_ROWS)) this.store(one, columns)
@@ -89,12 +83,15 @@ export class Gatherer {
       ...short.note((rows) => `Cells at the end of ${rows} are not there, and count as missing.`),
       ...below.note((rows) => `Left out ${rows}: sums or remarks below the table.`),
     ]
-    const takenAsMissing = new Set<string>()
-    const around = { habits: habitsOf(columns), separator: this.separator, missing: this.wishes.missing ?? [], notes, takenAsMissing }
     const used = columns.filter(({ counts }, i) => (this.header[i] ?? '') !== '' || counts.some((cells) => cells > 0))
-    const finished = used.map((column) => column.finish(this.rows, around))
-    if (takenAsMissing.size > 0) notes.push(`Took these for missing values: ${named([...takenAsMissing].sort().map(shortened))}.`)
-    return { name, rows: this.rows, columns: finished, notes }
+    const read = finishColumns(used, this.rows, this.separator, this.wishes)
+    return {
+      name,
+      rows: this.rows,
+      columns: read.columns,
+      notes: [...notes, ...read.notes],
+      ...(this.wishes.isLegacy && { isLegacy: true }),
+    }
   }
 
   private begin(): CellsOfColumn[] {
@@ -111,9 +108,8 @@ export class Gatherer {
     if (doubles.length > 0)
       this.notes.push(`Some columns have the same name, so the later ones are called ${named(doubles.map(shortened))}.`)
     refuseLarge(this.lines - first - LAST_ROWS, names.length)
-    const kept = new Set(this.wishes.keep?.map(keyOfName))
     this.held = rows
-    this.columns = names.map((name) => new CellsOfColumn(name, kept.has(keyOfName(name))))
+    this.columns = names.map((name) => emptyColumn(name, this.wishes))
     return this.columns
   }
 
@@ -139,7 +135,7 @@ export class Gatherer {
     if (this.header.length > 0 && this.header.every((name, i) => name === (cells[i] ?? ''))) return void this.noted.again.add(row)
     if (cells.length > columns.length && filledIn(cells.slice(columns.length)) > 0) {
       if (this.separator !== null) return void this.noted.long.add(row)
-      for (const name of namesOf(this.header, cells.length).names.slice(columns.length)) columns.push(new CellsOfColumn(name, false))
+      for (const name of namesOf(this.header, cells.length).names.slice(columns.length)) columns.push(emptyColumn(name, this.wishes))
     }
     if (this.separator !== null && cells.length < columns.length && filledIn(this.header.slice(cells.length)) > 0) this.noted.short.add(row)
     refuseLarge(this.rows + 1, columns.length)

@@ -3,7 +3,9 @@
 import { LabError } from '../../errors.ts'
 import { TextError } from '../../text-bytes.ts'
 import type { Table } from '../table.ts'
-import type { Wishes } from './gather.ts'
+import type { Wishes } from './wishes.ts'
+
+export * from './wishes.ts'
 
 export interface ReadOptions extends Wishes {
   /** the sheet of an Excel file; without it, the largest one */

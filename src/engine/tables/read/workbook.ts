@@ -9,9 +9,10 @@ import { allowedNames } from '../../near-names.ts'
 import { TextError } from '../../text-bytes.ts'
 import { keyOfName, type Table } from '../table.ts'
 import type { Cell } from './cells.ts'
-import { Gatherer, type Wishes } from './gather.ts'
+import { Gatherer } from './gather.ts'
+import type { Wishes } from './wishes.ts'
+import { type Attributes, readText, readXml, SAVE_AGAIN } from './workbook-xml.ts'
 
-const SAVE_AGAIN = 'Open it, and save it as CSV or as an Excel file (.xlsx)'
 /** The columns of a sheet end with XFD. */
 const LAST_COLUMN = 16_384
 
@@ -39,15 +40,21 @@ export async function readWorkbook(
   const chosen = sheets.filter((sheet) => (wanted === undefined ? !sheet.isHidden : keyOfName(sheet.name) === keyOfName(wanted)))
   if (wanted !== undefined && chosen.length === 0) throw new TextError(`has no sheet ${shown(wanted)}; ${allowedNames(wanted, names)}`)
   // A cover or a page of remarks is smaller than the table.
-  const [sheet] = chosen.sort((a, b) => b.part.size - a.part.size)
+  const surveyed = await Promise.all(
+    chosen.map(async (one) => ({ ...one, ...(wishes.isLegacy ? { size: one.part.size, merged: [] } : await survey(one.part)) })),
+  )
+  const [sheet] = surveyed.sort((a, b) => b.size - a.size)
   if (!sheet) throw new TextError('has no sheet with cells')
   const gatherer = new Gatherer(null, wishes)
-  const unsaved = await readRows(sheet.part, workbook, gatherer, onProgress)
+  const { unsaved, areZero, filled } = await readRows(sheet, workbook, gatherer, onProgress)
   const table = gatherer.finish(name)
   if (wanted === undefined && sheets.length > 1) {
     const others = names.filter((other) => other !== sheet.name).map(shortened)
     table.notes.unshift(`Read the sheet ${shortened(sheet.name)}, which is the largest, and not ${others.join(', ')}.`)
   }
+  if (filled > 0) table.notes.push('A cell that is merged over several rows counts in each of them.')
+  // XlsxWriter and QuickBooks save 0 for every formula, and leave the calculation to whoever opens the file.
+  if (areZero) table.notes.push('All formulas have the saved result 0. If they were never calculated, open the file and save it again.')
   if (unsaved) table.notes.push('Formulas without a saved result count as missing. To get their results, open the file and save it again.')
   return table
 }
@@ -118,7 +125,7 @@ function describedAs(code: string): ShownAs {
   // Texts, colors and languages in a format say nothing about its value, but [h] does.
   const signs = code.replace(/"[^"]*"|[\\_*].|\[(?![hms]+\])[^\]]*\]|general|standard/gi, '')
   if (/[dy]/i.test(signs)) return 'date'
-  return /[hs]/i.test(signs) ? 'time' : /m/i.test(signs) ? 'date' : signs.includes('%') ? 'percent' : 'number'
+  return /[hs]|\[m+\]/i.test(signs) ? 'time' : /m/i.test(signs) ? 'date' : signs.includes('%') ? 'percent' : 'number'
 }
 
 async function stylesIn(part?: ZippedFile): Promise<ShownAs[]> {
@@ -137,12 +144,56 @@ async function stylesIn(part?: ZippedFile): Promise<ShownAs[]> {
   return styles
 }
 
-/** Returns whether there were formulas without a result. */
-async function readRows(part: ZippedFile, workbook: Workbook, gatherer: Gatherer, onProgress: (fraction: number) => void) {
+/** A cell that is merged from one row down to another. */
+type Merged = Record<'column' | 'top' | 'bottom', number>
+
+/** Counts the cells that have a value, and not only a format, and finds the merged ones, which a sheet lists only after its rows. */
+async function survey(part: ZippedFile): Promise<{ size: number; merged: Merged[] }> {
+  const merged: Merged[] = []
+  let [size, rest] = [0, '']
+  await readText(part, (piece) => {
+    const text = rest + piece
+    const end = text.lastIndexOf('>') + 1
+    const tags = text.slice(0, end)
+    // Far longer than a tag.
+    rest = text.slice(end).slice(-1_000)
+    size += tags.match(/<\/(?:\w+:)?(?:v|is)>/g)?.length ?? 0
+    for (const [, letters, top, bottom] of tags.matchAll(/<(?:\w+:)?mergeCell\s+ref=["']([A-Z]+)(\d+):[A-Z]+(\d+)/g))
+      if (top !== bottom) merged.push({ column: columnOf(letters), top: Number(top), bottom: Number(bottom) })
+  })
+  return { size, merged: merged.sort((a, b) => a.top - b.top) }
+}
+
+/** Returns whether there were formulas without a result, whether all had 0, and how many cells were filled from merged ones. */
+async function readRows(
+  { part, merged }: { part: ZippedFile; merged: readonly Merged[] },
+  workbook: Workbook,
+  gatherer: Gatherer,
+  onProgress: (fraction: number) => void,
+) {
   let cells: Cell[] = []
   let cell: Attributes = {}
   let [number, column] = [0, 0]
   let [isFormula, unsaved] = [false, false]
+  let [formulas, zeros, filled, next] = [0, 0, 0, 0]
+  const put = (at: number, value: Cell) => {
+    while (cells.length < at) cells.push('')
+    cells[at] = value
+  }
+  const spanning = new Map<number, { value: Cell; bottom: number }>()
+  const endRow = () => {
+    for (const [at, { value, bottom }] of spanning)
+      if (bottom < number) spanning.delete(at)
+      else {
+        put(at, value)
+        filled++
+      }
+    for (; merged[next]?.top <= number; next++) {
+      const { column, top, bottom } = merged[next]
+      if (top === number && (cells[column] ?? '') !== '') spanning.set(column, { value: cells[column], bottom })
+    }
+    gatherer.add({ cells, number })
+  }
   await readXml(part, {
     onProgress,
     open(tag, attributes) {
@@ -158,16 +209,16 @@ async function readRows(part: ZippedFile, workbook: Workbook, gatherer: Gatherer
       }
     },
     close(tag, text) {
-      if (tag === 'row' && cells.length > 0) gatherer.add({ cells, number })
+      if (tag === 'row' && cells.length > 0) endRow()
       if (tag !== 'c') return
       const value = cellOf(text(), cell, workbook)
       unsaved ||= isFormula && value === '' && cell.t !== 'str'
-      if (value === '') return
-      while (cells.length < column) cells.push('')
-      cells[column] = value
+      formulas += Number(isFormula)
+      zeros += Number(isFormula && value === 0)
+      if (value !== '') put(column, value)
     },
   })
-  return unsaved
+  return { unsaved, areZero: zeros > 0 && zeros === formulas, filled }
 }
 
 /** Returns 0 for A7, and 26 for AA7. */
@@ -194,60 +245,4 @@ function cellOf(text: string, { t: type = 'n', s: style = '0' }: Attributes, { t
   // Excel believes in a 29 February 1900, which has the number 60.
   const leap = firstDay === 25_569 && day < 60 ? 1 : 0
   return { days: day - firstDay + leap + Math.round(86_400_000 * (value - day)) / 3_600_000 / 24 }
-}
-
-type Attributes = Partial<Record<string, string>>
-
-interface XmlReader {
-  open?(tag: string, attributes: () => Attributes): void
-  /** @param text returns the values and texts since it was last called */
-  close?(tag: string, text: () => string): void
-  onProgress?(fraction: number): void
-}
-
-/** Tags come without their prefixes. A part that is not there has none. */
-async function readXml(part: ZippedFile | undefined, { open, close, onProgress }: XmlReader): Promise<void> {
-  if (!part) return
-  const { Parser } = await import('saxen')
-  const parser = new Parser()
-  const local = (tag: string) => tag.slice(tag.indexOf(':') + 1)
-  let [collected, isValue, isSound] = ['', false, false]
-  const text = () => {
-    const all = collected
-    collected = ''
-    return all
-  }
-  parser.on('openTag', (name, attributes, decode) => {
-    const tag = local(name)
-    // rPh says how a Japanese text is pronounced.
-    isSound ||= tag === 'rPh'
-    isValue = (tag === 'v' || tag === 't') && !isSound
-    open?.(
-      tag,
-      tag === 'c' ? attributes : () => Object.fromEntries(Object.entries(attributes()).map(([key, value]) => [key, decode(value)])),
-    )
-  })
-  parser.on('closeTag', (name) => {
-    const tag = local(name)
-    isSound &&= tag !== 'rPh'
-    isValue = false
-    close?.(tag, text)
-  })
-  parser.on('text', (value, decode) => {
-    if (isValue) collected += decode(value)
-  })
-  parser.on('cdata', (value) => {
-    if (isValue) collected += value
-  })
-  parser.on('error', ({ message }) => {
-    throw new TextError(`is damaged (${part.path}: ${message}). ${SAVE_AGAIN}`)
-  })
-  const decoder = new TextDecoder()
-  let bytes = 0
-  await part.readInPieces((piece) => {
-    parser.write(decoder.decode(piece, { stream: true }))
-    bytes += piece.length
-    onProgress?.(Math.min(1, bytes / part.size))
-  })
-  parser.end()
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseRunConfig } from '../../../../engine/index.ts'
+import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
 import { compositionOf, lessonOf } from '../../../lessons/composition.ts'
 import { chartsFor } from '../../../record/charts/index.ts'
 import { configsOf, isAssignment, parseLesson } from '../schema.ts'
@@ -53,6 +53,6 @@ describe.each(allLessons())('$id', (lesson) => {
 
 it.each(allLessons())('$id says for whom it is, and puts only charts first that there are', ({ audience, steps }) => {
   expect(audience).toBeDefined()
-  const names = [false, true].flatMap((hasText) => chartsFor(hasText).map(({ name }) => name))
+  const names = (Object.keys(scores) as Task[]).flatMap((task) => chartsFor(task).map(({ name }) => name))
   expect(names).toEqual(expect.arrayContaining(steps.flatMap(({ charts = [] }) => charts)))
 })

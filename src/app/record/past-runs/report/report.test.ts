@@ -58,7 +58,7 @@ it('stands alone: it names no other file', () => {
 
 it('has every chart, the settings that were changed, the classes, the shards and all metrics', () => {
   for (const { title } of pictures) expect(html).toContain(`>${title}`)
-  expect(pictures).toHaveLength(chartsFor(false).length)
+  expect(pictures).toHaveLength(chartsFor('classification').length)
   const changed = html.slice(html.indexOf('Changed settings'), html.indexOf('Charts</h2>'))
   expect(changed).toContain('<td>chain</td><td class="dim">ring</td>')
   expect(changed).not.toContain('Batch size')

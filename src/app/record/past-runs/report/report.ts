@@ -1,18 +1,26 @@
 import { metricLines, spectralGapOf, summarize } from '../../../../cluster/index.ts'
-import { hasClients, isChanging, isText, partnersOf, payloadKinds, privacyUnitOf, type RunConfig } from '../../../../engine/index.ts'
+import {
+  hasClients,
+  isChanging,
+  nounsOf,
+  partnersOf,
+  payloadKinds,
+  privacyUnitOf,
+  type RunConfig,
+  taskOf,
+} from '../../../../engine/index.ts'
 import { escapeText } from '../../../../export/index.ts'
 import { classNamesOf } from '../../../base/datasets.ts'
 import { fileNameOf } from '../../../base/download.ts'
 import { formatBytes, formatCount, formatDuration, formatNumber, formatPercent } from '../../../base/format.ts'
 import { atStep } from '../../../base/texts/index.ts'
-import { inWordsOf } from '../../../base/texts/labels.ts'
 import { pageTexts } from '../../../base/texts/page.ts'
 import { chartTexts } from '../../charts/texts.ts'
 import { latestByClass } from '../../metrics/latest.ts'
 import type { MetricsStore } from '../../metrics/metrics-store.ts'
-import { passageTexts, shardTexts } from '../../shard-texts.ts'
+import { shardTexts, shardTextsOf } from '../../shard-texts.ts'
 import { settingsOf } from '../difference.ts'
-import { headerOf, type KeptRun, methodOf, resultText } from '../kept-run.ts'
+import { headerOf, type KeptRun, methodOf, moreMetrics, resultText } from '../kept-run.ts'
 import { type Facts, figure, heatTable, htmlPage, keyTable, section } from './html.ts'
 import { reportTexts } from './texts.ts'
 
@@ -66,10 +74,11 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     imagesPerSecond,
     parametersSha256,
     steps,
+    regression,
+    classification,
   } = summarize({ run: id, simulated, config, backends }, end, metrics.lastEvents())
   const names = reportTexts.facts
-  const hasText = isText(config.dataset)
-  const results = (hasText ? chartTexts.ofText : chartTexts).results
+  const results = chartTexts.results[taskOf(config)]
   const gap = partnersOf(config) === 'neighbors' ? spectralGapOf(config) : null
   const backendNames = [...new Set(backends.flatMap((backend) => backend?.name ?? []))]
   const kinds = payloadKinds
@@ -77,9 +86,10 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     .map((kind) => `${chartTexts.sentParts[kind]} ${formatBytes(sentBytes.byKind[kind])}`)
   const many = hasClients(config)
   const facts: (readonly [string, string | null])[] = [
-    [results.averaged, resultText(config, { accuracy, loss }, 'averaged')],
-    [results.mean, many ? null : resultText(config, { accuracy, loss }, 'mean')],
-    [results.worst, many ? null : resultText(config, { accuracy, loss }, 'worst')],
+    [results.averaged, resultText(config, { accuracy, loss, regression }, 'averaged')],
+    [results.mean, many ? null : resultText(config, { accuracy, loss, regression }, 'mean')],
+    [results.worst, many ? null : resultText(config, { accuracy, loss, regression }, 'worst')],
+    ...moreMetrics({ regression, classification }),
     [names.consensus, many || consensusDistance === null ? null : formatNumber(consensusDistance)],
     [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
     [names.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
@@ -88,7 +98,7 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     [names.epsilon(privacyUnitOf(config)), epsilon === null ? null : formatNumber(epsilon)],
     [many ? names.rounds : names.steps, formatCount(steps)],
     [names.seconds, formatDuration(wallSeconds)],
-    [names.rate, imagesPerSecond === null ? null : formatNumber(imagesPerSecond)],
+    [names.rate(nounsOf(config.dataset)), imagesPerSecond === null ? null : formatNumber(imagesPerSecond)],
     [names.workers, `${seats.map(({ name }) => name).join(', ')}${simulated ? ` (${pageTexts.simulated})` : ''}`],
     [names.backend, backendNames.length > 0 ? backendNames.join(', ') : null],
     [names.parameters, parameters === null ? null : formatCount(parameters)],
@@ -96,12 +106,12 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     [names.sha256, parametersSha256],
     [names.run, id],
   ]
-  return facts.flatMap(([name, value]): Facts => (value === null ? [] : [[inWordsOf(config.dataset, name), value]]))
+  return facts.flatMap(([name, value]): Facts => (value === null ? [] : [[name, value]]))
 }
 
 function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['seats']): string {
   const latest = latestByClass(metrics)
-  if (!latest || latest.workers[0].accuracies.length === 0 || isText(config.dataset)) return ''
+  if (!latest || latest.workers[0].accuracies.length === 0 || taskOf(config) !== 'classification') return ''
   const { step, workers, averaged } = latest
   const columns = [
     ...(averaged && hasClients(config)
@@ -110,14 +120,14 @@ function classSection(config: RunConfig, metrics: MetricsStore, seats: KeptRun['
     ...(averaged ? [{ name: chartTexts.lines.averaged, values: averaged }] : []),
   ]
   const table = heatTable(classNamesOf(config, workers[0].accuracies.length), columns, (value) => String(Math.round(100 * value)), 1)
-  return section(`${shardTexts.namedTitle} (${shardTexts.namedUnit(atStep(config, step))})`, table)
+  return section(`${shardTexts.namedTitle} (${shardTextsOf(config).namedUnit(atStep(config, step))})`, table)
 }
 
 function shardSection({ shards, seats, config }: KeptRun): string {
   if (!shards || shards.length === 0 || hasClients(config)) return ''
   const columns = shards.map((values, rank) => ({ name: seats[rank]?.name ?? String(rank), values }))
   return section(
-    isText(config.dataset) ? passageTexts.label : reportTexts.shards,
+    shardTextsOf(config).label,
     heatTable(classNamesOf(config, shards[0].length), columns, formatCount, Math.max(1, ...shards.flat())),
   )
 }

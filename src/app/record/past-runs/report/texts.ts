@@ -1,3 +1,5 @@
+import type { Nouns } from '../../../../engine/index.ts'
+import { capitalized } from '../../../base/format.ts'
 /** What is exported of a run. */
 export const reportTexts = {
   export: 'Export',
@@ -39,7 +41,6 @@ export const reportTexts = {
   changed: 'Changed settings',
   nothingChanged: 'None: all settings have their default values.',
   charts: 'Charts',
-  shards: 'Images by class and worker',
   settings: 'All settings',
   settingColumns: ['Setting', 'Value', 'Default'],
   metrics: 'Metrics',
@@ -53,7 +54,7 @@ export const reportTexts = {
     steps: 'Steps per worker',
     rounds: 'Rounds',
     seconds: 'Wall time',
-    rate: 'Images/s of all workers',
+    rate: ({ examples }: Nouns) => `${capitalized(examples)}/s of all workers`,
     workers: 'Workers',
     backend: 'Backend',
     parameters: 'Model parameters',

@@ -16,6 +16,7 @@ import { layerNorm, layerNormGradient } from './layer-norm.ts'
 import { add, dropout, gelu, geluGradient, relu, reluGradient } from './pointwise.ts'
 import { maxPool, maxPoolGradient, meanPool, meanPoolGradient } from './pool.ts'
 import { rowSum } from './row-sum.ts'
+import { squaredError } from './squared-error.ts'
 import { firstRow, firstRowGradient, patches, tokens, tokensGradient } from './tokens.ts'
 import * as workgroups from './workgroups/index.ts'
 import { Slices } from './workgroups/slices.ts'
@@ -57,6 +58,7 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   'max-pool-gradient': (operation) => maxPoolGradient(operation),
   'mean-pool': (operation) => [meanPool(operation)],
   'mean-pool-gradient': (operation) => [meanPoolGradient(operation)],
+  'squared-error': (operation) => [squaredError(operation)],
   'cross-entropy': (operation) => [crossEntropy(operation)],
 }
 

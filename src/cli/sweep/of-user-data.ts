@@ -1,0 +1,91 @@
+/* A sweep over a user's own images, texts or tables. They are read once, and all runs share them. */
+
+import { createHash } from 'node:crypto'
+import {
+  ConfigError,
+  deal,
+  defaultsFor,
+  type LabeledImages,
+  modalities,
+  parseRunConfig,
+  prepare,
+  type RunConfig,
+  type RunConfigInput,
+  type Source,
+} from '../../engine/index.ts'
+import { asFlag, chosenInput, type Draft, draftOf, scriptDraft, toInput } from '../../form/index.ts'
+import { findUserFiles } from '../user-data.ts'
+import { meantInput } from '../user-paths.ts'
+import { keyOf } from './plan.ts'
+import type { SweepFile } from './sweep-file.ts'
+
+export interface DataOfSweep {
+  /** Returns the settings that apply where the file says nothing. */
+  beneath(chosen: Draft): Draft
+  /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
+  keyOf(config: RunConfig): string
+  /** @throws LabError */
+  shardsFor(config: RunConfig): Promise<LabeledImages[]>
+}
+
+/**
+ * Reads the data that a sweep names, if it names any.
+ * @param defaults the version whose defaults apply
+ * @throws LabError `dataset`, ConfigError
+ */
+export async function withUserData(sweep: SweepFile, defaults = sweep.defaults): Promise<SweepFile> {
+  if (!sweep.source) return sweep
+  const { prefix, place, words, placesOfWords } = sweep.source
+  const base: Draft = Object.assign({}, ...sweep.base.map(({ draft }) => draft))
+  const { workers, partition, pipelineVersion } = base
+  const files = await findUserFiles({
+    ...words,
+    dataset: prefix + meantInput(place),
+    defaults,
+    pipelineVersion,
+    ...(workers && { workers }),
+    ...(partition && { partition }),
+  }).catch((error) => {
+    if (!(error instanceof ConfigError)) throw error
+    const inFile = (flag: string) =>
+      Object.entries(placesOfWords).find(([word]) => asFlag(word) === flag)?.[1] ?? `${sweep.name}: base.${flag.slice(2)}`
+    throw new ConfigError(error.issues.map(({ field, message }) => ({ field: inFile(field), message })))
+  })
+  if (!files) return sweep
+  const source = remembering(files.source)
+  const follows: Draft = Object.fromEntries(
+    ['workers', 'partition'].flatMap((name) => (files.flags[name] ? [[name, String(files.flags[name])]] : [])),
+  )
+  const asDraft = (defaults: RunConfigInput) => ({ ...draftOf(defaults as Partial<RunConfig>), ...follows })
+  // Validation chooses one model for all runs, so that they differ only in what the file says.
+  const namesModel = [...sweep.base, ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)].some(
+    ({ draft }) => 'model' in draft || String(draft['privacy.id']).includes('noise'),
+  )
+  const given = { ...chosenInput(follows), ...(namesModel && { model: modalities[source.modality].models[0] }) }
+  const { config, notes } = await prepare(source, given, (usual) => parseRunConfig(toInput(scriptDraft(asDraft(usual), defaults))))
+  const { parts, owners } = await source.load(config)
+  const hash = createHash('sha256').update(owners ?? '')
+  for (const { images, labels, targets } of parts)
+    hash
+      .update(images)
+      .update(labels)
+      .update(targets ?? '')
+  const ofExamples = hash.digest('hex')
+  const data: DataOfSweep = {
+    beneath: (chosen) => asDraft(defaultsFor(source, { model: config.model, ...chosenInput({ ...follows, ...chosen }) })),
+    keyOf: (config) => keyOf(config, ofExamples),
+    shardsFor: async (config) => deal(await source.load(config), config).shards,
+  }
+  return { ...sweep, data, notes: [...sweep.notes, ...notes] }
+}
+
+/** Keeps the last examples that were loaded, because decoding images may take longer than a run. */
+function remembering(source: Source): Source {
+  let last: { key: string; pool: ReturnType<Source['load']> } | undefined
+  const load = (config: RunConfig) => {
+    const key = String([config.pictureSize, config.startFrom, config.partition, config.workers, config.pipelineVersion])
+    if (last?.key !== key) last = { key, pool: source.load(config) }
+    return last.pool
+  }
+  return { ...source, load }
+}

@@ -1,0 +1,26 @@
+import { isTextModel, modelNames } from '../models/index.ts'
+import { MIN_EXAMPLES, type ModalityOf } from './modality.ts'
+
+export const images: ModalityOf<'images'> = {
+  id: 'images',
+  title: 'images',
+  nouns: { example: 'image', examples: 'images', data: 'images', forPupils: 'pictures' },
+  models: modelNames.filter((name) => !isTextModel(name) && name !== 'mlp-ple'),
+  minClasses: 2,
+  taskOf: () => 'classification',
+  needsBackbone: false,
+  canStayOnDisk: true,
+  showsEachModel: false,
+  whyNot: { onnx: null, labelFlip: null, featureSkew: null, backbone: null, pixelSettings: null },
+  user: {
+    dataset: 'own',
+    prefix: 'folder:',
+    place: 'the path of their folder',
+    brought: 'pictures',
+    settings: ['classNames', 'pictureSize'],
+    needed: `at least ${MIN_EXAMPLES} images of its own. Add some in “Teach it together”`,
+    isSecureByDefault: false,
+    isWeighted: false,
+    isShown: true,
+  },
+}

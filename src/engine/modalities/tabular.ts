@@ -1,0 +1,33 @@
+import { predictsNumber, readLayout } from '../data/layout.ts'
+import { rowModelNames } from '../models/index.ts'
+import type { ModalityOf } from './modality.ts'
+
+export const tabular: ModalityOf<'tabular'> = {
+  id: 'tabular',
+  title: 'tables',
+  nouns: { example: 'row', examples: 'rows', data: 'tables', forPupils: 'rows' },
+  models: [...rowModelNames, 'mlp-ple', 'own-layers'],
+  minClasses: 2,
+  taskOf: ({ table = '' }) => (predictsNumber(readLayout(String(table))) ? 'regression' : 'classification'),
+  needsBackbone: false,
+  canStayOnDisk: false,
+  showsEachModel: false,
+  whyNot: {
+    onnx: null,
+    labelFlip: null,
+    featureSkew: 'feature skew changes how images look',
+    backbone: 'the pretrained backbone embeds images',
+    pixelSettings: 'this run learns from rows of numbers',
+  },
+  user: {
+    dataset: 'own-table',
+    prefix: 'table:',
+    place: 'their paths, in the order of the workers and with commas between them,',
+    brought: 'table',
+    settings: ['table'],
+    needed: 'a table with the columns of this run. Add one under “Learn from a table”',
+    isSecureByDefault: true,
+    isWeighted: true,
+    isShown: false,
+  },
+}

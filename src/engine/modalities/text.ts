@@ -1,0 +1,32 @@
+import { textModelNames } from '../models/index.ts'
+import { MIN_EXAMPLES, type ModalityOf } from './modality.ts'
+
+export const text: ModalityOf<'text'> = {
+  id: 'text',
+  title: 'text',
+  nouns: { example: 'passage', examples: 'passages', data: 'texts', forPupils: 'passages' },
+  models: textModelNames,
+  minClasses: 0,
+  taskOf: () => 'language-modeling',
+  needsBackbone: false,
+  canStayOnDisk: false,
+  showsEachModel: true,
+  whyNot: {
+    onnx: 'the model learns text, and an ONNX file would lack the lab’s tokenizer',
+    labelFlip: 'a text has no labels that could be wrong',
+    featureSkew: 'feature skew changes how images look',
+    backbone: 'the pretrained backbone embeds images',
+    pixelSettings: 'this run learns from text',
+  },
+  user: {
+    dataset: 'own-texts',
+    prefix: 'texts:',
+    place: 'the path of their folder',
+    brought: 'passages',
+    settings: ['classNames', 'testImages'],
+    needed: `at least ${MIN_EXAMPLES} passages of text of its own. Add some under “Your own texts”`,
+    isSecureByDefault: false,
+    isWeighted: false,
+    isShown: false,
+  },
+}

@@ -1,0 +1,126 @@
+/* Divides a user's examples among simulated workers. */
+
+import { concatBytes } from '@noble/hashes/utils.js'
+import { firstCopies } from '../data/duplicates.ts'
+import { shownImagesOf } from '../data/images-of-run.ts'
+import { setAside } from '../data/own-data.ts'
+import { partitionByOwner } from '../data/owners.ts'
+import { partition } from '../data/partition.ts'
+import { imagesAt, type LabeledImages } from '../data/shard.ts'
+import { LabError } from '../errors.ts'
+import { MIN_EXAMPLES, nounsOf } from '../modalities/index.ts'
+import type { RunConfig } from '../settings/index.ts'
+import { sum } from '../sums.ts'
+
+/** All examples of a source. */
+export interface Pool {
+  parts: LabeledImages[]
+  /** whether each part is a worker's shard already; otherwise they are dealt as the partition says */
+  areShards: boolean
+  /** the owner of each example of all parts, if that is known */
+  owners?: Uint32Array
+}
+
+export interface Dealt {
+  /** by rank */
+  shards: LabeledImages[]
+  notes: string[]
+  /** Returns the positions of the test examples among those of all parts. */
+  testPositions(): Set<number>
+}
+
+/** @throws LabError `dataset` if there are too few examples, or `partition` if they should be divided by owners that nobody knows */
+export function deal({ parts, areShards, owners }: Pool, config: RunConfig): Dealt {
+  const { examples } = nounsOf(config.dataset)
+  if (areShards && parts.length !== config.workers)
+    throw new LabError('partition', `workers: got ${config.workers}; allowed: ${parts.length}, one for each owner`)
+  const all = joined(parts)
+  const firsts = firstCopies(all, shownImagesOf(config).layout)
+  let next = 0
+  const drawn = areShards ? parts.map(({ labels }) => Array.from(labels, () => next++)) : dealtPositions(all.labels, config, owners)
+  const mayMove = !areShards && config.partition !== 'owners' && config.pipelineVersion > 5
+  const positions = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
+  const shards = areShards ? parts : positions.map((own) => imagesAt(all, own))
+  const testPositions = () => new Set(shards.flatMap((shard, rank) => [...setAside(shard, config, rank)].map((i) => positions[rank][i])))
+
+  const rest = all.labels.length - sum(positions.map(({ length }) => length))
+  const notes = rest > 0 ? [`Left out ${rest} of the ${examples}, which the partition gives to no worker.`] : []
+  if (firsts) notes.push(aboutCopies(firsts, positions, testPositions(), examples))
+  return { shards, notes, testPositions }
+}
+
+/** The shards for a single collection of examples. @throws as `deal` */
+export const dealPictures = (all: LabeledImages, config: RunConfig, owners?: Uint32Array): LabeledImages[] =>
+  deal({ parts: [all], areShards: false, owners }, config).shards
+
+function joined(parts: readonly LabeledImages[]): LabeledImages {
+  if (parts.length === 1) return parts[0]
+  const all = (name: 'images' | 'labels' | 'fingerprints') => concatBytes(...parts.flatMap((part) => part[name] ?? []))
+  return {
+    images: all('images'),
+    labels: all('labels'),
+    ...(parts[0].fingerprints && { fingerprints: all('fingerprints') }),
+    ...(parts[0].targets && { targets: Float32Array.from(parts.flatMap(({ targets = [] }) => [...targets])) }),
+  }
+}
+
+/** Gives all copies of an example to one of the workers that have drawn it, unless that leaves a worker too few. */
+function withCopiesTogether(drawn: number[][], firsts: Int32Array): number[][] {
+  const rankOf = new Int32Array(firsts.length).fill(-1)
+  const moved = drawn.map((): number[] => [])
+  for (const [rank, own] of drawn.entries())
+    for (const position of own) {
+      const first = firsts[position]
+      // Not always the first worker, which would get nearly everything.
+      const turnOf = (worker: number) => (worker + first) % drawn.length
+      if (rankOf[first] < 0 || turnOf(rank) < turnOf(rankOf[first])) rankOf[first] = rank
+    }
+  for (const own of drawn) for (const position of own) moved[rankOf[firsts[position]]].push(position)
+  return moved.every(({ length }) => length >= MIN_EXAMPLES) ? moved : drawn
+}
+
+function aboutCopies(firsts: Int32Array, positions: readonly number[][], test: ReadonlySet<number>, examples: string): string {
+  const isLearned = new Uint8Array(firsts.length)
+  for (const own of positions) for (const position of own) if (!test.has(position)) isLearned[firsts[position]] = 1
+  const leaked = [...test].filter((position) => isLearned[firsts[position]]).length
+  const copies = `Duplicates: ${firsts.filter((first, position) => first !== position).length} of the ${firsts.length} ${examples}.`
+  return leaked === 0
+    ? `${copies} All copies of each are on the same side of the split.`
+    : `${copies} ${leaked} of the ${test.size} test ${examples} are also learned from, so test results are too good. Remove the copies.`
+}
+
+/** Returns the positions of what the partition gives each worker. */
+export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: Uint32Array): number[][] {
+  const { workers, partition: scheme, seed } = config
+  const [classes, things] = [shownImagesOf(config).classNames.length, nounsOf(config.dataset).examples]
+  if (scheme === 'owners' && !owners)
+    throw new LabError(
+      'partition',
+      `partition: got owners, but nothing says whose these ${things} are. Name their owners, or choose another partition`,
+    )
+  const total = labels.length
+  if (total < MIN_EXAMPLES * workers)
+    throw new LabError(
+      'dataset',
+      `${total} ${things} are too few for ${workers} workers, of which each needs ${MIN_EXAMPLES}. Add ${things}, or take fewer workers`,
+    )
+  const ofClass = Array.from({ length: classes }, (_, label) => [...labels.keys()].filter((position) => labels[position] === label))
+  const { pieces, counts } =
+    scheme === 'owners'
+      ? partitionByOwner(
+          ofClass.map((own) => Uint32Array.from(own, (position) => owners?.[position] ?? 0)),
+          { workers, seed, records: things },
+        )
+      : partition({ ...config, classCounts: ofClass.map(({ length }) => length), scheme, records: things })
+  const dealt = pieces.map((own) => own.flatMap((piece) => ofClass[piece.class].slice(piece.start, piece.start + piece.count)))
+  // All pictures of a rare class can be in the remainder, so one worker gets them.
+  for (const [label, own] of ofClass.entries())
+    if (own.length > 0 && counts.every((row) => row[label] === 0)) dealt[label % workers].push(...own)
+  const least = Math.min(...dealt.map(({ length }) => length))
+  if (least < MIN_EXAMPLES)
+    throw new LabError(
+      'dataset',
+      `partition: with ${scheme}, a worker would get ${least} of the ${total} ${things}, and each needs ${MIN_EXAMPLES}. Take fewer workers, shards that differ less, or another seed`,
+    )
+  return dealt
+}
