@@ -29,7 +29,7 @@ for (const split of splits) {
     run: split.id,
     config,
     backend,
-    ownPictures: shards,
+    userExamples: shards,
     openDataset: () => Promise.reject(new Error('tables are no data sets')),
     onInsight(insight) {
       if (insight.type === 'models') averaged = insight.averaged

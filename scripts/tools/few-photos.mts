@@ -12,8 +12,8 @@ import {
   atSize,
   chooseBackend,
   classify,
-  dealPictures,
-  type LabeledImages,
+  dealExamples,
+  type Examples,
   meanOf,
   openBackend,
   parseRunConfig,
@@ -52,7 +52,7 @@ await withRows({ openEmbedders: embedHere(ensureBackbone) }, async (rowsOf) => {
         const taught = labeled(photos.map((own) => own.slice(0, count)))
         // Each worker needs five pictures.
         const settings = { workers: Math.min(4, (3 * count) / 5), alpha: 0.1, seed }
-        const deal = (config: RunConfig) => dealPictures(taught(config), config)
+        const deal = (config: RunConfig) => dealExamples(taught(config), config)
         return { settings, deal, tested: photos.map((own) => own.slice(MAX_TAUGHT, MAX_TAUGHT + TESTED)) }
       })
   for (const others of only === 'photos' ? [] : (['people', 'friends'] as const))
@@ -105,7 +105,7 @@ function drawings(name: string, count: number, shake: number, stream: ReturnType
   })
 }
 
-function labeled(pictures: Pictures): (config: RunConfig) => LabeledImages {
+function labeled(pictures: Pictures): (config: RunConfig) => Examples {
   return ({ pictureSize }) => ({
     images: new Uint8Array(Buffer.concat(pictures.flat().map((picture) => atSize(picture, pictureSize)))),
     labels: Uint8Array.from(pictures.flatMap((own, label) => own.map(() => label))),
@@ -114,7 +114,7 @@ function labeled(pictures: Pictures): (config: RunConfig) => LabeledImages {
 
 interface Task {
   settings: RunConfigInput & { workers: number }
-  deal(config: RunConfig): LabeledImages[]
+  deal(config: RunConfig): Examples[]
   tested: Pictures
 }
 
@@ -135,16 +135,16 @@ async function compare(title: string, rowsOf: RowsOf, taskOf: (seed: number) => 
 
 /** Trains the workers together, and returns the percentage of other pictures that their model gets right. */
 async function accuracyOf(config: RunConfig, { deal, tested }: Task, rowsOf: RowsOf): Promise<number> {
-  const withItsRows = async (some: LabeledImages): Promise<LabeledImages> =>
+  const withItsRows = async (some: Examples): Promise<Examples> =>
     config.startFrom === 'photos' ? { ...some, rows: await rowsOf(some.images, [config.pictureSize, config.pictureSize, 3]) } : some
-  const ownPictures: LabeledImages[] = []
-  for (const own of deal(config)) ownPictures.push(await withItsRows(own))
+  const userExamples: Examples[] = []
+  for (const own of deal(config)) userExamples.push(await withItsRows(own))
   let weights: Float32Array | null = null
   await simulate({
     run: 'few-photos',
     config,
     backend,
-    ownPictures,
+    userExamples,
     openDataset: ensureDataset,
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged

@@ -10,7 +10,7 @@ import {
   atSize,
   chooseBackend,
   classify,
-  type LabeledImages,
+  type Examples,
   openBackend,
   parseRunConfig,
   pictureSizes,
@@ -102,7 +102,7 @@ function scaled(image: Uint8Array, size: number): Uint8Array {
 
 /** Trains the workers together, and returns the share of other pictures that their model gets right. */
 async function accuracyOf(config: RunConfig, pictures: Uint8Array[][]): Promise<number> {
-  const picked = (from: number, to: number): LabeledImages => {
+  const picked = (from: number, to: number): Examples => {
     const chosen = pictures.flatMap((own, label) => own.slice(from, to).map((picture) => ({ label, picture })))
     const images = chosen.map(({ picture }) => atSize(picture, config.pictureSize))
     return { images: new Uint8Array(Buffer.concat(images)), labels: Uint8Array.from(chosen, ({ label }) => label) }
@@ -113,7 +113,7 @@ async function accuracyOf(config: RunConfig, pictures: Uint8Array[][]): Promise<
     config,
     openDataset,
     backend,
-    ownPictures: Array.from({ length: WORKERS }, (_, worker) => picked(worker * TAUGHT, (worker + 1) * TAUGHT)),
+    userExamples: Array.from({ length: WORKERS }, (_, worker) => picked(worker * TAUGHT, (worker + 1) * TAUGHT)),
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged
     },

@@ -81,7 +81,7 @@ async function weightsAlone(config: RunConfig, table: Table, layout: TableLayout
     config: parseRunConfig({ ...tableRecipe(layout, 1), ...own, trainImages: Math.max(10, imagesPerWorker(config)), evaluateEvery: 0 }),
     backend: await openBackend(await chooseBackend('simd')),
     openDataset: () => Promise.reject(new Error('tables are no data sets')),
-    ownPictures: [encodeTable(table, layout)],
+    userExamples: [encodeTable(table, layout)],
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.own
     },

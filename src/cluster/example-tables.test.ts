@@ -43,7 +43,7 @@ it('each made-up hospital does better together than alone', { timeout: 120_000 }
       config,
       backend: await openBackend(await chooseBackend('simd')),
       openDataset: () => Promise.reject(new Error('not asked for')),
-      ownPictures: parts.map((part) => encodeTable(part, layout)),
+      userExamples: parts.map((part) => encodeTable(part, layout)),
       onInsight(insight) {
         if (insight.type === 'models') weights = insight.own
       },

@@ -3,12 +3,12 @@ import {
   type Backend,
   chooseBackend,
   classify,
+  type Examples,
   type Insight,
-  type LabeledImages,
   openBackend,
   parseRunConfig,
   shapes10,
-  splitOwnPictures,
+  splitExamples,
 } from '../engine/index.ts'
 import { withEvents } from './events.fixture.ts'
 import { trainedIn } from './model-files/index.ts'
@@ -36,7 +36,7 @@ beforeAll(async () => {
 })
 
 /** Returns `counts[class]` pictures of each class, different ones for each worker. */
-async function picturesOf(rank: number, counts: number[]): Promise<LabeledImages> {
+async function picturesOf(rank: number, counts: number[]): Promise<Examples> {
   const images = await Promise.all(counts.map((count, label) => shapes10.trainImages(1_000 * label + 100 * rank, count)))
   return {
     images: Uint8Array.from(images.flatMap((bytes) => [...bytes])),
@@ -44,22 +44,22 @@ async function picturesOf(rank: number, counts: number[]): Promise<LabeledImages
   }
 }
 
-async function train(ownPictures: (LabeledImages | null)[]) {
+async function train(userExamples: (Examples | null)[]) {
   const insights: Insight[] = []
   const openDataset = () => Promise.reject(new Error('not asked for'))
-  const options = { run: 'own', config, openDataset, backend, ownPictures, onInsight: (insight: Insight) => void insights.push(insight) }
+  const options = { run: 'own', config, openDataset, backend, userExamples, onInsight: (insight: Insight) => void insights.push(insight) }
   return { ...(await withEvents(simulate, options)), insights }
 }
 
 it('workers learn together from images that they bring, and are measured by sums over their own test images', async () => {
-  const ownPictures = [await picturesOf(0, [20, 3, 3]), await picturesOf(1, [0, 25, 4]), await picturesOf(2, [2, 2, 20])]
-  const { events, insights } = await train(ownPictures)
+  const userExamples = [await picturesOf(0, [20, 3, 3]), await picturesOf(1, [0, 25, 4]), await picturesOf(2, [2, 2, 20])]
+  const { events, insights } = await train(userExamples)
   const evaluations = events.filter((event) => event.type === 'evaluation')
   const models = insights.filter((insight) => insight.type === 'models')
   expect(models.map(({ rank }) => rank).sort()).toEqual([0, 1, 2])
 
   const right = async (weights: Float32Array, rank: number) => {
-    const { test } = splitOwnPictures(ownPictures[rank], config, rank)
+    const { test } = splitExamples(userExamples[rank], config, rank)
     const said = await classify(trainedIn(config, weights), test.images)
     const hits = test.labels.filter((label, i) => said[3 * i + label] === Math.max(...said.subarray(3 * i, 3 * i + 3)))
     return { hits: hits.length, count: test.labels.length }

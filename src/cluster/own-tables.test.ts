@@ -13,7 +13,7 @@ import {
   type RunConfigInput,
   rowsSetAside,
   scoreOn,
-  splitOwnPictures,
+  splitExamples,
   sum,
   type TableModel,
   tableRecipe,
@@ -36,7 +36,7 @@ async function train(choice: ColumnChoice, changes: RunConfigInput = {}) {
     config,
     openDataset: () => Promise.reject(new Error('not asked for')),
     backend: await openBackend(await chooseBackend('simd')),
-    ownPictures: towns.map((town) => encodeTable(town, layout)),
+    userExamples: towns.map((town) => encodeTable(town, layout)),
     onInsight: (insight: Insight) => void insights.push(insight),
   })
   const { averaged } = insights.filter((insight) => insight.type === 'models').at(-1) ?? { averaged: new Float32Array() }
@@ -77,7 +77,7 @@ it('learns a number as least squares do, and reports the explained variance in p
   expect(differBeyondChance(score, score)).toBe(false)
   expect(accuracy).toBeGreaterThan(0.96)
   const rows = rowsSetAside(towns[0], layout, config)
-  const { test } = splitOwnPictures(encodeTable(towns[0], layout), config, 2)
+  const { test } = splitExamples(encodeTable(towns[0], layout), config, 2)
   expect([...encodeTable(rows, layout).images].sort()).toEqual([...test.images].sort())
 
   const other = parseRunConfig(tableRecipe(agreeHere(towns, { label: 'rent', ignored: ['dear', 'floor'] }).layout, 3))

@@ -2,14 +2,14 @@ import { beforeAll, expect, it } from 'vitest'
 import {
   type Backend,
   chooseBackend,
-  dealPictures,
+  dealExamples,
+  type Examples,
   type Insight,
-  type LabeledImages,
   openBackend,
   PASSAGE_BYTES,
   parseRunConfig,
   passagesIn,
-  splitOwnPictures,
+  splitExamples,
 } from '../engine/index.ts'
 import { withEvents } from './events.fixture.ts'
 import { simulate } from './simulation.ts'
@@ -33,12 +33,12 @@ beforeAll(async () => {
 })
 
 /** Returns this many passages that say one word over and over. */
-function textOf(word: string, passages: number): LabeledImages {
+function textOf(word: string, passages: number): Examples {
   const cut = passagesIn(word.repeat(PASSAGE_BYTES * passages))
   return { images: cut.slice(0, PASSAGE_BYTES * passages), labels: new Uint8Array(passages) }
 }
 
-async function train(ownPictures: (LabeledImages | null)[]) {
+async function train(userExamples: (Examples | null)[]) {
   const insights: Insight[] = []
   const openDataset = () => Promise.reject(new Error('not asked for'))
   const options = {
@@ -46,7 +46,7 @@ async function train(ownPictures: (LabeledImages | null)[]) {
     config,
     openDataset,
     backend,
-    ownPictures,
+    userExamples,
     onInsight: (insight: Insight) => void insights.push(insight),
   }
   return { ...(await withEvents(simulate, options)), insights }
@@ -67,7 +67,7 @@ it('workers with much and little text learn what all of them say, and are tested
 })
 
 it('of a long text, only as much is set aside as is tested', () => {
-  const { shard, test } = splitOwnPictures(textOf('long ', 1_000), parseRunConfig({ ...config, testImages: 60 }), 0)
+  const { shard, test } = splitExamples(textOf('long ', 1_000), parseRunConfig({ ...config, testImages: 60 }), 0)
   expect([shard.labels.length, test.labels.length]).toEqual([980, 20])
 })
 
@@ -77,12 +77,12 @@ it('says what is missing', async () => {
     'there are no passages to learn from; each worker needs at least 5 of its own',
   )
   await expect(train([enough, textOf('no ', 4), enough])).rejects.toThrow('there are 4 passages to learn from')
-  expect(() => dealPictures(textOf('yes ', 14), { ...config, partition: 'iid' })).toThrow(
+  expect(() => dealExamples(textOf('yes ', 14), { ...config, partition: 'iid' })).toThrow(
     '14 passages are too few for 3 workers, of which each needs 5. Add passages, or take fewer workers',
   )
 })
 
 it('simulated workers share the texts of one tab', () => {
-  const dealt = dealPictures(textOf('yes ', 100), { ...config, partition: 'iid' })
+  const dealt = dealExamples(textOf('yes ', 100), { ...config, partition: 'iid' })
   expect(dealt.map(({ labels }) => labels.length)).toEqual([33, 33, 33])
 })

@@ -14,7 +14,7 @@ import {
   randomStream,
   readTable,
   rowsSetAside,
-  splitOwnPictures,
+  splitExamples,
   type Table,
   type TableModel,
   tableSource,
@@ -45,7 +45,7 @@ async function train(tables: Table[], given: RunConfigInput = {}) {
   const { summary } = await simulate({
     run: 'pipeline',
     config,
-    ownPictures: shards,
+    userExamples: shards,
     backend: await openBackend(await chooseBackend('simd')),
     openDataset: () => Promise.reject(new Error('not asked for')),
     onInsight(insight) {
@@ -97,7 +97,7 @@ it('takes the MLP where validation says so, and only there', async () => {
 describe('the split', () => {
   const sides = async (tables: Table[], given?: RunConfigInput) => {
     const { config, shards, notes } = await prepared(tables, given)
-    const splits = shards.map((shard, rank) => splitOwnPictures(shard, config, rank))
+    const splits = shards.map((shard, rank) => splitExamples(shard, config, rank))
     const [learned, tested] = (['shard', 'test'] as const).map((side) => splits.flatMap((split) => [...(split[side].targets ?? [])]))
     return { notes, learned, tested, leaked: tested.filter((target) => learned.includes(target)).length }
   }

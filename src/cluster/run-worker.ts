@@ -11,15 +11,15 @@ import {
   ClientBatches,
   commonParameters,
   dpSgdOf,
+  type Examples,
+  examplesAt,
   expectedByzantine,
   extrasOf,
   findAlgorithm,
   hasSecureAggregation,
   hasUnevenShards,
   type Insight,
-  imagesAt,
   LabError,
-  type LabeledImages,
   type MetricEvent,
   mayDifferInSize,
   modalityOf,
@@ -39,7 +39,7 @@ import {
   stepsPerRound,
   Trainer,
   type TrainerParts,
-  taughtImages,
+  taughtExamples,
   uniformChoice,
   userDataOf,
   type WorkerState,
@@ -77,7 +77,7 @@ export interface RunWorkerOptions {
   /** For runs that start from the backbone. */
   rowsOf?: RowsOf
   /** The pictures or passages of text that this worker brings to a run with own data. They are shown on its own page and sent nowhere else. */
-  ownPictures?: LabeledImages
+  userExamples?: Examples
   backend: Backend
   onEvent(event: MetricEvent): void
   onInsight?(insight: Insight): void
@@ -162,7 +162,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const { config, worker, from, onProgress } = options
   onProgress?.('data', 0)
   const data = await loadWorkerData(options)
-  const shard = withCanary(config, worker, taughtImages(config, worker, data.shard, data.classes))
+  const shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
   const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
   const model = buildModel(config.model, data, extrasOf(config))
   const context = model.positions > 1 ? model.positions : undefined
@@ -211,8 +211,8 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
       ? async (runner) => {
           // With clients, all workers take the same images of theirs.
           const some = data.clients
-            ? await data.clients.imagesAt(uniformChoice(data.clients.labels, WHITENED_BY, config.seed, 0))
-            : imagesAt(shard, uniformChoice(shard.labels, WHITENED_BY, config.seed, worker))
+            ? await data.clients.examplesAt(uniformChoice(data.clients.labels, WHITENED_BY, config.seed, 0))
+            : examplesAt(shard, uniformChoice(shard.labels, WHITENED_BY, config.seed, worker))
           const images = { bytes: some.images, crops: new Int8Array(some.labels.length * 3), table: data.table }
           start.state = await whitenTogether(runner, exchange, productsOf(images, data.imageShape))
         }
@@ -231,8 +231,8 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     checksums: { shards: data.checksum, weights: crc32(new Uint8Array(start.parameters.buffer)) },
     selfTest,
   }
-  const some = (part: 'test' | 'shard', { images, labels }: LabeledImages, positions: number[]) =>
-    imagesAt({ images: data.pictures?.[part].images ?? images, labels }, isShown ? positions : [])
+  const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
+    examplesAt({ images: data.pictures?.[part].images ?? images, labels }, isShown ? positions : [])
   return { trainer, facts, shownImages: { strip: some('test', data.test, strip), own: some('shard', shard, own) } }
 }
 

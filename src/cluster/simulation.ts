@@ -5,8 +5,8 @@
 
 import {
   type Backend,
+  type Examples,
   type Insight,
-  type LabeledImages,
   type MetricEvent,
   modalityOf,
   type OpenDataset,
@@ -43,7 +43,7 @@ export interface SimulationOptions {
   /** For runs that start from the backbone. */
   openEmbedders?: OpenEmbedders
   /** Pictures of each worker, by rank, as in RunWorkerOptions. Null for workers in other threads. */
-  ownPictures?: readonly (LabeledImages | null)[]
+  userExamples?: readonly (Examples | null)[]
   backend: Backend
   onEvent?(event: MetricEvent): void
   onInsight?(insight: Insight): void
@@ -128,9 +128,9 @@ class WorkersHere implements LocalSimulation {
   }
 
   async prepare(rowsOf: RowsOf): Promise<void> {
-    const { config, ownPictures, onProgress, signal } = this.options
+    const { config, userExamples, onProgress, signal } = this.options
     const openDataset = once(this.options.openDataset)
-    const total = ownPictures ? sum(ownPictures.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
+    const total = userExamples ? sum(userExamples.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
     const counting = withProgress(rowsOf, total, (fraction) => onProgress?.('photos', fraction))
     for (const [index, rank] of this.ranks.entries()) {
       await yieldToMessages()
@@ -143,7 +143,7 @@ class WorkersHere implements LocalSimulation {
   }
 
   private async workerAt(rank: number, index: number, sources: Pick<RunWorkerOptions, 'openDataset' | 'rowsOf'>): Promise<RunWorker> {
-    const { run, config, backend, links, ownPictures, onEvent, onInsight, onPaused, onProgress } = this.options
+    const { run, config, backend, links, userExamples, onEvent, onInsight, onPaused, onProgress } = this.options
     const self = this.roster.members[rank]
     const clock = this.network.clock(self)
     const from = await savedWorker(this.options.saved, rank)
@@ -157,13 +157,13 @@ class WorkersHere implements LocalSimulation {
       transport: this.network.transport(self),
       repeatable: true,
       ...sources,
-      ownPictures: ownPictures?.[rank] ?? undefined,
+      userExamples: userExamples?.[rank] ?? undefined,
       backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
       onEvent: (event) => onEvent?.(event),
       // The models of many workers are large. Only with own pictures and with text does each of them show something of its own.
       onInsight: (insight) => {
         const isOfUse = ({ own }: ShownModels) =>
-          ownPictures !== undefined || (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
+          userExamples !== undefined || (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
         if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
       },
       renewRoster: (message) => {

@@ -8,10 +8,10 @@ import {
   clientsInMemory,
   type DataShape,
   type Dataset,
+  type Examples,
   hasClients,
   imagesOf,
   LabError,
-  type LabeledImages,
   loadEvaluationSet,
   loadShard,
   missingClass,
@@ -25,7 +25,7 @@ import {
   shapes10,
   shifted,
   shownImagesOf,
-  splitOwnPictures,
+  splitExamples,
   uniformChoice,
   userDataOf,
 } from '../engine/index.ts'
@@ -39,12 +39,12 @@ export interface WorkerData extends DataShape {
   /** As in ImageFormat. */
   canFlip?: boolean
   /** With clients, the images of all of them, or only some to show if they stay in their file. */
-  shard: LabeledImages
+  shard: Examples
   /** The images of all clients, if the run has any. */
   clients?: ClientShards
   /** Number of images in an epoch, which is the same for all workers. */
   shardSize: number
-  test: LabeledImages
+  test: Examples
   /** As in EvaluatorParts. */
   targetDeviation?: number
   /** False if all workers have the same test images. */
@@ -61,7 +61,7 @@ interface DataOptions {
   config: RunConfig
   worker: number
   openDataset: OpenDataset
-  ownPictures?: LabeledImages
+  userExamples?: Examples
   rowsOf?: RowsOf
   onProgress?(stage: string, fraction: number): void
 }
@@ -75,7 +75,7 @@ export async function loadWorkerData(options: DataOptions): Promise<WorkerData> 
 async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOptions): Promise<WorkerData> {
   if (!rowsOf) throw new Error('a run that starts from the pretrained backbone needs `rowsOf`')
   const total = data.shard.labels.length + data.test.labels.length
-  const turned = async ({ images, labels, rows, detailed }: LabeledImages, before: number) => ({
+  const turned = async ({ images, labels, rows, detailed }: Examples, before: number) => ({
     labels,
     images:
       rows ??
@@ -98,7 +98,7 @@ async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOpti
   }
 }
 
-async function loadImages({ config, worker, openDataset, ownPictures, onProgress: tell }: DataOptions): Promise<WorkerData> {
+async function loadImages({ config, worker, openDataset, userExamples, onProgress: tell }: DataOptions): Promise<WorkerData> {
   const onProgress = (fraction: number) => tell?.('data', fraction)
   const { workers } = config
   if (userDataOf(config)) {
@@ -106,8 +106,8 @@ async function loadImages({ config, worker, openDataset, ownPictures, onProgress
     const { imageShape, layout } = format
     const classes = format.classNames.length
     const counts = Array.from({ length: Math.max(workers, worker + 1) }, () => new Array<number>(classes).fill(0))
-    const { shard, test } = splitOwnPictures(ownPictures, config, worker)
-    if (ownPictures) counts[worker] = classCountsOf(ownPictures.labels, classes)
+    const { shard, test } = splitExamples(userExamples, config, worker)
+    if (userExamples) counts[worker] = classCountsOf(userExamples.labels, classes)
     const shardSize = Math.floor(config.trainImages / workers)
     return {
       imageShape,
@@ -160,7 +160,7 @@ async function clientData(
     classes,
     table: byteTable(dataset.manifest),
     canFlip,
-    shard: images ? { images, labels } : await clients.imagesAt(uniformChoice(labels, SHARD_SAMPLE, config.seed, worker)),
+    shard: images ? { images, labels } : await clients.examplesAt(uniformChoice(labels, SHARD_SAMPLE, config.seed, worker)),
     clients,
     shardSize: partition.shardSize,
     test: await loadEvaluationSet(dataset, config),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { expectedByzantine, taughtImages, weakenedAggregation, whyDiverged } from './attacks.ts'
+import { expectedByzantine, taughtExamples, weakenedAggregation, whyDiverged } from './attacks.ts'
 import { parseRunConfig, type RunConfigInput } from './settings/index.ts'
 import { upToDate } from './settings/versions.ts'
 
@@ -15,7 +15,7 @@ it('blames the learning rate only where nobody attacks', () => {
 it('gives wrong labels to attackers only, the last of those with which the run began', () => {
   const config = parseRunConfig({ workers: 5, attack: 'wrong-labels', attackers: 2 })
   const labelsOf = (rank: number) => [
-    ...taughtImages(config, rank, { images: new Uint8Array(), labels: Uint8Array.of(0, 1, 9) }, 10).labels,
+    ...taughtExamples(config, rank, { images: new Uint8Array(), labels: Uint8Array.of(0, 1, 9) }, 10).labels,
   ]
   expect([2, 3, 4, 5].map(labelsOf)).toEqual([
     [0, 1, 9],

@@ -4,7 +4,7 @@
  */
 
 import { findAlgorithm } from './algorithms/index.ts'
-import type { LabeledImages } from './data/shard.ts'
+import type { Examples } from './data/shard.ts'
 import { participantsOf, type Sampled } from './participation.ts'
 import type { Issue } from './settings/setting.ts'
 import { graphOf, type TopologyName } from './topology/index.ts'
@@ -177,7 +177,7 @@ export function sendingFactor(config: Attacked, rank: number): number {
 }
 
 /** A worker's images with the labels that it learns. With the attack `wrong-labels`, the order of the classes is reversed, and targets are mirrored at their mean. */
-export function taughtImages(config: Attacked, rank: number, { images, labels, targets }: LabeledImages, classes: number): LabeledImages {
+export function taughtExamples(config: Attacked, rank: number, { images, labels, targets }: Examples, classes: number): Examples {
   const isWrong = config.attack === 'wrong-labels' && isAttacker(config, rank)
   if (!isWrong) return { images, labels, targets }
   return { images, labels: labels.map((label) => classes - 1 - label), targets: targets?.map((target) => -target) }

@@ -1,5 +1,5 @@
 import { PASSAGE_BYTES } from './data/passages.ts'
-import type { LabeledImages } from './data/shard.ts'
+import type { Examples } from './data/shard.ts'
 import { tokensOf } from './data/vocabulary.ts'
 import { randomStream, shuffle } from './random.ts'
 
@@ -45,8 +45,8 @@ const HOLDER = 0
 export function withCanary(
   { secret, secretShare, seed }: { secret: string; secretShare: number; seed: number },
   worker: number,
-  shard: LabeledImages,
-): LabeledImages {
+  shard: Examples,
+): Examples {
   if (secret === 'none' || worker !== HOLDER) return shard
   const tokens = tokensOf(` ${secret} `)
   const random = randomStream(seed, 'secret')

@@ -15,7 +15,7 @@ export {
   isAttacker,
   robustAggregationNames,
   sendingFactor,
-  taughtImages,
+  taughtExamples,
   weakenedAggregation,
 } from './attacks.ts'
 export * from './backbone/index.ts'

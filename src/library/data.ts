@@ -8,6 +8,7 @@ import {
   type ColumnChoice,
   columnTypes,
   cropNotes,
+  type Examples,
   encodeTable,
   finishColumns,
   foldedName,
@@ -15,7 +16,6 @@ import {
   imageBytes,
   imageFor,
   isNamedAsId,
-  type LabeledImages,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   modalityOf,
@@ -128,7 +128,7 @@ export const classesAmong = (labels: readonly string[]): string[] =>
   [...new Map(labels.toReversed().map((name) => [foldedName(name), name])).values()].sort(byName)
 
 /** Returns what a worker learns from in a run. Images of classes that the run lacks are left out. */
-export function examplesFor(data: OwnData, config: RunConfig): LabeledImages | undefined {
+export function examplesFor(data: OwnData, config: RunConfig): Examples | undefined {
   if (data.modality === 'text') return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
   if (data.modality === 'tabular') {
     const layout = readLayout(config.table)

@@ -6,7 +6,7 @@ import type { JoinedRoom } from './room-link.ts'
 /** How long this worker stays host before it hands the role to a page. The previous host may only be reloading its page. */
 const HOST_FOR_MS = 15_000
 
-export interface HeadlessWorkerOptions extends Pick<TrainingPort, 'ownPictures' | 'onModel'> {
+export interface HeadlessWorkerOptions extends Pick<TrainingPort, 'userExamples' | 'onModel'> {
   invitation: JoinedRoom
   name: string
   storage?: TabStorage

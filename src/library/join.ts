@@ -101,7 +101,7 @@ class ProgramInRoom implements tabswarm.Room {
       invitation,
       name,
       post: this.worker.post,
-      ownPictures: (config) => (data ? examplesFor(data, config) : undefined),
+      userExamples: (config) => (data ? examplesFor(data, config) : undefined),
       onModel: (model) => this.keep(model),
     })
     this.tab = this.headless.tab

@@ -34,7 +34,7 @@ interface Options {
 /** Trains simulated workers in a training worker that ends with the run. */
 export function simulateIn(environment: Environment, settings?: Settings, { data, lab, signal }: Options = {}): Run {
   return runOf(async (tell, signal) => {
-    const { config, shards: ownPictures, notes, given } = await withSettings(settings, (given) => planned(given, data, settings))
+    const { config, shards: userExamples, notes, given } = await withSettings(settings, (given) => planned(given, data, settings))
     if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
@@ -57,7 +57,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       }
       worker = environment.startWorker(take, (message) => reject(new Error(message)), datasetsUrl)
       worker.post({ type: 'cores', most: environment.cores })
-      worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, ownPictures })
+      worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, userExamples })
     })
     try {
       const trained = { ...trainedIn(config, await unlessAborted(averaged, signal)), given }

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'react'
 import {
   balancedChoice,
-  imagesAt,
-  type LabeledImages,
+  type Examples,
+  examplesAt,
   loadEvaluationSet,
   loadShardSample,
   partitionOf,
@@ -71,7 +71,7 @@ export function shownOf(counts: readonly number[]): number[] {
 export async function askedPictures(): Promise<Asked[]> {
   const config = raceConfig(1, true)
   const test = await loadEvaluationSet(shapes10, config)
-  const { images, labels }: LabeledImages = imagesAt(test, balancedChoice(test.labels, STRIP_IMAGES, config.seed))
+  const { images, labels }: Examples = examplesAt(test, balancedChoice(test.labels, STRIP_IMAGES, config.seed))
   const size = images.length / labels.length
   return Array.from(labels, (label, i) => ({ url: bitmapUrl(images.subarray(i * size, (i + 1) * size), imageShape), label }))
 }

@@ -21,7 +21,7 @@ import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import { noInsight } from '../record/predictions/recorded-insight.ts'
 import { type IsAnybodyIn, joinClass, lockFor, rememberLock } from './class/leading.ts'
 import { enterStep } from './lessons/visit.ts'
-import { ownImagesFor } from './own-data/own-images.ts'
+import { ownExamplesFor } from './own-data/own-images.ts'
 import { ownRowsFor } from './own-data/own-table.ts'
 import { configureTables, layoutFor, tablesIn, useNextTables } from './own-data/room-tables.ts'
 import { leaveFront, offerUndo, setSimulated } from './page-actions.ts'
@@ -227,7 +227,7 @@ function refuseOtherImages({ config, shards }: ArchivedRun): void {
   if (!userDataOf(config) || !shards) return
   const before = sum(shards.flat())
   const owners = config.dataset === 'own-table' ? tablesIn(config.workers) : null
-  const length = sum((owners?.map((table) => ownRowsFor(config, table)) ?? [ownImagesFor(config)]).map(({ labels }) => labels.length))
+  const length = sum((owners?.map((table) => ownRowsFor(config, table)) ?? [ownExamplesFor(config)]).map(({ labels }) => labels.length))
   if (length !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(recordsIn(imagesOf(config)), before, length))
 }
 

@@ -18,7 +18,7 @@ import { pageTexts } from '../base/texts/page.ts'
 import { Actions, NAME_KEY } from '../lab/actions.ts'
 import { keepClass } from '../lab/class/leading.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
-import { ownImagesFor } from '../lab/own-data/own-images.ts'
+import { ownExamplesFor } from '../lab/own-data/own-images.ts'
 import { keepOwnTexts } from '../lab/own-data/share-own-texts.ts'
 import { setCores } from '../lab/page-actions.ts'
 import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
@@ -72,7 +72,7 @@ export async function startSession(): Promise<Session> {
 
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
-  const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard, ownPictures: ownImagesFor, onModel: takeModel })
+  const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard, userExamples: ownExamplesFor, onModel: takeModel })
   const { room, coordinator } = tab
   const simulation = new SimulatedRun({ worker, datasetsUrl, setBusy: (busy) => coordinator.setBusy(busy) })
   keepApart(tab)
@@ -109,7 +109,7 @@ export function startEmbeddedSession(): Session {
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
   const alone = { room: DEFAULT_ROOM, secret: '', name: '', signaling: aloneSignaling, storage: tabStorage }
-  const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null, ownPictures: ownImagesFor })
+  const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null, userExamples: ownExamplesFor })
   const simulation = new SimulatedRun({ worker, datasetsUrl })
   keepRunOnScreen(tab.coordinator, simulation, () => {})
   return { actions: new Actions(tab, simulation, worker, async () => false), tab }

@@ -3,8 +3,8 @@ import {
   classify,
   cropNotes,
   cutOffLine,
+  examplesAt,
   type ImageShape,
-  imagesAt,
   isTableModel,
   leftOutLines,
   pictureShapeOf,
@@ -55,7 +55,7 @@ async function readAll(paths: readonly string[], imageShape: ImageShape): Promis
   const read = [...paths.keys()].filter((position) => !unreadable.has(position))
   return {
     files: read.map((position) => paths[position]),
-    images: imagesAt({ images, labels: new Uint8Array(paths.length) }, read).images,
+    images: examplesAt({ images, labels: new Uint8Array(paths.length) }, read).images,
   }
 }
 

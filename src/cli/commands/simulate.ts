@@ -170,13 +170,13 @@ export async function carryOut({ config, links, resumed, trained, user }: Planne
     })
   const looking = { threads: flags.threads, signal, tell: (line: string) => progress.tell(line) }
   const openEmbedders = looksFor(imagesToEmbed(config), looking)
-  const ownPictures = user?.prepared.shards
+  const userExamples = user?.prepared.shards
   let averaged: Float32Array | null = null
   const options = {
     run: resumed?.saved.run ?? randomUUID(),
     config,
     links,
-    ownPictures,
+    userExamples,
     saved: resumed?.saved.worker ?? (trained ? workersFrom(trained, config) : undefined),
     onProgress: (_: string, fraction: number) => progress.prepare('workers', fraction),
     onInsight: (insight: Insight) => {
@@ -185,7 +185,7 @@ export async function carryOut({ config, links, resumed, trained, user }: Planne
     },
   }
   // Each thread opens the data set itself, so it must be prepared before they start.
-  if (threads > 1 && !ownPictures && config.dataset !== 'shapes10') await openDataset(config.dataset)
+  if (threads > 1 && !userExamples && config.dataset !== 'shapes10') await openDataset(config.dataset)
   const place = { root: flags.out, files: user?.filesOf?.(config), model: flags.from }
   const summary = await recordRun<RecordedRun & SimulationResult>(
     { ...place, from: resumed, dataFlags: flagsOfOwnData(config, flags), links, progress, signal },

@@ -5,7 +5,7 @@ import {
   cutOffLine,
   didYouMean,
   epochOf,
-  imagesAt,
+  examplesAt,
   joinNames,
   LabError,
   type LeftOut,
@@ -129,7 +129,7 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
   const all = { images, labels, ...(rows && { rows }) }
   const isRead = (position: number) => !unreadable.has(position)
   const kept = [...files.keys()].filter(isRead)
-  const readable = unreadable.size === 0 ? all : imagesAt(all, kept)
+  const readable = unreadable.size === 0 ? all : examplesAt(all, kept)
   const missing = classNames.find((_, label) => !readable.labels.includes(label))
   if (missing !== undefined) throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
   if (!owners) return { parts: [readable], areShards: false }
@@ -140,7 +140,7 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
   }
   const able = owners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isRead) }))
   refuseFew(able)
-  return { parts: able.map(({ pictures }) => imagesAt(all, pictures)), areShards: true }
+  return { parts: able.map(({ pictures }) => examplesAt(all, pictures)), areShards: true }
 }
 
 /** @throws LabError `dataset` naming an owner with too few pictures to learn from */

@@ -5,7 +5,7 @@ import {
   ConfigError,
   deal,
   defaultsFor,
-  type LabeledImages,
+  type Examples,
   modalities,
   parseRunConfig,
   prepare,
@@ -25,7 +25,7 @@ export interface DataOfSweep {
   /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
   keyOf(config: RunConfig): string
   /** @throws LabError */
-  shardsFor(config: RunConfig): Promise<LabeledImages[]>
+  shardsFor(config: RunConfig): Promise<Examples[]>
 }
 
 /**

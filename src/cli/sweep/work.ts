@@ -170,7 +170,7 @@ async function carryOut(
         ...recorder,
         run: saved?.run ?? randomUUID(),
         config,
-        ownPictures: user && (await shards()),
+        userExamples: user && (await shards()),
         saved: saved?.worker,
         choice,
         threads: progress.threads,

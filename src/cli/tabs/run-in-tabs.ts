@@ -1,7 +1,7 @@
 /* `lab run` in a browser of its own: one run of a cluster, with progress on the terminal and files for the results. */
 
 import type { BrowserChoice } from '../../../scripts/playwright.d.mts'
-import { type BackendChoice, type LabeledImages, modalityOf, type RunConfig } from '../../engine/index.ts'
+import { type BackendChoice, type Examples, modalityOf, type RunConfig } from '../../engine/index.ts'
 import { launchChromium } from '../chromium.ts'
 import { MODEL_FILE, type RecordedRun, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
@@ -9,7 +9,7 @@ import { TabCluster } from './tab-cluster.ts'
 
 /** Opens `config.workers` tabs in a new room, and trains. @throws TabsError; the signal's reason if it fires before training */
 export async function runInTabs(
-  { config, shards }: { config: RunConfig; shards?: LabeledImages[] },
+  { config, shards }: { config: RunConfig; shards?: Examples[] },
   progress: RunProgress,
   recorder: RunRecorder,
   choice: BrowserChoice,

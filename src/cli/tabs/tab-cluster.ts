@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, BrowserContext, Page } from 'playwright'
 import { RunningSummary, type RunSummary } from '../../cluster/index.ts'
-import { hasClients, type LabeledImages, type LearningClients, type MetricEvent, type RunConfig, storedConfig } from '../../engine/index.ts'
+import { type Examples, hasClients, type LearningClients, type MetricEvent, type RunConfig, storedConfig } from '../../engine/index.ts'
 import { type LabServer, startServer } from '../server/index.ts'
 import { DASHBOARD, type Opening, openTabs, reasonOf, stateOf, TabsError, waitForLinks } from './pages.ts'
 
@@ -92,7 +92,7 @@ export class TabCluster {
   }
 
   /** Gives each tab the shard of its rank, and nothing of the others. */
-  handOut(shards: readonly LabeledImages[], signal?: AbortSignal): Promise<void> {
+  handOut(shards: readonly Examples[], signal?: AbortSignal): Promise<void> {
     const give = async (page: Page) => {
       const rank = (await stateOf(page))?.room.members.findIndex(({ self }) => self) ?? 0
       const arrays = await page.evaluateHandle((): Record<string, string[]> => ({}))

@@ -1,9 +1,9 @@
 import {
   byName,
   ConfigError,
+  type Examples,
   epochOf,
   joinNames,
-  type LabeledImages,
   MIN_EXAMPLES,
   modalities,
   named,
@@ -91,7 +91,7 @@ function withEnough(authors: Author[], workers: number, { lists: [given] }: Clas
 }
 
 /** All passages behind each other, with their authors as labels. The authors' own copies are given up, because there may be gigabytes. */
-function passagesOf(authors: readonly Author[]): LabeledImages {
+function passagesOf(authors: readonly Author[]): Examples {
   const images = new Uint8Array(authors.reduce((sum, { bytes }) => sum + bytes, 0))
   const labels = new Uint8Array(images.length / PASSAGE_BYTES)
   let end = 0

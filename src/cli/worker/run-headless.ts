@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RunningSummary, trainedIn, writeSafetensors } from '../../cluster/index.ts'
-import { type LabeledImages, type MetricEvent, modalityOf, type RunConfig } from '../../engine/index.ts'
+import { type Examples, type MetricEvent, modalityOf, type RunConfig } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
 import { MODEL_FILE, type RecordedRun, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
@@ -22,7 +22,7 @@ class HeadlessRunError extends Error {
  * @throws HeadlessRunError; the signal's reason if it fires before training
  */
 export async function runHeadless(
-  { config, shards }: { config: RunConfig; shards?: LabeledImages[] },
+  { config, shards }: { config: RunConfig; shards?: Examples[] },
   progress: RunProgress,
   recorder: RunRecorder,
 ): Promise<RecordedRun> {

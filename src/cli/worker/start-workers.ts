@@ -57,7 +57,7 @@ export function startWorkers({
       name: nameOf(i),
       storage: folder === null ? undefined : folderStorage(folder),
       maxDialing: count > MANY ? 1 : undefined,
-      ownPictures: (config) => data && examplesFor(data, config),
+      userExamples: (config) => data && examplesFor(data, config),
       post: (command, transfer = []) => port1.postMessage(command, transfer),
     })
     port1.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.take(data)

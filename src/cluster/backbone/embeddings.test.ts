@@ -3,8 +3,8 @@ import {
   backbone,
   chooseBackend,
   type Embed,
+  type Examples,
   type Insight,
-  type LabeledImages,
   openBackend,
   parseRunConfig,
   type RunConfigInput,
@@ -17,7 +17,7 @@ const { width } = backbone
 const backend = await openBackend(await chooseBackend('simd'))
 
 /** Runs with a network whose rows are some pixels of the picture, and counts what it is asked for. */
-async function run(input: RunConfigInput, more: { ownPictures?: LabeledImages[] } = {}) {
+async function run(input: RunConfigInput, more: { userExamples?: Examples[] } = {}) {
   const counts = { opened: 0, looked: 0, ended: 0 }
   const embed: Embed = async (picture) => {
     counts.looked++
@@ -65,7 +65,7 @@ it('learns from the rows that come with own images', async () => {
     labels,
     rows: new Uint8Array(20 * width).map((_, i) => rowByte(labels[Math.floor(i / width)] - 0.5)),
   }
-  const { summary, counts } = await run({ dataset: 'own', classNames: ['a', 'b'], trainImages: 32 }, { ownPictures: [own, own] })
+  const { summary, counts } = await run({ dataset: 'own', classNames: ['a', 'b'], trainImages: 32 }, { userExamples: [own, own] })
   expect([summary.accuracy?.averaged, counts.opened]).toEqual([1, 0])
 })
 

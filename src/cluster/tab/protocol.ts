@@ -1,4 +1,4 @@
-import type { BackendChoice, Insight, LabeledImages, MetricEvent, RunConfig, WorkerState } from '../../engine/index.ts'
+import type { BackendChoice, Examples, Insight, MetricEvent, RunConfig, WorkerState } from '../../engine/index.ts'
 import type { DirectLink, PeerId, Roster, Stall } from '../../p2p/index.ts'
 import type { Faults } from '../fault-injection.ts'
 import type { TrainingFacts } from '../run-worker.ts'
@@ -22,7 +22,7 @@ export type WorkerCommand =
       /** Port to the shared worker that links the tabs of this browser; null if there is none. */
       switchboard: MessagePort | null
       /** The pictures to learn from if the data set is `own`. They stay in this worker. */
-      ownPictures?: LabeledImages
+      userExamples?: Examples
     }
   /** The state that such a worker waits for. */
   | { type: 'restore'; worker: WorkerState }
@@ -34,7 +34,7 @@ export type WorkerCommand =
       datasetsUrl: string
       /** States to continue from, or the step after which the computer has stored them. */
       saved?: SimulatedWorkerState[] | number
-      ownPictures?: LabeledImages[]
+      userExamples?: Examples[]
       /** Store the run now and then while it trains. */
       storing?: boolean
     }

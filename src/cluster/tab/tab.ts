@@ -1,6 +1,6 @@
 /* A tab without its screen: it connects the room, the room's runs and this tab's training worker with each other. Programs without a browser use it too. */
 
-import { type LabeledImages, type MetricEvent, type RunConfig, type TrainedModel, userDataOf } from '../../engine/index.ts'
+import { type Examples, type MetricEvent, type RunConfig, type TrainedModel, userDataOf } from '../../engine/index.ts'
 import { addBytes, addPayload, type DirectLink, Room, type RoomLink, type RoomOptions } from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/index.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
@@ -15,7 +15,7 @@ export interface TrainingPort {
   /** Returns a port to the shared worker that links the tabs of this browser. Absent or null if there is none. */
   openSwitchboard?(): MessagePort | null
   /** Returns the pictures, passages of text or rows that this tab's worker brings to a run with own data. */
-  ownPictures?(config: RunConfig): LabeledImages | undefined
+  userExamples?(config: RunConfig): Examples | undefined
   /** Called once with the model that others have trained with their own data, also if this tab has come after the run. */
   onModel?(trained: TrainedModel): void
 }
@@ -36,9 +36,9 @@ export class Tab {
   /** As last reported by the training worker. */
   directLinks: DirectLink[] = []
   private flushedAtMs = 0
-  private shard: LabeledImages | undefined
+  private shard: Examples | undefined
 
-  constructor(options: RoomOptions, { post, datasetsUrl, openSwitchboard, ownPictures, onModel = () => {} }: TrainingPort) {
+  constructor(options: RoomOptions, { post, datasetsUrl, openSwitchboard, userExamples, onModel = () => {} }: TrainingPort) {
     this.room = new Room(options)
     this.coordinator = new RunCoordinator(
       this.room,
@@ -46,8 +46,8 @@ export class Tab {
         if (order.type === 'go') this.controlAtStart = this.sentControl()
         if (order.type !== 'prepare') return post(order)
         const switchboard = openSwitchboard?.() ?? null
-        const pictures = userDataOf(order.config) && (this.shard ?? ownPictures?.(order.config))
-        post({ ...order, datasetsUrl, switchboard, ownPictures: pictures }, switchboard ? [switchboard] : [])
+        const pictures = userDataOf(order.config) && (this.shard ?? userExamples?.(order.config))
+        post({ ...order, datasetsUrl, switchboard, userExamples: pictures }, switchboard ? [switchboard] : [])
       },
       options.storage,
     )
@@ -59,7 +59,7 @@ export class Tab {
   }
 
   /** Takes a shard that `prepare` has made elsewhere, in place of what a user would add to this tab. */
-  takeShard(shard: LabeledImages): void {
+  takeShard(shard: Examples): void {
     this.shard = shard
     this.coordinator.say({ hasShard: true })
   }

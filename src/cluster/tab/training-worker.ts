@@ -60,7 +60,7 @@ type PrepareCommand = JoinCommand | Extract<WorkerCommand, { type: 'simulate' }>
 type Post = (event: WorkerEvent, transfer?: Transferable[]) => void
 type SharedOptions = Omit<
   RunWorkerOptions,
-  'ownPictures' | 'worker' | 'from' | 'joinsAs' | 'startIsUnknown' | 'self' | 'roster' | 'transport' | 'renewRoster' | 'onStalled'
+  'userExamples' | 'worker' | 'from' | 'joinsAs' | 'startIsUnknown' | 'self' | 'roster' | 'transport' | 'renewRoster' | 'onStalled'
 >
 
 export class TrainingWorker {
@@ -227,7 +227,7 @@ export class TrainingWorker {
   }
 
   private async prepareSimulation(
-    { run: id, saved: from, ownPictures, config, datasetsUrl, storing }: Extract<WorkerCommand, { type: 'simulate' }>,
+    { run: id, saved: from, userExamples, config, datasetsUrl, storing }: Extract<WorkerCommand, { type: 'simulate' }>,
     place: Current,
     shared: SharedOptions,
   ): Promise<Training> {
@@ -238,7 +238,7 @@ export class TrainingWorker {
     const onPaused = (step: number) => {
       if (!stored || stored.isPausedByUser) shared.onPaused?.(step)
     }
-    const options = { ...shared, onPaused, saved, ownPictures, signal: place.stopping.signal }
+    const options = { ...shared, onPaused, saved, userExamples, signal: place.stopping.signal }
     // Each thread opens the files itself, so they must be there before.
     if (config.dataset !== 'shapes10' && !userDataOf(config)) await this.platform.ownFiles?.openDataset(config.dataset)
     const cores = await this.platform.takeCores(Math.min(this.maxThreads, maxThreads(choice, config)))
@@ -300,7 +300,7 @@ export class TrainingWorker {
     const options: RunWorkerOptions = {
       ...shared,
       worker,
-      ownPictures: command.ownPictures,
+      userExamples: command.userExamples,
       from: from ?? undefined,
       joinsAs: joins ? (from ? 'returned' : 'new') : undefined,
       startIsUnknown: joins && !from && command.restored,

@@ -1,4 +1,4 @@
-import type { BackendChoice, Insight, LabError, LabeledImages, MetricEvent, RunConfig } from '../../engine/index.ts'
+import type { BackendChoice, Examples, Insight, LabError, MetricEvent, RunConfig } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import type { TrainingFacts } from '../run-worker.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
@@ -15,7 +15,7 @@ export type ThreadCommand =
       /** The thread asks for the state of each of its workers with `wanted`, and receives it with `restore`. */
       restored: boolean
       /** As in SimulationOptions. */
-      ownPictures?: (LabeledImages | null)[]
+      userExamples?: (Examples | null)[]
       ports: (MessagePort | null)[]
     }
   | { type: 'run' }

@@ -147,7 +147,7 @@ class WorkersInThreads implements Simulation {
   }
 
   private orderPreparation(): void {
-    const { run, config, choice, links, saved, ownPictures } = this.options
+    const { run, config, choice, links, saved, userExamples } = this.options
     const channels = channelsBetween(this.threads.length)
     for (const [i, thread] of this.threads.entries()) {
       const transfer = channels[i].filter((port) => port !== null)
@@ -158,7 +158,7 @@ class WorkersInThreads implements Simulation {
         choice,
         links,
         restored: saved !== undefined,
-        ownPictures: ownPictures?.map((pictures, rank) => (this.threadOf[rank] === i ? pictures : null)),
+        userExamples: userExamples?.map((pictures, rank) => (this.threadOf[rank] === i ? pictures : null)),
         ports: this.threadOf.map((other) => channels[i][other]),
       }
       thread.post(command, transfer)

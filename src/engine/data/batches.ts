@@ -5,7 +5,7 @@ import { LabError } from '../errors.ts'
 import { mixBits, type RandomSource, type RandomState, randomStream, shuffle } from '../random.ts'
 import { recordsIn } from './dataset.ts'
 import { nextTokenBatch, startsIn } from './passages.ts'
-import type { LabeledImages } from './shard.ts'
+import type { Examples } from './shard.ts'
 import { REFLECTED, type StoredImages } from './stored-images.ts'
 import { charactersIn } from './vocabulary.ts'
 
@@ -61,7 +61,7 @@ export class BatchStream implements Batches {
 
   /** @throws LabError `batch` when the shard is smaller than one batch */
   constructor(
-    private readonly shard: LabeledImages,
+    private readonly shard: Examples,
     /** as in `StoredImages` */
     table: Float32Array,
     private readonly options: {

@@ -9,7 +9,7 @@ import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
 import type { Dataset } from './dataset.ts'
 import type { DrawVersion, Partition } from './partition.ts'
 import { readScattered } from './scattered.ts'
-import { imagesAt, type LabeledImages, placesOfPieces } from './shard.ts'
+import { type Examples, examplesAt, placesOfPieces } from './shard.ts'
 import { charactersIn } from './vocabulary.ts'
 
 /** The images of all clients: those of client c begin at starts[c] and end before starts[c + 1]. */
@@ -18,13 +18,13 @@ export interface ClientShards {
   labels: Uint8Array
   /** all images; absent if they stay in their file */
   images?: Uint8Array
-  imagesAt(positions: number[]): Promise<LabeledImages>
+  examplesAt(positions: number[]): Promise<Examples>
 }
 
-export const clientsInMemory = (all: LabeledImages, starts: Uint32Array): ClientShards => ({
+export const clientsInMemory = (all: Examples, starts: Uint32Array): ClientShards => ({
   ...all,
   starts,
-  imagesAt: async (positions) => imagesAt(all, positions),
+  examplesAt: async (positions) => examplesAt(all, positions),
 })
 
 /** Where the images of all clients are in their file. */
@@ -62,7 +62,7 @@ function clientsInFile(dataset: Dataset, { places, labels, starts }: Dealt): Cli
   return {
     starts,
     labels,
-    async imagesAt(positions) {
+    async examplesAt(positions) {
       const inFile = Uint32Array.from(positions, (position) => places[position])
       const images = await readScattered(dataset, inFile, { read: dataset.trainImages, gap: 0 })
       return { images, labels: Uint8Array.from(positions, (position) => labels[position]) }
@@ -161,10 +161,10 @@ export class ClientBatches implements Batches {
     for (let i = 0; i < stream.batchesPerEpoch; i++) yield stream.take()
   }
 
-  private async shardOf(client: number): Promise<LabeledImages> {
-    const { images, labels, starts, imagesAt } = this.shards
+  private async shardOf(client: number): Promise<Examples> {
+    const { images, labels, starts, examplesAt } = this.shards
     const [first, end] = [starts[client], starts[client + 1]]
-    if (!images) return imagesAt(Array.from({ length: end - first }, (_, i) => first + i))
+    if (!images) return examplesAt(Array.from({ length: end - first }, (_, i) => first + i))
     // Not a copy, because one client may have most of the images.
     const size = images.length / labels.length
     return { images: images.subarray(first * size, end * size), labels: labels.subarray(first, end) }
@@ -181,7 +181,7 @@ export class ClientBatches implements Batches {
 }
 
 /** Images of some clients, on which a model is tested. */
-export interface ClientSample extends LabeledImages {
+export interface ClientSample extends Examples {
   /** whose each image is, counted from 0 among these clients */
   owners: Uint16Array
 }
@@ -190,7 +190,7 @@ export interface ClientSample extends LabeledImages {
 const MAX_SAMPLED = 2_000
 
 /** Returns all images of some clients, chosen by chance. */
-export async function sampleOfClients({ starts, imagesAt }: ClientShards, seed: number): Promise<ClientSample> {
+export async function sampleOfClients({ starts, examplesAt }: ClientShards, seed: number): Promise<ClientSample> {
   const order = shuffle(
     Array.from({ length: starts.length - 1 }, (_, client) => client),
     randomStream(seed, 'tested clients'),
@@ -207,7 +207,7 @@ export async function sampleOfClients({ starts, imagesAt }: ClientShards, seed: 
     }
     clients++
   }
-  return { ...(await imagesAt(chosen)), owners: Uint16Array.from(owners) }
+  return { ...(await examplesAt(chosen)), owners: Uint16Array.from(owners) }
 }
 
 /**

@@ -2,10 +2,10 @@
 
 import { mixBits } from '../random.ts'
 import { placesOf, type TableLayout } from './layout.ts'
-import type { LabeledImages } from './shard.ts'
+import type { Examples } from './shard.ts'
 
 /** Returns for each example the position of the first with the same features and target; null if all differ, or if rows repeat by nature. */
-export function firstCopies({ images, labels, targets, fingerprints }: LabeledImages, layout?: TableLayout): Int32Array | null {
+export function firstCopies({ images, labels, targets, fingerprints }: Examples, layout?: TableLayout): Int32Array | null {
   const { length } = labels
   const width = images.length / length
   if (length === 0 || (layout && combinations(images, width, layout) < length)) return null

@@ -7,7 +7,7 @@ import type { RunConfig } from '../settings/index.ts'
 import { imageBytes } from './dataset.ts'
 import { firstCopies } from './duplicates.ts'
 import { type ImagesChoice, shownImagesOf } from './images-of-run.ts'
-import { imagesAt, type LabeledImages } from './shard.ts'
+import { type Examples, examplesAt } from './shard.ts'
 
 /** Share of the pictures of each class that is only used to evaluate. */
 export const SET_ASIDE = 1 / 5
@@ -24,7 +24,7 @@ export function classCountsOf(labels: Uint8Array, classes: number): number[] {
 type SplitChoice = ImagesChoice & Pick<RunConfig, 'seed' | 'testImages' | 'workers' | 'pipelineVersion' | 'heldOutImages' | 'trainImages'>
 
 /** Returns the positions of what a worker only evaluates on: a share of each class, with all copies of an example or none. */
-export function setAside(examples: LabeledImages, config: SplitChoice, rank: number, wanted = SET_ASIDE): Set<number> {
+export function setAside(examples: Examples, config: SplitChoice, rank: number, wanted = SET_ASIDE): Set<number> {
   const { classNames, layout } = shownImagesOf(config)
   const { labels } = examples
   const { length } = labels
@@ -62,11 +62,7 @@ function inGroups(order: readonly number[], labels: Uint8Array, firsts: Int32Arr
  * not used at all, and a validation set comes from the rest.
  * @throws LabError `dataset` if there are none, too few, or some of unknown classes
  */
-export function splitOwnPictures(
-  pictures: LabeledImages | undefined,
-  config: SplitChoice,
-  rank: number,
-): { shard: LabeledImages; test: LabeledImages } {
+export function splitExamples(pictures: Examples | undefined, config: SplitChoice, rank: number): { shard: Examples; test: Examples } {
   const { images, labels } = pictures ?? { images: new Uint8Array(), labels: new Uint8Array() }
   const { classNames, imageShape, kind, layout } = shownImagesOf(config)
   if (kind === 'rows' && !layout) throw new LabError('dataset', 'table: the workers have not agreed on their columns yet')
@@ -82,10 +78,10 @@ export function splitOwnPictures(
   if (images.length !== length * bytes)
     throw new LabError('dataset', `there are ${images.length} bytes for ${length} ${things}; expected ${bytes} for each`)
 
-  const split = (all: LabeledImages, share?: number) => {
+  const split = (all: Examples, share?: number) => {
     const isAside = setAside(all, config, rank, share)
     const [shard, test] = [false, true].map((aside) =>
-      imagesAt(
+      examplesAt(
         all,
         [...all.labels.keys()].filter((position) => isAside.has(position) === aside),
       ),

@@ -7,8 +7,8 @@ import { type DrawVersion, type Partition, type PartitionName, partition } from 
 import { readScattered } from './scattered.ts'
 import { datasetFormats, isFormatName } from './sets/index.ts'
 
-/** Images as bytes, [count, height, width, channels], with their labels. */
-export interface LabeledImages {
+/** Examples of any modality. `images` has their features as bytes, [count, height, width, channels], under the name that recordings store. */
+export interface Examples {
   images: Uint8Array
   labels: Uint8Array
   /** what the backbone has made of own pictures, if it has seen them already */
@@ -22,7 +22,7 @@ export interface LabeledImages {
 }
 
 /** Returns copies of the images at these positions. */
-export function imagesAt({ images, labels, rows, detailed, targets, fingerprints }: LabeledImages, positions: number[]): LabeledImages {
+export function examplesAt({ images, labels, rows, detailed, targets, fingerprints }: Examples, positions: number[]): Examples {
   const chosenFrom = (all: Uint8Array) => {
     const bytes = all.length / labels.length
     const chosen = new Uint8Array(positions.length * bytes)
@@ -152,7 +152,7 @@ export async function loadShard(
   { pieces, isByOwner }: Partition,
   rank: number,
   onProgress?: (fraction: number) => void,
-): Promise<LabeledImages> {
+): Promise<Examples> {
   const { places, labels } = placesOfPieces(dataset, pieces[rank])
   const { trainOwners, trainImagesByOwner, trainImages } = dataset
   if (!isByOwner || !trainOwners || !trainImagesByOwner)
@@ -189,14 +189,14 @@ export async function loadShardSample(
   )
 }
 
-const evaluationSets = new WeakMap<Dataset, { name: string; images: Promise<LabeledImages> }>()
+const evaluationSets = new WeakMap<Dataset, { name: string; images: Promise<Examples> }>()
 
 /**
  * Returns the images that a run is evaluated on: the first `testImages` test images, or the training images that are held out for it. All
  * workers of a simulation share them, so they must not be changed.
  * @throws LabError `dataset` if there are fewer
  */
-export function loadEvaluationSet(dataset: Dataset, choice: EvaluationChoice): Promise<LabeledImages> {
+export function loadEvaluationSet(dataset: Dataset, choice: EvaluationChoice): Promise<Examples> {
   const { testImages, trainImages, heldOutImages } = choice
   const name = heldOutImages > 0 ? `${trainImages - heldOutImages} to ${trainImages}` : `test ${testImages}`
   const known = evaluationSets.get(dataset)
@@ -213,7 +213,7 @@ interface EvaluationChoice {
   heldOutImages: number
 }
 
-async function readTestSet(dataset: Dataset, count: number): Promise<LabeledImages> {
+async function readTestSet(dataset: Dataset, count: number): Promise<Examples> {
   const { testRecords, title } = dataset.manifest
   if (count > testRecords)
     throw new LabError('dataset', `testImages: got ${count}; ${title} here has ${testRecords} test ${recordsIn(dataset.manifest)}`)
@@ -225,7 +225,7 @@ async function readTestSet(dataset: Dataset, count: number): Promise<LabeledImag
  * Reads the held-out images in their original order, like test images. Sorted by class, each worker would test the averaged model on a few
  * classes only.
  */
-async function readHeldOut(dataset: Dataset, { trainImages, heldOutImages }: EvaluationChoice): Promise<LabeledImages> {
+async function readHeldOut(dataset: Dataset, { trainImages, heldOutImages }: EvaluationChoice): Promise<Examples> {
   refuseMore(dataset, trainImages)
   const first = trainImages - heldOutImages
   const stretches = await recordsBetween(dataset, first, trainImages)

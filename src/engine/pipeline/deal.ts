@@ -6,7 +6,7 @@ import { shownImagesOf } from '../data/images-of-run.ts'
 import { setAside } from '../data/own-data.ts'
 import { partitionByOwner } from '../data/owners.ts'
 import { partition } from '../data/partition.ts'
-import { imagesAt, type LabeledImages } from '../data/shard.ts'
+import { type Examples, examplesAt } from '../data/shard.ts'
 import { LabError } from '../errors.ts'
 import { MIN_EXAMPLES, nounsOf } from '../modalities/index.ts'
 import type { RunConfig } from '../settings/index.ts'
@@ -14,7 +14,7 @@ import { sum } from '../sums.ts'
 
 /** All examples of a source. */
 export interface Pool {
-  parts: LabeledImages[]
+  parts: Examples[]
   /** whether each part is a worker's shard already; otherwise they are dealt as the partition says */
   areShards: boolean
   /** the owner of each example of all parts, if that is known */
@@ -23,7 +23,7 @@ export interface Pool {
 
 export interface Dealt {
   /** by rank */
-  shards: LabeledImages[]
+  shards: Examples[]
   notes: string[]
   /** Returns the positions of the test examples among those of all parts. */
   testPositions(): Set<number>
@@ -40,7 +40,7 @@ export function deal({ parts, areShards, owners }: Pool, config: RunConfig): Dea
   const drawn = areShards ? parts.map(({ labels }) => Array.from(labels, () => next++)) : dealtPositions(all.labels, config, owners)
   const mayMove = !areShards && config.partition !== 'owners' && config.pipelineVersion > 5
   const positions = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
-  const shards = areShards ? parts : positions.map((own) => imagesAt(all, own))
+  const shards = areShards ? parts : positions.map((own) => examplesAt(all, own))
   const testPositions = () => new Set(shards.flatMap((shard, rank) => [...setAside(shard, config, rank)].map((i) => positions[rank][i])))
 
   const rest = all.labels.length - sum(positions.map(({ length }) => length))
@@ -50,10 +50,10 @@ export function deal({ parts, areShards, owners }: Pool, config: RunConfig): Dea
 }
 
 /** The shards for a single collection of examples. @throws as `deal` */
-export const dealPictures = (all: LabeledImages, config: RunConfig, owners?: Uint32Array): LabeledImages[] =>
+export const dealExamples = (all: Examples, config: RunConfig, owners?: Uint32Array): Examples[] =>
   deal({ parts: [all], areShards: false, owners }, config).shards
 
-function joined(parts: readonly LabeledImages[]): LabeledImages {
+function joined(parts: readonly Examples[]): Examples {
   if (parts.length === 1) return parts[0]
   const all = (name: 'images' | 'labels' | 'fingerprints') => concatBytes(...parts.flatMap((part) => part[name] ?? []))
   return {

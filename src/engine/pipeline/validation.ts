@@ -8,7 +8,7 @@ import { firstCopies } from '../data/duplicates.ts'
 import { imagesOf } from '../data/images-of-run.ts'
 import { type TableLayout, widthOf } from '../data/layout.ts'
 import { setAside } from '../data/own-data.ts'
-import { imagesAt, type LabeledImages } from '../data/shard.ts'
+import { type Examples, examplesAt } from '../data/shard.ts'
 import { byteTable } from '../data/stored-images.ts'
 import { initialParameters } from '../models/index.ts'
 import { randomStream, shuffle } from '../random.ts'
@@ -37,7 +37,7 @@ export const isWorthValidating = (layout: TableLayout): boolean =>
 export const noValidation = (): bigint[] => [0n, 0n, 0n]
 
 /** Returns one owner's part of the sums. */
-export async function validationSums(shard: LabeledImages, config: RunConfig, rank: number): Promise<bigint[]> {
+export async function validationSums(shard: Examples, config: RunConfig, rank: number): Promise<bigint[]> {
   if (rank >= MAX_OWNERS) return noValidation()
   const [test, firsts] = [setAside(shard, config, rank), firstCopies(shard, imagesOf(config).layout)]
   const training = [...shard.labels.keys()].filter((row) => !test.has(row) && (firsts?.[row] ?? row) === row)
@@ -46,7 +46,7 @@ export async function validationSums(shard: LabeledImages, config: RunConfig, ra
   const gains: number[] = []
   for (let fold = 0; fold < FOLDS && gains.length < ENOUGH; fold++) {
     const [learned, held] = [false, true].map((isHeld) =>
-      imagesAt(
+      examplesAt(
         shard,
         rows.filter((_, i) => (i % FOLDS === fold) === isHeld),
       ),
@@ -66,7 +66,7 @@ export function validatedModel(sums: readonly bigint[]): { model: 'logistic' | '
 }
 
 /** Trains briefly with SGD and momentum. Returns the squared error of each held-out row, which for classes is the Brier score. */
-async function errorsOf(name: 'logistic' | 'mlp-ple', learned: LabeledImages, held: LabeledImages, config: RunConfig): Promise<number[]> {
+async function errorsOf(name: 'logistic' | 'mlp-ple', learned: Examples, held: Examples, config: RunConfig): Promise<number[]> {
   await yieldToMessages()
   const format = { ...imagesOf(config), model: name }
   const model = modelOf(format)

@@ -3,7 +3,7 @@
 import { binsOf, placesOf, type TableLayout, widthOf } from '../data/layout.ts'
 import { setAside } from '../data/own-data.ts'
 import { rowByte } from '../data/rows.ts'
-import type { LabeledImages } from '../data/shard.ts'
+import type { Examples } from '../data/shard.ts'
 import { LabError } from '../errors.ts'
 import { mixBits } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
@@ -47,7 +47,7 @@ export function inputsIn(table: Table, layout: TableLayout): Uint8Array {
 }
 
 /** Returns the rows whose label is known, with their classes. @throws as `inputsIn` */
-export function encodeTable(whole: Table, layout: TableLayout): LabeledImages {
+export function encodeTable(whole: Table, layout: TableLayout): Examples {
   const table = labeledRows(whole, layout.label)
   const { label, version } = layout
   const examples = { images: inputsIn(table, layout), labels: classesIn(table, layout), fingerprints: fingerprintsOf(table, layout) }

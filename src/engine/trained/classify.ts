@@ -11,7 +11,7 @@ const TOGETHER = 16
 /**
  * Classifies images on the CPU. Resolves with a probability for each image and class, [count, classes], or with the outputs of a regression. Works in a page, a worker and
  * Node.
- * @param images as in `LabeledImages`, in the model's shape
+ * @param images as in `Examples`, in the model's shape
  * @throws LabError `model` if the model learns text
  * @example const [cat, dog] = await classify(trained, images)
  */

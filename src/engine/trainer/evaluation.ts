@@ -5,7 +5,7 @@ import type { Algorithm } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import type { ClientSample } from '../data/clients.ts'
 import { stretchesIn, wholePassages } from '../data/passages.ts'
-import { imagesAt, type LabeledImages } from '../data/shard.ts'
+import { type Examples, examplesAt } from '../data/shard.ts'
 import { charactersIn } from '../data/vocabulary.ts'
 import type { EvaluationEvent } from '../events.ts'
 import { sum } from '../sums.ts'
@@ -39,7 +39,7 @@ export interface JointEvaluation {
 
 export interface EvaluatorParts {
   runner: ModelRunner
-  test: LabeledImages
+  test: Examples
   /** whether each worker has test images of its own */
   testIsOwn?: boolean
   /** as in `StoredImages` */
@@ -158,7 +158,7 @@ export class Evaluator {
     // The images of the strip may not be among those.
     const { classes, probabilities } =
       mostAlone < test.labels.length
-        ? await this.score(model, 0, this.strip.length, imagesAt(test, this.strip))
+        ? await this.score(model, 0, this.strip.length, examplesAt(test, this.strip))
         : predictionsAt(score, this.strip)
     return { score, scores: this.scoresOf(score), predictions: { confusion: score.confusion, strip: { classes, probabilities } } }
   }
@@ -354,13 +354,13 @@ export class Evaluator {
 }
 
 /** What is done last with these test images. */
-const turns = new WeakMap<LabeledImages, Promise<unknown>>()
+const turns = new WeakMap<Examples, Promise<unknown>>()
 
 /**
  * Does the work after everything else with the same test images. Simulated workers share those and evaluate at the same time, so all would need
  * another vector at once.
  */
-function inTurn<T>(test: LabeledImages, work: () => Promise<T>): Promise<T> {
+function inTurn<T>(test: Examples, work: () => Promise<T>): Promise<T> {
   const done = (turns.get(test) ?? Promise.resolve()).then(work)
   turns.set(
     test,

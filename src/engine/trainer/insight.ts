@@ -1,4 +1,4 @@
-import type { LabeledImages } from '../data/shard.ts'
+import type { Examples } from '../data/shard.ts'
 import { randomStream, shuffle } from '../random.ts'
 
 /** Number of test images that are shown with the models' predictions. */
@@ -20,7 +20,7 @@ export interface Predictions {
  */
 export type Insight =
   /** sent once, when training begins: the strip of test images, which is the same on all workers, and a sample of this worker's shard */
-  | { type: 'pictures'; rank: number; strip: LabeledImages; own: LabeledImages }
+  | { type: 'pictures'; rank: number; strip: Examples; own: Examples }
   | ({ type: 'predictions'; rank: number; step: number } & JointPredictions)
   | ({ type: 'clients' } & LearningClients)
   /** sent at an evaluation: this worker's model and the averaged one, with weights as in TrainedModel */

@@ -1,5 +1,5 @@
 import { Group, Stack } from '@mantine/core'
-import type { ImageShape, LabeledImages } from '../../../engine/index.ts'
+import type { Examples, ImageShape } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
@@ -8,7 +8,7 @@ import { picturesOf } from '../../lab/predictions/insight-store.ts'
 import { predictionTexts as words } from './texts.ts'
 
 interface Props {
-  pictures: LabeledImages
+  pictures: Examples
   shape: ImageShape
   classes: string[]
   name: string

@@ -1,5 +1,5 @@
 import { Stack } from '@mantine/core'
-import type { ImageShape, JointPredictions, LabeledImages, Predictions } from '../../../engine/index.ts'
+import type { Examples, ImageShape, JointPredictions, Predictions } from '../../../engine/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { ClassName } from '../../base/widgets/ClassName.tsx'
@@ -9,7 +9,7 @@ import { picturesOf } from '../../lab/predictions/insight-store.ts'
 import { predictionTexts as words } from './texts.ts'
 
 interface Props {
-  pictures: LabeledImages
+  pictures: Examples
   shape: ImageShape
   predictions: JointPredictions | undefined
   classes: string[]

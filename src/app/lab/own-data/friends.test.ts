@@ -50,7 +50,7 @@ it('after five drawings of fish, this tab recognizes a house, which only its fri
   await simulate({
     run: 'friends',
     config,
-    ownPictures: [{ images, labels: new Uint8Array(drawn.length) }, ...picturesOfFriends(room, config)],
+    userExamples: [{ images, labels: new Uint8Array(drawn.length) }, ...picturesOfFriends(room, config)],
     backend: await openBackend(await chooseBackend('simd')),
     openDataset: () => Promise.reject(new Error('everybody has pictures')),
     onInsight(insight) {

@@ -1,4 +1,4 @@
-import { atSize, type LabeledImages, type RunConfig } from '../../../engine/index.ts'
+import { atSize, type Examples, type RunConfig } from '../../../engine/index.ts'
 import type { ShownRoom, ShownTab } from '../../base/state.ts'
 import { drawingsOf } from './drawings.ts'
 import { teachTexts } from './teach-texts.ts'
@@ -38,7 +38,7 @@ export function friendsIn({ tabs, classes }: Pick<ShownRoom, 'tabs' | 'classes'>
 }
 
 /** The pictures of the friends in a run, one after the other. */
-export const picturesOfFriends = (room: Pick<ShownRoom, 'tabs' | 'classes'>, { classNames, pictureSize }: RunConfig): LabeledImages[] =>
+export const picturesOfFriends = (room: Pick<ShownRoom, 'tabs' | 'classes'>, { classNames, pictureSize }: RunConfig): Examples[] =>
   friendsIn(room).map(({ draws }) => {
     const drawings = drawingsOf(draws, DRAWINGS).map((picture) => atSize(picture, pictureSize))
     const images = new Uint8Array(drawings.length * drawings[0].length)

@@ -3,10 +3,10 @@ import type { PictureCounts, TaughtClass } from '../../../cluster/index.ts'
 import {
   atSize,
   backbone,
+  type Examples,
   imageBytes,
   imageFor,
   keptImage,
-  type LabeledImages,
   ownFormatOf,
   pictureSizes,
   type RunConfig,
@@ -55,7 +55,7 @@ export function countsOf(pictures: readonly OwnPicture[], classes: readonly Taug
 }
 
 /** The images and labels from which this tab's worker learns in a run with these classes. */
-export function ownPicturesFor({ classNames, pictureSize }: Pick<RunConfig, 'classNames' | 'pictureSize'>): LabeledImages {
+export function ownPicturesFor({ classNames, pictureSize }: Pick<RunConfig, 'classNames' | 'pictureSize'>): Examples {
   const { classes } = useLab.getState().room
   const labels = new Map(classes.map(({ key, name }) => [key, classNames.indexOf(name)]))
   const pictures = useOwnPictures.getState().pictures.filter(({ key }) => (labels.get(key) ?? -1) >= 0)

@@ -5,9 +5,9 @@ import { create } from 'zustand'
 import {
   byName,
   byNameIn,
+  type Examples,
   type ExampleTable,
   encodeTable,
-  type LabeledImages,
   messageOf,
   outlineOf,
   type RunConfig,
@@ -146,7 +146,7 @@ function tablesOf(source: ChosenFiles, read: readonly Table[]): OwnTable {
 }
 
 /** The rows from which this tab's worker learns; none without a table. */
-export function ownRowsFor(config: RunConfig, table = useOwnTable.getState().brought): LabeledImages {
+export function ownRowsFor(config: RunConfig, table = useOwnTable.getState().brought): Examples {
   const layout = readLayout(config.table)
   return table && layout ? encodeTable(table, layout) : { images: new Uint8Array(), labels: new Uint8Array() }
 }

@@ -1,11 +1,11 @@
 import { create } from 'zustand'
 import {
   asSentence,
+  type Examples,
   formatOf,
   guessedTextLines,
   isOfSystem,
   LabError,
-  type LabeledImages,
   type LeftOutText,
   leftOutTextLines,
   named,
@@ -140,7 +140,7 @@ function freeName(name: string, others: readonly AddedText[]): string {
 }
 
 /** The passages from which this tab's worker learns. Nobody says who has written them, so all have the same label. */
-export function ownPassages(): LabeledImages {
+export function ownPassages(): Examples {
   const images = passagesIn(together(useOwnTexts.getState()))
   return { images, labels: new Uint8Array(images.length / PASSAGE_BYTES) }
 }

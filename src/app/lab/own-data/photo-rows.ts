@@ -63,7 +63,7 @@ export async function rowOf(picture: Uint8Array): Promise<Uint8Array> {
   return row
 }
 
-/** The rows of these pictures, one after the other, as part of `LabeledImages`. If one is missing, the training worker has to look at them itself. */
+/** The rows of these pictures, one after the other, as part of `Examples`. If one is missing, the training worker has to look at them itself. */
 export function withRowsOf(pictures: readonly Uint8Array[]): { rows?: Uint8Array } {
   const found = pictures.flatMap((picture) => rows.get(picture) ?? [])
   if (found.length === 0 || found.length < pictures.length) return {}
