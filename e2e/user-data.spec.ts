@@ -103,7 +103,7 @@ test('a CSV file gives one MLP in the page, lab simulate, lab run and the librar
   const hash = (await tab.summary())?.parametersSha256
   await press(page, /^See what it cost/)
   await expect(page.getByRole('heading', { name: 'Test R²' })).toBeVisible()
-  expect(await page.getByRole('main').innerText()).not.toMatch(/accuracy|images\/s/i)
+  await expect(page.getByRole('main')).not.toContainText(/accuracy|images\/s/i, { useInnerText: true })
 
   const flags = ['--dataset', `table:${file}`, ...'--label rent --owners town --types district=category'.split(' ')]
   const data = towns.map((rows) => ({

@@ -100,9 +100,7 @@ describe('flags', () => {
 
   it('choose a model for text, which has no other looks', async () => {
     expect((await parse('--dataset', 'speeches', '--partition', 'owners')).model).toBe('gpt-tiny')
-    await expect(parse('--dataset', 'speeches', '--model', 'cnn')).rejects.toThrow(
-      /^--model: got "cnn"; allowed with speeches, which is text/,
-    )
+    await expect(parse('--dataset', 'speeches', '--model', 'cnn')).rejects.toThrow(/^--model: got "cnn"; allowed with text/)
     expect((await parse(...'--dataset speeches --augment false --shift none'.split(' '))).shift).toBe('none')
     await expect(parse('--dataset', 'speeches', '--augment', 'true')).rejects.toThrow(
       /^--augment: got true, but .* neither cropped nor mirrored/,

@@ -28,7 +28,7 @@ const picturesOf = (...colors: ('red' | 'blue')[]): Data => {
 
 const quick = { steps: 20, batchSize: 8, evaluateEvery: 0, algorithm: 'pr-sgd-m' }
 const rows = (count: number): Data => ({
-  inputs: Array.from({ length: count }, (_, i) => ({ x: i })),
+  inputs: Array.from({ length: count }, (_, i) => ({ x: i / 2 + count / 1_000 })),
   labels: Array.from({ length: count }, (_, i) => i % 2),
 })
 
@@ -68,9 +68,9 @@ describe('a program’s own data', () => {
   })
 
   it('can be text, which the model continues', async () => {
-    const data = ['tick ', 'tock '].map((word) => ({ text: word.repeat(1_000) }))
+    const data = [1_000, 900].map((times) => ({ text: 'tick '.repeat(times) }))
     const model = await simulate({ ...quick, batchSize: 2, steps: 30, learningRate: 0.05 }, { data })
-    expect(await model.write('tick tick ', { length: 10, temperature: 0 })).toMatch(/^(t[io]ck ){2}$/)
+    expect(await model.write('tick tick', { length: 10, temperature: 0 })).toBe(' tick tick')
   })
 })
 
@@ -78,7 +78,8 @@ describe('simulate', () => {
   it('says so if settings turn the secure aggregation of tables off', async () => {
     const warned = vi.spyOn(console, 'warn').mockReturnValue()
     onTestFinished(() => warned.mockRestore())
-    const notesOf = async (settings: object) => (await simulate({ steps: 5, ...settings }, { data: [rows(40), rows(50), rows(60)] })).notes
+    const data = [40, 50, 60].map((count) => ({ ...rows(count), isNumber: true }))
+    const notesOf = async (settings: object) => (await simulate({ steps: 5, ...settings }, { data })).notes
     expect(await notesOf({})).toEqual([])
     expect(await notesOf({ algorithm: 'd-sum', secureAggregation: false })).toEqual([])
     await expect(notesOf({ algorithm: 'd-sum', secureAggregation: true })).rejects.toThrow(/^secureAggregation: .*D-SUM/)

@@ -9,6 +9,7 @@ import {
   MAX_CELLS,
   MAX_COLUMNS,
   MAX_ROWS,
+  meansMissing,
   named,
   type Pixels,
   shortName,
@@ -39,12 +40,16 @@ export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => 
   }
   const cellsOf = (name: string) =>
     rows.map((cells) => (Object.hasOwn(cells as object, name) ? (cells as Record<string, unknown>)[name] : null))
+  const isWord = (cell: unknown) => typeof cell === 'string' && !/\d/.test(cell) && !meansMissing(cell) && !wishes.missing?.includes(cell)
   const [plain, toRead] = [[] as Column[], [] as ReturnType<typeof emptyColumn>[]]
   for (const name of names) {
     const cells = cellsOf(name)
     const field = (row: number) => `${fieldOf(row)}[${JSON.stringify(name)}]`
     const hasStrings = cells.some((cell) => typeof cell === 'string')
-    if (wishes.isLegacy || !(hasStrings || typeOf(name, wishes) || wishes.missing?.length)) plain.push(columnOf(name, cells, field))
+    // `columnOf` refuses words among numbers, which are a mistake of the program.
+    const isMixed = hasStrings && !typeOf(name, wishes) && cells.some((cell) => Number.isFinite(cell)) && cells.some(isWord)
+    if (wishes.isLegacy || isMixed || !(hasStrings || typeOf(name, wishes) || wishes.missing?.length))
+      plain.push(columnOf(name, cells, field))
     else toRead.push(asInFile(name, cells, field, wishes))
   }
   const { columns, notes } = finishColumns(toRead, rows.length, ',', { ...wishes, controls })

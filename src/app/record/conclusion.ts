@@ -191,7 +191,7 @@ function comparisonOfText(run: EndedRun, { loss, sentBytes }: RunResult, earlier
   const now = (haveCommonModel(config) && loss.averaged) || loss.mean
   const before = (haveCommonModel(other.config) && other.figures.loss.averaged) || other.figures.loss.mean
   const price = priceText(run, sentBytes, other.figures)
-  const changed = changeText(change)
+  const changed = changeText(change, nounsOf(config.dataset))
   if (Math.abs(bitsPerCharacter(now - before)) < FEW_BITS)
     return `${changed}, the models are about as good${price}: ${bits(now)} and ${bits(before)} bits a character.`
   const whose = haveCommonModel(config) ? 'everyone’s model is' : 'the workers are'

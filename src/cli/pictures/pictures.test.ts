@@ -29,7 +29,13 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const read = async (flags: Record<string, string>, earlier?: Parameters<typeof runOfFolder>[1]) => {
   const { config, shards, source, filesOf } = await preparedBy({ dataset: `folder:${folder}`, ...flags }, earlier)
-  return { config, pictures: shards, lines: source.notes, files: filesOf?.(config) }
+  return {
+    config,
+    pictures: shards,
+    lines: source.notes.filter((note) => !note.startsWith('Cropped')),
+    notes: source.notes,
+    files: filesOf?.(config),
+  }
 }
 
 /** Creates a folder for one test, with copies of these pictures: `{ 'a/cat': 'red' }` */
@@ -66,6 +72,7 @@ describe('folders 1, 2 and 10', () => {
     expect([plain.config.classNames, blueIn(plain)]).toEqual([['1', '2', '10'], '10'])
     const named = await read({ dataset: numbered(), workers: '1', classNames: 'one, two, ten' })
     expect(blueIn(named)).toBe('ten')
+    expect(named.notes).toContainEqual(expect.stringMatching(/^Cropped 10 of 10 images .* up to 33 %/))
     expect(named.lines).toEqual([
       'Classes: one (folder 1), two (folder 2), ten (folder 10)',
       expect.stringContaining('Left out 2 files that cannot be read as images'),
@@ -161,7 +168,7 @@ it('a table of owners says which worker has which images', async () => {
   const joined = await read({ dataset, owners })
   expect(joined.pictures.map(({ labels }) => labels.length)).toEqual([10])
   expect(joined.lines).toContainEqual(expect.stringMatching(/^Took Zoë and zoë for one owner\. If they are different people, give them/))
-  const earlier = { run: { folder: null, saved: { config: joined.config } as OpenedRun } }
+  const earlier = { run: { folder: null, saved: { config: { ...joined.config, workers: 2 } } as OpenedRun } }
   const resumed = await read({ dataset, owners, resume: 'a run' }, earlier)
   expect(resumed.pictures).toHaveLength(2)
   expect(resumed.lines).toContain('The owners Zoë and zoë differ only in letter case; this run began with two, and keeps them')

@@ -130,7 +130,7 @@ it('a sweep does not take the results of other owners for its own, and names the
   await expect(withUserData(readSweep('s.yaml', 'base:\n  dataset: table:wine\n  ignore: [hue, ahs]'))).rejects.toThrow(
     /s\.yaml:3:3 base\.ignore: got "ahs"/,
   )
-  expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow('a sweep can have one table')
+  expect(() => readSweep('s.yaml', 'axes: { dataset: [table:wine] }')).toThrow('a sweep can have one source')
 })
 
 it('trains, says what it found, goes on from the model, answers for rows, and sweeps', { timeout: 240_000 }, () => {
@@ -166,10 +166,7 @@ it('trains, says what it found, goes on from the model, answers for rows, and sw
   expect(lab('predict', model, file('other.csv', ['a,b', '1,2'])).stderr).toContain('has none of the columns that the model learned from')
 
   const onnx = path.join(root, 'model.onnx')
-  expect([lab('export', model, '--onnx', onnx).stderr, existsSync(onnx)]).toEqual([
-    expect.stringContaining('cannot be written as ONNX'),
-    false,
-  ])
+  expect([lab('export', model, '--onnx', onnx).stderr, existsSync(onnx)]).toEqual(['', true])
   expect(lab('run', '--dataset', 'table:wine').stderr).toContain('lab simulate takes table:FILE')
 
   const sweep = file('sweep.yaml', ['base: { dataset: "table:wine", steps: 50 }', 'axes: { algorithm: [fedavgm, d-sum] }'])

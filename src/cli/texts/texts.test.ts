@@ -67,7 +67,7 @@ it('each file or subfolder is an author, whose texts stay with one worker', asyn
 
   expect((await read(folder)).config.workers).toBe(4)
   const mixed = await read(folder, { workers: '4', partition: 'iid' })
-  expect(mixed.dealt.map(({ labels }) => labels.length)).toEqual([12, 12, 12, 12])
+  expect(mixed.dealt.map(({ labels }) => labels.length)).toEqual([10, 10, 15, 13]) // 12 each, before equal passages move together
 })
 
 it('whoever has less text than a worker needs is left out if everyone has a worker', async () => {

@@ -75,7 +75,7 @@ it('keeps in the file that a model needs the network', () => {
     writeSafetensors(trainedIn(parseRunConfig({ ...own, startFrom: 'photos' }), new Float32Array(2 * width + 2))),
   )
   expect(trained).toMatchObject({ kind: 'rows', rowsFrom: 'dinov2-small' })
-  expect(() => writeOnnx(trained)).toThrow('this model needs the pretrained backbone')
+  expect(() => writeOnnx(trained)).toThrow('the model needs the pretrained backbone')
   expect(() => workersFrom(trained, parseRunConfig(own))).toThrow(
     'startFrom: got scratch, but the trained model has learned behind the pretrained backbone',
   )
@@ -83,7 +83,7 @@ it('keeps in the file that a model needs the network', () => {
 
 it.each([
   [{ dataset: 'speeches' }, 'startFrom: got "backbone"; allowed with speeches: scratch'],
-  [{ model: 'cnn' }, 'model: got "cnn"; allowed with rows of numbers: logistic, mlp'],
+  [{ model: 'cnn' }, 'model: got "cnn"; allowed with embeddings: logistic, mlp'],
   [{ whitening: true }, 'whitening: got true; allowed with the pretrained backbone: false'],
   [
     { dataset: 'own', classNames: ['a', 'b'], shift: 'blur' },

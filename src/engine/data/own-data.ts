@@ -45,10 +45,12 @@ export function setAside(examples: Examples, config: SplitChoice, rank: number, 
 /** Takes examples with their copies until each class has what is `left` to take, but never the whole class. */
 function inGroups(order: readonly number[], labels: Uint8Array, firsts: Int32Array, left: number[], remaining: number[]): number[] {
   const [sizes, isTaken] = [new Uint32Array(order.length), new Uint8Array(order.length)]
+  // An example with very many copies would be most of the test set.
+  const spare = left.map((count) => Math.max(count, MIN_EXAMPLES))
   for (const first of firsts) sizes[first]++
   for (const position of order) {
     const [label, size] = [labels[position], sizes[position]]
-    if (size === 0 || left[label] <= 0 || 2 * size > remaining[label]) continue
+    if (size === 0 || left[label] <= 0 || size > left[label] + spare[label] || 2 * size > remaining[label]) continue
     isTaken[position] = 1
     left[label] -= size
     remaining[label] -= size

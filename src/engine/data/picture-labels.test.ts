@@ -42,11 +42,17 @@ describe('a table of labels', () => {
   })
 
   it.each([
-    ['id,healthy,rust\na1,0,1\nb2,1,0', 'train.csv has the columns id, healthy, rust, and it is not clear which one says the class'],
+    ['id,healthy,rust\na1,0,0.9\nb2,0.9,0', 'train.csv has the columns id, healthy, rust, and it is not clear which one says the class'],
     ['id,label\na1,cat\na1,dog', 'train.csv names two classes of a1: cat, and in line 3 dog'],
     ['id,label\n"a1,cat', 'train.csv is no table'],
   ])('is refused if it is unclear', async (table, message) => {
     await expect(classesOf(flat, { 'train.csv': table })).rejects.toThrow(message)
+  })
+
+  it('may have a column of 0 and 1 for each class', async () => {
+    const table = 'id,healthy,rust\na1,0,1\nb2,1,0'
+    expect(await classesOf(flat, { 'train.csv': table })).toMatchObject({ classes: { healthy: 'train/b2.JPG', rust: 'train/a1.jpg' } })
+    await expect(classesOf(flat, { 'train.csv': `${table}\nc3,1,1` })).rejects.toThrow('marks healthy and rust in line 4')
   })
 
   it('must agree with others, and is not taken from beside the folder if it is about something else', async () => {

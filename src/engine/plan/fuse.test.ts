@@ -15,7 +15,9 @@ describe('merging', () => {
       const steps = fuse(model)
       const merged = steps.filter(({ relu }) => relu)
       const alone = steps.filter(({ node }) => node.layer.op === 'relu')
-      for (const { node } of alone) expect(['group-norm', 'batch-norm', 'add']).not.toContain(model.nodes[node.inputs[0]].layer.op)
+      // A dense layer takes a sum, but no ReLU.
+      const merging = ['group-norm', 'batch-norm', ...(count(model, 'conv') > 0 ? ['add'] : [])]
+      for (const { node } of alone) expect(merging).not.toContain(model.nodes[node.inputs[0]].layer.op)
       expect(merged).toHaveLength(count(model, 'relu') - alone.length)
       expect(merged.map(({ node }) => node.layer.op).filter((op) => op !== 'group-norm' && op !== 'batch-norm')).toEqual([])
       const residuals = steps.filter(({ residual }) => residual !== null)

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { algorithms } from '../algorithms/index.ts'
-import { modelNames, textModelNames } from '../models/index.ts'
+import { modalities } from '../modalities/index.ts'
 import { parseRunConfig, type RunConfig } from './index.ts'
 import { modelsWithRecipe, recipeFields } from './model-recipes.ts'
 import { storedConfig, upToDate } from './versions.ts'
 
 const recipeIn = (config: RunConfig) => Object.fromEntries(recipeFields.map((name) => [name, config[name]]))
 const plain = recipeIn(parseRunConfig({}))
-const imageModels = modelNames.filter((name) => !textModelNames.some((text) => text === name))
+const imageModels = modalities.images.models
 
 it('a model brings its recipe for what a run leaves out, and only for that', () => {
   const vit = parseRunConfig({ dataset: 'cifar10', model: 'vit' })

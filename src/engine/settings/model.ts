@@ -3,7 +3,7 @@ import { pictureSizes } from '../data/dataset.ts'
 import { imagesOf } from '../data/images-of-run.ts'
 import { headOf, readLayout } from '../data/layout.ts'
 import { LabError } from '../errors.ts'
-import { type DataChoice, modalityOf } from '../modalities/index.ts'
+import { type DataChoice, modalities, modalityOf } from '../modalities/index.ts'
 import { type ModelExtras, type ModelName, modelNames } from '../models/index.ts'
 import { DEFAULT_LAYERS, ownLayers } from '../models/own-layers.ts'
 import type { datasetNames } from './data.ts'
@@ -83,7 +83,9 @@ export const model = {
     isBasic: true,
     wrong: (run: { dataset: string; model: string; startFrom?: string }) => {
       const { title, models } = modalityOf(run)
-      return canLearn(run.model, run) ? null : `allowed with ${title}: ${models.join(', ')}`
+      return canLearn(run.model, run)
+        ? null
+        : `allowed with ${title}: ${models.join(', ')}. ${run.model} learns from ${Object.values(modalities).find(({ models }) => models.some((name) => name === run.model))?.title}`
     },
   },
   layers: {

@@ -53,13 +53,13 @@ describe('parseRunConfig', () => {
     [{ epochs: 5_000, batchSize: 1, workers: 1 }, 'epochs', /^got 5000; these are 50000000 steps, and at most 1000000/],
     [{ dropRate: 0.1, algorithm: { id: 'gmc' } }, 'dropRate', /^got 0.1; allowed: 0 with GMC, which does not gossip/],
     [{ dropRate: 0.1, algorithm: { id: 'choco-sgd' } }, 'dropRate', /^got 0.1; allowed: 0 with CHOCO-SGD, which keeps copies/],
-    [{ dataset: 'speeches', model: 'cnn' }, 'model', /^got "cnn"; allowed with speeches, which is text: gpt-tiny, gpt-small$/],
-    [{ model: 'gpt-tiny' }, 'model', /^got "gpt-tiny"; allowed with shapes10: all but gpt-tiny, gpt-small, .* speeches$/],
+    [{ dataset: 'speeches', model: 'cnn' }, 'model', /^got "cnn"; allowed with text: gpt-tiny, gpt-small\. cnn learns from images$/],
+    [{ model: 'gpt-tiny' }, 'model', /^got "gpt-tiny"; allowed with images: cnn-tiny, .* gpt-tiny learns from text$/],
     [{ dataset: 'speeches', shift: 'blur' }, 'shift', /^got "blur"; allowed with text: none/],
     [{ secret: 'My code is 4711' }, 'secret', /^got "My code is 4711"; allowed with shapes10: none/],
     [{ dataset: 'own-texts', secret: 'My code is 4711' }, 'secret', /^got "My code is 4711"; allowed with own-texts: none/],
     [{ dataset: 'speeches', secret: 'My code' }, 'secret', /^got "My code"; allowed: none, or a sentence with one code/],
-    [{ dataset: 'speeches', attack: 'wrong-labels' }, 'attack', /^got "label-flip"; allowed with text: all but label-flip/],
+    [{ dataset: 'speeches', attack: 'wrong-labels' }, 'attack', /^got "label-flip"; allowed with speeches: all but label-flip/],
     [null, 'configuration', /got null/],
   ])('names field, value and what is allowed: %j', (input, field, message) => {
     expect(issuesOf(input)).toEqual([{ field, message: expect.stringMatching(message) }])

@@ -35,6 +35,7 @@ describe('the outline of a table', () => {
     const town = [...twelve('Oslo', 'Bergen').slice(2), 'Å', 'Å']
     const outline = outlineOf(tableOf('Ada', { town, pulse: twelve(61.5, 70), name: town.map((_, row) => `Person ${row}`) }))
     expect(outlineSchema.parse(outline)).toEqual({
+      version: 2,
       rows: 12,
       columns: [
         { name: 'town', kind: 'category', categories: ['Bergen', 'Oslo'] },
@@ -69,6 +70,7 @@ describe('several tables', () => {
   it('fit in any order and letter case, and name what does not fit with who has it', () => {
     const { wanted, leftOut } = fitOf([ada, ben], { label: 'Ill' })
     expect(wanted).toEqual({
+      version: 2,
       label: { name: 'ill', kind: 'category', categories: ['0', '1', '2'] },
       columns: [
         { name: 'Blood pressure', kind: 'number' },
@@ -152,11 +154,15 @@ describe('the rows of a table', () => {
   it('have a layout that is a setting of the run', () => {
     expect(readLayout(parseRunConfig(tableRecipe(layout, 3)).table)).toEqual(layout)
     expect(() => parseRunConfig({ dataset: 'own-table', table: '{}' })).toThrow(/^table: got "\{\}"; allowed: what an earlier run/)
-    expect(() => parseRunConfig({ dataset: 'own-table', model: 'cnn' })).toThrow('allowed with rows of numbers: logistic, mlp')
+    expect(() => parseRunConfig({ dataset: 'own-table', model: 'cnn' })).toThrow('allowed with tables: logistic, mlp')
   })
 
   it('get a name of its own for each step of a number', () => {
-    const names = classNamesOf({ ...layout, label: { name: 'year', kind: 'number', mean: 2000, deviation: 2, hasGaps: false } })
+    const names = classNamesOf({
+      ...layout,
+      version: undefined,
+      label: { name: 'year', kind: 'number', mean: 2000, deviation: 2, hasGaps: false },
+    })
     expect([names[0], names[21], new Set(names).size]).toEqual(['1990', '2000.5', 41])
   })
 })

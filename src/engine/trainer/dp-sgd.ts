@@ -5,9 +5,9 @@ import { countOf } from '../backends/plans.ts'
 import type { Batch, ModelRunner } from '../backends/types.ts'
 import { drawnClients } from '../data/clients.ts'
 import type { MetricEvent } from '../events.ts'
-import { differentialPrivacyOf } from '../privacy.ts'
+import { differentialPrivacyOf, mayDifferInSize } from '../privacy.ts'
 import { normal, type RandomSource } from '../random.ts'
-import { hasClients, type RunConfig } from '../settings/index.ts'
+import { hasClients, imagesPerWorker, type RunConfig } from '../settings/index.ts'
 import type { Vector } from '../vector.ts'
 
 /*
@@ -56,13 +56,15 @@ export async function noisyGradient(
  *
  * Each example is in at most one batch of each pass over its shard. Epsilon would be smaller if the others did not know in which, but they do: the order follows from the
  * run's seed. With clients, it is a limit for what was revealed about any client, and follows from the one that has taken part most often.
- * @param passes of the worker that has gone through its shard most often, which is the one with the smallest
+ * @param passes if shards may differ in size: those of the worker that has gone through its shard most often, which is the one with the smallest
  */
 export function epsilonAfter(steps: number, config: RunConfig, passes: number): number | null {
   const noise = differentialPrivacyOf(config)
   if (!noise) return null
   if (hasClients(config)) return epsilonOf(maxTurns(config, steps), noise.noise)
-  return epsilonOf(Math.ceil(passes), noise.noise)
+  // If no worker has said how small its shard is, it may be a single batch.
+  const used = mayDifferInSize(config) ? passes || steps : steps / Math.floor(imagesPerWorker(config) / config.batchSize)
+  return epsilonOf(Math.ceil(used), noise.noise)
 }
 
 /** The passes for `epsilonAfter`, from the last steps that the workers have reported. */

@@ -84,7 +84,7 @@ describe('frames that do not belong', () => {
     const { exchange, receive } = alone()
     for (let round = 0; round < 30; round++) await receive(1, { round: 1_000 + round })
     expect(exchange.dropped).toEqual({ overflow: 20 })
-    const large = new Float32Array(12 * 2 ** 20)
+    const large = new Float32Array(15 * 2 ** 20)
     for (let round = 0; round < 4; round++) await receive(2, { round, arrays: [{ kind: 'model', values: large }] })
     expect(exchange.dropped).toEqual({ overflow: 22 })
     const round = exchange.average([{ kind: 'model', values: large.slice() }])

@@ -181,8 +181,8 @@ describe('sending', () => {
   test('refuses a message over the cap and a queue over the cap', () => {
     const { channel, link, errors } = end()
     channel.readyState = 'connecting'
-    link.send('frame', new ArrayBuffer(64 * 2 ** 20 + 1))
-    for (let i = 0; i < 3; i++) link.send('frame', new ArrayBuffer(64 * 2 ** 20))
+    link.send('frame', new ArrayBuffer(80 * 2 ** 20 + 1))
+    for (let i = 0; i < 3; i++) link.send('frame', new ArrayBuffer(80 * 2 ** 20))
     expect(errors.map(({ kind }) => kind)).toEqual(['too-large', 'queue-full'])
     expect(link.errorCounts).toEqual({ 'too-large': 1, 'queue-full': 1 })
   })

@@ -50,11 +50,9 @@ it.each(['masks', 'noise', 'masks-and-noise'])('brings settings that go with %s'
   expect(withField(text, 'dataset', 'mnist')).toEqual({ workers: '6', 'privacy.id': protection, dataset: 'mnist' })
 })
 
-it('own texts have settings of their own, and cannot be combined with noise', () => {
+it('own texts have settings of their own, and can be combined with DP', () => {
   const own = withField(textSettings, 'dataset', 'own-texts')
   expect(checkDraft(own).config).toMatchObject({ dataset: 'own-texts', model: 'gpt-tiny', steps: 300, partition: 'dirichlet' })
   expect(withField(own, 'dataset', 'speeches')).toEqual(textSettings)
-  expect(checkDraft({ ...own, 'privacy.id': 'noise' }).issues).toEqual({
-    'privacy.id': expect.stringContaining('own texts: none, secure-aggregation'),
-  })
+  expect(checkDraft({ ...own, 'privacy.id': 'noise' }).issues).toEqual({})
 })

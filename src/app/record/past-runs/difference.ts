@@ -1,4 +1,13 @@
-import { hasClients, nameOfRule, type RunConfig, ruleApart, ruleInOneLine, ruleLabel } from '../../../engine/index.ts'
+import {
+  hasClients,
+  modalities,
+  type Nouns,
+  nameOfRule,
+  type RunConfig,
+  ruleApart,
+  ruleInOneLine,
+  ruleLabel,
+} from '../../../engine/index.ts'
 import { activeFields, draftOf, fieldValue, isAsked } from '../../../form/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/index.ts'
@@ -92,27 +101,28 @@ export function onlyDifference(config: RunConfig, other: RunConfig): OnlyDiffere
 }
 
 /** Counts, which read better before their name: "8 workers". */
-const counted: Record<string, [one: string, more: string]> = {
+const countedIn = ({ example, examples }: Nouns): Record<string, [one: string, more: string]> => ({
   workers: ['worker', 'workers'],
   clients: ['client', 'clients'],
   clientsPerRound: ['client in a round', 'clients in a round'],
   localEpochs: ['epoch on each client', 'epochs on each client'],
   rounds: ['round', 'rounds'],
   steps: ['step', 'steps'],
-  trainImages: ['training image', 'training images'],
-  heldOutImages: ['held-out image', 'held-out images'],
+  trainImages: [`training ${example}`, `training ${examples}`],
+  heldOutImages: [`held-out ${example}`, `held-out ${examples}`],
   classesPerWorker: ['class for each worker', 'classes for each worker'],
   attackers: ['attacker', 'attackers'],
   warmupEpochs: ['warm-up epoch', 'warm-up epochs'],
   warmupSteps: ['warm-up step', 'warm-up steps'],
   'algorithm.localSteps': ['local step', 'local steps'],
-}
+})
 
 /** Settings whose labels are whole phrases, which do not fit into a sentence without quotation marks. */
 const phrases = new Set(['candidates', 'shift', 'maxStaleRounds', 'dropRate', 'participation', 'speedRatio'])
 
 /** Begins a sentence with a difference: "With Dirichlet α 0.1 instead of 100", "Without crop and flip" */
-export function changeText({ path, value, other }: OnlyDifference): string {
+export function changeText({ path, value, other }: OnlyDifference, nouns = modalities.images.nouns): string {
+  const counted = countedIn(nouns)
   if (path === RULE) return ruleChange(ruleApart(value, [other]), ruleApart(other, [value]))
   const label = path === 'alpha' ? fieldLabel(path) : lowerFirst(fieldLabel(path))
   if (value === 'true' || value === 'false')

@@ -5,6 +5,7 @@ import { TextError } from '../../text-bytes.ts'
 import type { Table } from '../table.ts'
 import type { Wishes } from './wishes.ts'
 
+export { meansMissing } from './cells.ts'
 export * from './wishes.ts'
 
 export interface ReadOptions extends Wishes {
