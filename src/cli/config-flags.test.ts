@@ -103,7 +103,7 @@ describe('flags', () => {
     await expect(parse('--dataset', 'speeches', '--model', 'cnn')).rejects.toThrow(/^--model: got "cnn"; allowed with text/)
     expect((await parse(...'--dataset speeches --augment false --shift none'.split(' '))).shift).toBe('none')
     await expect(parse('--dataset', 'speeches', '--augment', 'true')).rejects.toThrow(
-      /^--augment: got true, but .* neither cropped nor mirrored/,
+      /^--augment: got true, but .* nothing is cropped or mirrored/,
     )
     await expect(parse('--dataset', 'speeches', '--shift', 'blur')).rejects.toThrow(
       /^--feature-skew: got blur, but --dataset speeches is text/,

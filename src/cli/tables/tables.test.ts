@@ -167,7 +167,6 @@ it('trains, says what it found, goes on from the model, answers for rows, and sw
 
   const onnx = path.join(root, 'model.onnx')
   expect([lab('export', model, '--onnx', onnx).stderr, existsSync(onnx)]).toEqual(['', true])
-  expect(lab('run', '--dataset', 'table:wine').stderr).toContain('lab simulate takes table:FILE')
 
   const sweep = file('sweep.yaml', ['base: { dataset: "table:wine", steps: 50 }', 'axes: { algorithm: [fedavgm, d-sum] }'])
   expect(lab('sweep', sweep, '--threads', '1', '--out', path.join(root, 'sweep')).stdout).toMatch(

@@ -4,6 +4,7 @@ import { LabError } from '../errors.ts'
 import { MIN_EXAMPLES, modalityOf, nounsOf } from '../modalities/index.ts'
 import { randomStream, shuffle } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
+import { sum } from '../sums.ts'
 import { imageBytes } from './dataset.ts'
 import { firstCopies } from './duplicates.ts'
 import { type ImagesChoice, shownImagesOf } from './images-of-run.ts'
@@ -38,8 +39,8 @@ export function setAside(examples: Examples, config: SplitChoice, rank: number, 
   const order = shuffle([...labels.keys()], randomStream(config.seed, 'set aside', layout ? 0 : rank))
   const firsts = config.pipelineVersion > 5 ? firstCopies(examples, layout) : null
   const grouped = firsts ? inGroups(order, labels, firsts, [...left], counts) : []
-  // If each class is one example and its copies, there is nothing else to test on.
-  return new Set(grouped.length > 0 ? grouped : order.filter((position) => left[labels[position]]-- > 0))
+  // If nearly all are copies of a few examples, there is nothing else to test on.
+  return new Set(2 * grouped.length >= sum(left) ? grouped : order.filter((position) => left[labels[position]]-- > 0))
 }
 
 /** Takes examples with their copies until each class has what is `left` to take, but never the whole class. */

@@ -22,6 +22,6 @@ export function dealtShards(config: RunConfig): Examples[] | undefined {
     { parts: [ownExamplesFor(config)], areShards: false },
     config.partition === 'owners' ? { ...config, partition: 'iid' } : config,
   )
-  for (const note of notes) addToLog('info', note)
+  for (const note of notes) addToLog('warning', note)
   return shards
 }

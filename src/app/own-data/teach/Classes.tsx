@@ -159,7 +159,7 @@ function FolderZone() {
       }
       const { classes } = useLab.getState().room
       const added = found.classes.map((one) => ({ ...one, name: classes.find(({ key }) => key === one.key)?.name ?? one.name }))
-      setOutcome([words.added(added), ...found.notes.map((note) => `${note}.`)].join(' '))
+      setOutcome([words.added(added), ...found.notes.map((note) => `${note}.`), ...read.notes].join(' '))
       tellLeftOut(found.leftOut, read.cutOff)
     } finally {
       setProgress(null)
@@ -187,7 +187,8 @@ function FolderZone() {
 }
 
 async function takeFiles(files: readonly File[], key: string): Promise<void> {
-  const { pictures, leftOut, beside, cutOff } = await readPictures(files)
+  const { pictures, leftOut, beside, cutOff, notes } = await readPictures(files)
+  for (const note of notes) addToLog('warning', note)
   tellLeftOut([...leftOut, ...beside.map(({ file }) => ({ file, why: 'no image' as const }))], cutOff)
   addPictures(
     key,

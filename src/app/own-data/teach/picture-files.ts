@@ -51,7 +51,10 @@ export async function withoutZips(files: readonly File[]): Promise<File[]> {
  * Reads picture files of any size and format that the browser supports. It reads one after the other and keeps only the small version that models
  * use.
  */
-export async function readPictures(files: readonly File[], onProgress?: (done: number) => void): Promise<DroppedPictures> {
+export async function readPictures(
+  files: readonly File[],
+  onProgress?: (done: number) => void,
+): Promise<DroppedPictures & { notes: string[] }> {
   const read: DroppedPictures = { pictures: [], leftOut: [], beside: [], cutOff: [] }
   const sizes: { width: number; height: number }[] = []
   const shrink: Shrink = (source, width, height) => {
@@ -71,8 +74,7 @@ export async function readPictures(files: readonly File[], onProgress?: (done: n
     }
     onProgress?.(i + 1)
   }
-  for (const note of cropNotes(sizes)) addToLog('info', note)
-  return read
+  return { ...read, notes: cropNotes(sizes) }
 }
 
 /**
