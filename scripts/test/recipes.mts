@@ -30,7 +30,7 @@ const datasets: Record<string, { flags: string; minAccuracy: number }> = {
   cifar100: { flags: '--train-images 5000', minAccuracy: 0.03 },
 }
 
-/** The models with a recipe are the slow ones. They get the whole schedule within a few thousand images, which small batches only make less stable. */
+/** The models with a recipe and cnn-leaf are the slow ones. They get the whole schedule within a few thousand images, which small batches only make less stable. */
 const SHORTENED = '--steps 48 --batch-size 16'
 const COMMON = '--workers 4 --held-out-images 500 --own-model-tests 16 --evaluate-every 0 --threads 1 --json'
 
@@ -54,7 +54,7 @@ const lab = (...args: string[]) => promisify(execFile)(process.execPath, [path.j
 /** Returns whether the model has learned. */
 async function check({ model, family }: (typeof runs)[number]): Promise<boolean> {
   const { flags, minAccuracy } = datasets[dataset]
-  const length = modelsWithRecipe.some((name) => name === model) ? SHORTENED : ''
+  const length = modelsWithRecipe.some((name) => name === model) || model === 'cnn-leaf' ? SHORTENED : ''
   const args = `--dataset ${dataset} --model ${model} ${families[family]} ${flags} ${length} ${COMMON}`.split(/ +/)
   const [accuracy, said] = await lab('simulate', ...args, '--out', out).then(
     ({ stdout }): [number, string] => {
