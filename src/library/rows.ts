@@ -71,7 +71,7 @@ export function tableOfRows(rows: readonly unknown[], fieldOf: (row: number) => 
 
 export function asInFile(name: string, cells: readonly unknown[], fieldOf: (row: number) => string, wishes: Wishes) {
   if (shortName(name) === '') throw wrong(fieldOf(0), name, 'a column with a name')
-  const column = emptyColumn(name, wishes)
+  const column = emptyColumn(name, { ...wishes, keep: [name] })
   for (const [row, cell] of cells.entries()) {
     if (isMissing(cell)) continue
     const kind = kindOf(cell)

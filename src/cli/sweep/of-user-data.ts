@@ -36,15 +36,18 @@ export interface DataOfSweep {
 export async function withUserData(sweep: SweepFile, defaults = sweep.defaults): Promise<SweepFile> {
   if (!sweep.source) return sweep
   const { prefix, place, words, placesOfWords } = sweep.source
-  const base: Draft = Object.assign({}, ...sweep.base.map(({ draft }) => draft))
-  const { workers, partition, pipelineVersion } = base
+  const first: Draft = Object.assign(
+    {},
+    ...[...sweep.base, ...sweep.axes.flatMap(({ options }) => options.slice(0, 1))].map(({ draft }) => draft),
+  )
+  const { workers, partition, pipelineVersion } = first
+  const division: Draft = { ...(workers && { workers }), ...(partition && { partition }) }
   const files = await findUserFiles({
     ...words,
     dataset: prefix + meantInput(place),
     defaults,
     pipelineVersion,
-    ...(workers && { workers }),
-    ...(partition && { partition }),
+    ...division,
   }).catch((error) => {
     if (!(error instanceof ConfigError)) throw error
     const inFile = (flag: string) =>
@@ -54,15 +57,17 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
   if (!files) return sweep
   const source = remembering(files.source)
   const follows: Draft = Object.fromEntries(
-    ['workers', 'partition'].flatMap((name) => (files.flags[name] ? [[name, String(files.flags[name])]] : [])),
+    ['workers', 'partition'].flatMap((name) => (files.flags[name] && !division[name] ? [[name, String(files.flags[name])]] : [])),
   )
   const asDraft = (defaults: RunConfigInput) => ({ ...draftOf(defaults as Partial<RunConfig>), ...follows })
   // Validation chooses one model for all runs, so that they differ only in what the file says.
   const namesModel = [...sweep.base, ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)].some(
     ({ draft }) => 'model' in draft || String(draft['privacy.id']).includes('noise'),
   )
-  const given = { ...chosenInput(follows), ...(namesModel && { model: modalities[source.modality].models[0] }) }
-  const { config, notes } = await prepare(source, given, (usual) => parseRunConfig(toInput(scriptDraft(asDraft(usual), defaults))))
+  const given = { ...chosenInput({ ...follows, ...division }), ...(namesModel && { model: modalities[source.modality].models[0] }) }
+  const { config, notes } = await prepare(source, given, (usual) =>
+    parseRunConfig(toInput(scriptDraft({ ...asDraft(usual), ...division }, defaults))),
+  )
   const { parts, owners } = await source.load(config)
   const hash = createHash('sha256').update(owners ?? '')
   for (const { images, labels, targets } of parts)

@@ -146,7 +146,7 @@ class SweepProgress {
     const result =
       status === 'failed'
         ? `FAILED: ${message}`
-        : `${((accuracy?.averaged ?? 0) * 100).toFixed(1)} %${purpose === 'trial' ? ' of held-out images' : ''}`
+        : `${((accuracy?.averaged ?? 0) * 100).toFixed(1)} %${purpose === 'trial' ? ' on the validation set' : ''}`
     this.say(`${settingsText(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`)
     const row = table.find((row) => Object.entries(row.settings).every(([name, value]) => settings[name] === value))
     if (purpose === 'result' && row && row.planned > 1 && row.finished + row.failed === row.planned)

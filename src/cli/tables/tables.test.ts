@@ -122,6 +122,15 @@ describe('a run that is repeated', () => {
   })
 })
 
+it('a sweep may deal the rows of three owners to more workers, and tunes on a validation set', async () => {
+  const file = 'base: { dataset: "table:hospitals", workers: 6 }\naxes: { partition: [iid, dirichlet] }\ntune: { learningRate: [0.1, 0.3] }'
+  const { rows } = planOfSweep(await withUserData(readSweep('s.yaml', file)))
+  expect(rows.map(({ choices: [{ trial, runs }] }) => [trial.config.heldOutImages, runs[0].config.heldOutImages])).toEqual([
+    [38, 0],
+    [38, 0],
+  ])
+})
+
 it('a sweep does not take the results of other owners for its own, and names the line of a wrong column', async () => {
   const keys = async (base: string) =>
     keysIn(planOfSweep(await withUserData(readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`))))
