@@ -214,7 +214,7 @@ export class TrainingWorker {
       const speedup = (training.facts.selfTest?.speedup ?? cores) / cores
       if (isFinal || speedup >= 1) return { training, backend }
       await training.dispose()
-      why = `it is ${(1 / speedup).toPrecision(2)} times as fast here as the graphics device`
+      why = `it is ${(1 / speedup).toPrecision(2)} times as fast here as the GPU`
     } catch (error) {
       if (isFinal || !(error instanceof LabError && error.kind === 'backend')) throw error
       why = `the GPU is of no use. ${error.message}`

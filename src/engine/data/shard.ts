@@ -31,11 +31,11 @@ export function examplesAt({ images, labels, rows, detailed, targets, fingerprin
   }
   return {
     images: chosenFrom(images),
-    labels: Uint8Array.from(positions, (position) => labels[position]),
+    labels: new Uint8Array(positions.length).map((_, i) => labels[positions[i]]),
     ...(rows && { rows: chosenFrom(rows) }),
     ...(detailed && { detailed: chosenFrom(detailed) }),
     ...(fingerprints && { fingerprints: chosenFrom(fingerprints) }),
-    ...(targets && { targets: Float32Array.from(positions, (position) => targets[position]) }),
+    ...(targets && { targets: new Float32Array(positions.length).map((_, i) => targets[positions[i]]) }),
   }
 }
 

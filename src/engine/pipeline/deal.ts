@@ -41,13 +41,21 @@ export function deal({ parts, areShards, owners }: Pool, config: RunConfig): Dea
   const mayMove = !areShards && config.partition !== 'owners' && config.pipelineVersion > 5
   const positions = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
   const shards = areShards ? parts : positions.map((own) => examplesAt(all, own))
-  const testPositions = () => new Set(shards.flatMap((shard, rank) => [...setAside(shard, config, rank)].map((i) => positions[rank][i])))
+  const testPositions = testsAmong(
+    shards,
+    positions.map((own) => Uint32Array.from(own)),
+    config,
+  )
 
   const rest = all.labels.length - sum(positions.map(({ length }) => length))
   const notes = rest > 0 ? [`Left out ${rest} of the ${examples}, which the partition gives to no worker.`] : []
   if (firsts) notes.push(aboutCopies(firsts, positions, testPositions(), examples))
   return { shards, notes, testPositions }
 }
+
+/** A function of its own, so that what it returns keeps nothing else of `deal` in memory. */
+const testsAmong = (shards: readonly Examples[], positions: readonly Uint32Array[], config: RunConfig) => () =>
+  new Set(shards.flatMap((shard, rank) => [...setAside(shard, config, rank)].map((i) => positions[rank][i])))
 
 /** The shards for a single collection of examples. @throws as `deal` */
 export const dealExamples = (all: Examples, config: RunConfig, owners?: Uint32Array): Examples[] =>
@@ -104,7 +112,8 @@ export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: U
       'dataset',
       `${total} ${things} are too few for ${workers} workers, of which each needs ${MIN_EXAMPLES}. Add ${things}, or take fewer workers`,
     )
-  const ofClass = Array.from({ length: classes }, (_, label) => [...labels.keys()].filter((position) => labels[position] === label))
+  const ofClass = Array.from({ length: classes }, (): number[] => [])
+  for (let position = 0; position < total; position++) ofClass[labels[position]].push(position)
   const { pieces, counts } =
     scheme === 'owners'
       ? partitionByOwner(

@@ -52,7 +52,8 @@ export function encodeTable(whole: Table, layout: TableLayout): Examples {
   const { label, version } = layout
   const examples = { images: inputsIn(table, layout), labels: classesIn(table, layout), fingerprints: fingerprintsOf(table, layout) }
   if (label.kind === 'category' || !version) return examples
-  return { ...examples, targets: Float32Array.from(labelsIn(table, label), (value) => (value - label.mean) / label.deviation) }
+  const values = labelsIn(table, label)
+  return { ...examples, targets: new Float32Array(table.rows).map((_, row) => (values[row] - label.mean) / label.deviation) }
 }
 
 function fingerprintsOf({ rows, columns }: Table, layout: TableLayout): Uint8Array {

@@ -59,7 +59,7 @@ export function tableRecipe(
   }
 }
 
-/** What `mlp-ple` needs beside `tableRecipe`. Tuned on held-out training rows; docs/guides/tabular-data.md names the tables. */
+/** What `mlp-ple` needs beside `tableRecipe`. docs/guides/tabular-data.md measures it. */
 export function mlpRecipe({ rows, label }: TableLayout): RunConfigInput {
   const learned = Math.max(learnedOf(rows), 10)
   const steps = learned < MANY_ROWS ? 600 : 1_500
