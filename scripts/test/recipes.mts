@@ -44,9 +44,14 @@ function chosen(flag: keyof typeof values, all: readonly string[]): readonly str
   process.exit(2)
 }
 
+/** Orthogonalizing its matrix of 4,096 x 2,048 at every step takes more than an hour. Naming the model runs these too. */
+const isTooSlow = (model: string, family: string) => model === 'cnn-leaf' && family.includes('muon') && values.model === undefined
+
 const [dataset] = chosen('dataset', Object.keys(datasets))
 const runs = chosen('model', modelsFor({ dataset })).flatMap((model) =>
-  chosen('algorithm', Object.keys(families)).map((family) => ({ model, family })),
+  chosen('algorithm', Object.keys(families))
+    .filter((family) => !isTooSlow(model, family))
+    .map((family) => ({ model, family })),
 )
 const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-recipes-'))
 const lab = (...args: string[]) => promisify(execFile)(process.execPath, [path.join(projectFolder, 'scripts/lab.mjs'), ...args])

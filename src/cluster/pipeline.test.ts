@@ -94,6 +94,15 @@ it('takes the MLP where validation says so, and only there', async () => {
   expect((await prepared(await owners((a, b, chance) => a + b + chance, [400, 300]))).config.model).toBe('logistic')
 })
 
+it('gives a single worker the model of a tab that has the same table', async () => {
+  const tables = await owners((a) => a, [100])
+  const [dealt, owned] = [
+    await train(tables, { workers: 1, steps: 10 }),
+    await train(tables, { workers: 1, steps: 10, partition: 'owners' }),
+  ]
+  expect(dealt.summary.parametersSha256).toBe(owned.summary.parametersSha256)
+})
+
 describe('the split', () => {
   const sides = async (tables: Table[], given?: RunConfigInput) => {
     const { config, shards, notes } = await prepared(tables, given)

@@ -30,12 +30,16 @@ export interface Dealt {
 }
 
 /** @throws LabError `dataset` if there are too few examples, or `partition` if they should be divided by owners that nobody knows */
-export function deal({ parts, areShards, owners }: Pool, config: RunConfig): Dealt {
+export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt {
+  const { layout } = shownImagesOf(config)
+  // A single worker has its rows in the order of their file, like a tab that trains alone.
+  const isAlone = layout?.version !== undefined && config.workers === 1 && parts.length === 1 && config.partition !== 'classes'
+  const areShards = pool.areShards || isAlone
   const { examples } = nounsOf(config.dataset)
   if (areShards && parts.length !== config.workers)
     throw new LabError('partition', `workers: got ${config.workers}; allowed: ${parts.length}, one for each owner`)
   const all = joined(parts)
-  const firsts = firstCopies(all, shownImagesOf(config).layout)
+  const firsts = firstCopies(all, layout)
   let next = 0
   const drawn = areShards ? parts.map(({ labels }) => Array.from(labels, () => next++)) : dealtPositions(all.labels, config, owners)
   const mayMove = !areShards && config.partition !== 'owners' && config.pipelineVersion > 5
@@ -94,7 +98,7 @@ function aboutCopies(firsts: Int32Array, positions: readonly number[][], test: R
   const copies = `Duplicates: ${firsts.filter((first, position) => first !== position).length} of the ${firsts.length} ${examples}.`
   return leaked === 0
     ? `${copies} All copies of each are on the same side of the split.`
-    : `${copies} ${leaked} of the ${test.size} test ${examples} are also learned from, so test results are too good. Remove the copies.`
+    : `${copies} ${leaked} of the ${test.size} test ${examples} are also learned from, so test results are too good. If they are copies, remove them.`
 }
 
 /** Returns the positions of what the partition gives each worker. */

@@ -22,14 +22,14 @@ export function auditTable(table: Table, { label, columns }: Wanted, controls = 
   const [find, outlined] = [byNameIn(table.columns), byNameIn(outlineOf(table).columns)]
   const rare = `these categories are too rare to learn (a table needs ${MIN_OF_CATEGORY} rows of each), and count as missing`
   return [
-    ...[label, ...columns].flatMap(({ name }) => oddValues(find(name), name === label.name, controls)),
-    ...columns.flatMap(({ name }) => (outlined(name)?.isId ? [`${name} is used, although it seems to number the rows.`] : [])),
-    ...cellNotes(table, columns, rare),
     ...relations(
       labeledRows(rowsAt(table, shuffle(sampledRows(table.rows), randomStream(0, 'audit'))), label),
       { label, columns },
       controls,
     ),
+    ...[label, ...columns].flatMap(({ name }) => oddValues(find(name), name === label.name, controls)),
+    ...columns.flatMap(({ name }) => (outlined(name)?.isId ? [`${name} is used, although it seems to number the rows.`] : [])),
+    ...cellNotes(table, columns, rare),
   ]
 }
 

@@ -73,9 +73,9 @@ export function Columns() {
             </ul>
           </div>
         )}
+        {fit.wanted && <Audit tabs={tabs} wanted={fit.wanted} />}
         <From choice={choice} fit={fit} order={all} />
       </fieldset>
-      {fit.wanted && <Audit tabs={tabs} wanted={fit.wanted} />}
     </Card>
   )
 }
@@ -92,14 +92,14 @@ function Audit({ tabs, wanted }: { tabs: readonly NamedOutline[]; wanted: Wanted
   const notes = [...auditSpellings(tabs, wanted), ...own]
   if (notes.length === 0) return null
   return (
-    <>
+    <div className="note">
       <h3>{words.audit}</h3>
       <Stack component="ul" gap={4} aria-label={words.audit}>
         {notes.map((note) => (
           <li key={note}>{note}</li>
         ))}
       </Stack>
-    </>
+    </div>
   )
 }
 

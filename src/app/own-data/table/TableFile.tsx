@@ -190,6 +190,7 @@ function ReadAgain({ source }: { source: ChosenFiles }) {
             onChange={({ currentTarget }) => setTyped({ ...typed, missing: currentTarget.value })}
           />
           <TextInput
+            w="100%"
             label={words.notMissing}
             description={words.notMissingHelp}
             value={notMissing}
