@@ -106,7 +106,7 @@ describe('flags', () => {
       /^--augment: got true, but .* nothing is cropped or mirrored/,
     )
     await expect(parse('--dataset', 'speeches', '--shift', 'blur')).rejects.toThrow(
-      /^--feature-skew: got blur, but --dataset speeches is text/,
+      /^--feature-skew: got blur, but feature skew changes how images look/,
     )
   })
 
