@@ -125,7 +125,14 @@ export interface Model {
   /** from `simulate` and `train`: what was left out, guessed or found doubtful, such as that secure aggregation was off */
   readonly notes?: readonly string[]
   /** from a run: how good it is on the test set, as a classification or as a regression */
-  readonly metrics?: { accuracy?: number; balancedAccuracy?: number; recall?: Record<string, number | null>; r2?: number; rmse?: number; mae?: number }
+  readonly metrics?: {
+    accuracy?: number
+    balancedAccuracy?: number
+    recall?: Record<string, number | null>
+    r2?: number
+    rmse?: number
+    mae?: number
+  }
   /**
    * `value` is the likeliest class as its label was given, even if that was a boolean; or the number, which has no probabilities. `notes` say what
    * was cropped, imputed or unknown.

@@ -2,11 +2,12 @@ import { zipSync } from 'fflate'
 import { expect, it } from 'vitest'
 import { atSize, shapeOf } from '../../../engine/index.ts'
 import { keptForm } from '../../lab/own-data/own-pictures.ts'
+import { sharper } from '../../lab/own-data/photo-rows.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
 import { folderClasses } from './folder-classes.ts'
 import { readPicture, readPictures, withoutZips } from './picture-files.ts'
 
-it('keeps pictures in the largest size that they fill, from which the smaller one can be made', async () => {
+it('keeps pictures in the larger size if they have more pixels, from which the smaller one can be made', async () => {
   const pictureOf = async (side: number) => {
     const canvas = new OffscreenCanvas(side, side)
     const context = canvas.getContext('2d')
@@ -18,11 +19,10 @@ it('keeps pictures in the largest size that they fill, from which the smaller on
   }
   const large = await pictureOf(256)
   const kept = await readPicture(large, keptForm)
-  expect(shapeOf(kept)).toEqual([128, 128, 3])
+  expect([kept, sharper.get(kept) ?? kept].map((bytes) => shapeOf(bytes)[0])).toEqual([64, 98])
   const small = await readPicture(large, (...source) => shrunk(...source, [32, 32, 3]))
-  const differences = atSize(kept, 32).map((value, i) => Math.abs(value - small[i]))
-  expect(Math.max(...differences)).toBeLessThan(3)
-  expect(shapeOf(await readPicture(await pictureOf(40), keptForm))).toEqual([32, 32, 3])
+  expect(atSize(kept, 32)).toEqual(small)
+  expect(shapeOf(await readPicture(await pictureOf(30), keptForm))).toEqual([32, 32, 3])
 })
 
 it('reads JPEG files that lack their end, as far as they go', async () => {
