@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib'
 import type { CDPSession, Page } from 'playwright'
 import { DASHBOARD } from '../../src/cli/tabs/pages.ts'
 import { metricHeader, metricLines } from '../../src/cluster/index.ts'
-import { type MetricEvent, nextEvaluation, parseRunConfig } from '../../src/engine/index.ts'
+import { type MetricEvent, metricEvent, nextEvaluation, parseRunConfig } from '../../src/engine/index.ts'
 import { openLab, readFlags } from '../harness.mts'
 
 const [{ workers, steps, seconds, smoothing }] = readFlags({ workers: 32, steps: 10_000, seconds: 15, smoothing: 'off' })
@@ -167,7 +167,7 @@ function stepEvent(rank: number, step: number): MetricEvent {
 
 function evaluationEvent(rank: number, step: number): MetricEvent {
   const accuracy = 0.8 - 0.7 * Math.exp(-step / 2_500) + 0.05 * wave(rank, step)
-  return {
+  return metricEvent.parse({
     type: 'evaluation',
     ...common(rank, step),
     accuracy,
@@ -181,17 +181,5 @@ function evaluationEvent(rank: number, step: number): MetricEvent {
     trackerError: null,
     distanceToMean: 2 / Math.sqrt(step),
     distanceFromStart: Math.sqrt(step),
-    clientsLow: null,
-    clientsMedian: null,
-    clientsHigh: null,
-    balancedAccuracy: null,
-    averagedBalancedAccuracy: null,
-    classSupport: null,
-    r2: null,
-    rmse: null,
-    mae: null,
-    averagedR2: null,
-    averagedRmse: null,
-    averagedMae: null,
-  }
+  })
 }

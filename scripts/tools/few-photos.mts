@@ -12,7 +12,7 @@ import {
   atSize,
   chooseBackend,
   classify,
-  dealExamples,
+  deal as dealPool,
   type Examples,
   meanOf,
   openBackend,
@@ -52,7 +52,7 @@ await withRows({ openEmbedders: embedHere(ensureBackbone) }, async (rowsOf) => {
         const taught = labeled(photos.map((own) => own.slice(0, count)))
         // Each worker needs five pictures.
         const settings = { workers: Math.min(4, (3 * count) / 5), alpha: 0.1, seed }
-        const deal = (config: RunConfig) => dealExamples(taught(config), config)
+        const deal = (config: RunConfig) => dealPool({ parts: [taught(config)], areShards: false }, config).shards
         return { settings, deal, tested: photos.map((own) => own.slice(MAX_TAUGHT, MAX_TAUGHT + TESTED)) }
       })
   for (const others of only === 'photos' ? [] : (['people', 'friends'] as const))

@@ -1,7 +1,7 @@
 /* `--dataset folder:PATH`, `texts:PATH` and `table:PATH` for every command: finds the files, and hands them to the engine's `prepare`. */
 
 import type { Command } from 'commander'
-import { ConfigError, hasRoomForSecureAggregation, type Prepared, prepare, type RunConfig, userDataOf } from '../engine/index.ts'
+import { allowsSecureAggregation, ConfigError, type Prepared, prepare, type RunConfig, userDataOf } from '../engine/index.ts'
 import { chosenInput, draftOf } from '../form/index.ts'
 import { chosenByFlags, configOfFlags } from './config-flags.ts'
 import { type Earlier, runOfFolder, type UserFiles } from './pictures/index.ts'
@@ -42,7 +42,7 @@ export async function prepareFiles(
   const givenBy = async (flags: Flags) => resumed ?? chosenInput((await chosenByFlags(flags)).chosen)
   const asksOnlyForDp =
     typed.differentialPrivacy !== undefined && [typed.privacy, typed.secureAggregation, typed.config].every((flag) => flag === undefined)
-  const flags = asksOnlyForDp && hasRoomForSecureAggregation(source, await givenBy(typed)) ? { ...typed, secureAggregation: true } : typed
+  const flags = asksOnlyForDp && allowsSecureAggregation(source, await givenBy(typed)) ? { ...typed, secureAggregation: true } : typed
   try {
     const prepared = await prepare(
       source,

@@ -2,7 +2,7 @@ import { beforeAll, expect, it } from 'vitest'
 import {
   type Backend,
   chooseBackend,
-  dealExamples,
+  deal,
   type Examples,
   type Insight,
   openBackend,
@@ -77,12 +77,12 @@ it('says what is missing', async () => {
     'there are no passages to learn from; each worker needs at least 5 of its own',
   )
   await expect(train([enough, textOf('no ', 4), enough])).rejects.toThrow('there are 4 passages to learn from')
-  expect(() => dealExamples(textOf('yes ', 14), { ...config, partition: 'iid' })).toThrow(
+  expect(() => deal({ parts: [textOf('yes ', 14)], areShards: false }, { ...config, partition: 'iid' }).shards).toThrow(
     '14 passages are too few for 3 workers, of which each needs 5. Add passages, or take fewer workers',
   )
 })
 
 it('simulated workers share the texts of one tab', () => {
-  const dealt = dealExamples(textOf('yes ', 100), { ...config, partition: 'iid' })
+  const dealt = deal({ parts: [textOf('yes ', 100)], areShards: false }, { ...config, partition: 'iid' }).shards
   expect(dealt.map(({ labels }) => labels.length)).toEqual([33, 33, 33])
 })

@@ -88,7 +88,10 @@ it('says that a rare class is never found', async () => {
 })
 
 it('takes the MLP where validation says so, and only there', async () => {
-  const curved = await train(await owners((a, b) => a * b, [400, 300]), { steps: 200 })
+  const tables = await owners((a, b) => a * b, [400, 300])
+  for (const given of [{ optimizer: { id: 'adamw' } }, { steps: 20 }] as const)
+    expect((await prepared(tables, given)).config.model).toBe('logistic')
+  const curved = await train(tables)
   expect([curved.config.model, curved.notes.at(-1)]).toEqual(['mlp-ple', expect.stringContaining('cross-validation')])
   expect(curved.summary.regression?.r2.averaged).toBeGreaterThan(0.9)
   expect((await prepared(await owners((a, b, chance) => a + b + chance, [400, 300]))).config.model).toBe('logistic')
@@ -149,8 +152,8 @@ describe('differential privacy', () => {
     expect(summary.epsilon).toBeCloseTo(epsilon, 3)
   })
 
-  it('learns a table with an epsilon of about 4, if nothing else is chosen', async () => {
-    const { summary } = await train(await owners((a, b) => a + b > 0), { privacy: { id: 'masks-and-noise' } })
+  it.each([{}, { epochs: 200 }])('learns a table with an epsilon of about 4, with %j', async (length) => {
+    const { summary } = await train(await owners((a, b) => a + b > 0), { ...length, privacy: { id: 'masks-and-noise' } })
     expect(summary.epsilon).toBeCloseTo(4, 0)
     expect(summary.accuracy?.averaged).toBeGreaterThan(0.8)
   })

@@ -1,11 +1,11 @@
 /* Turns the settings that a program writes into those of a run: short forms are written out, and own data brings its usual settings along. */
 
 import {
+  allowsSecureAggregation,
   CONFIG_VERSION,
   ConfigError,
   type DataFacts,
   defaultsFor,
-  hasRoomForSecureAggregation,
   isPrivacySwitch,
   isVersion,
   pathOfName,
@@ -61,7 +61,7 @@ export function besideData(facts: DataFacts, given: RunConfigInput, settings: Se
   if (given.dataset !== undefined) throw wrong('dataset', given.dataset, 'none beside data of your own')
   const asksOnlyForDp = given.privacy?.id === 'noise' && settings.privacy === undefined && settings.secureAggregation === undefined
   const secured =
-    asksOnlyForDp && hasRoomForSecureAggregation(facts, given)
+    asksOnlyForDp && allowsSecureAggregation(facts, given)
       ? { ...given, privacy: { ...given.privacy, id: 'masks-and-noise' as const } }
       : given
   if (!asksForVersion5(settings)) return secured

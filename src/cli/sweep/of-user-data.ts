@@ -6,6 +6,7 @@ import {
   deal,
   defaultsFor,
   type Examples,
+  leavesModelOpen,
   modalities,
   parseRunConfig,
   prepare,
@@ -61,10 +62,10 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
   )
   const asDraft = (defaults: RunConfigInput) => ({ ...draftOf(defaults as Partial<RunConfig>), ...follows })
   // Validation chooses one model for all runs, so that they differ only in what the file says.
-  const namesModel = [...sweep.base, ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)].some(
-    ({ draft }) => 'model' in draft || String(draft['privacy.id']).includes('noise'),
+  const isModelFixed = [...sweep.base, ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)].some(
+    ({ draft }) => !leavesModelOpen(chosenInput(draft)),
   )
-  const given = { ...chosenInput({ ...follows, ...division }), ...(namesModel && { model: modalities[source.modality].models[0] }) }
+  const given = { ...chosenInput({ ...follows, ...division }), ...(isModelFixed && { model: modalities[source.modality].models[0] }) }
   const { config, notes } = await prepare(source, given, (usual) =>
     parseRunConfig(toInput(scriptDraft({ ...asDraft(usual), ...division }, defaults))),
   )

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import {
+  aboutSecureAggregation,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
@@ -13,6 +14,7 @@ import {
 import {
   activeFields,
   type CorrectedDefault,
+  chosenInput,
   correctedDefaults,
   type Draft,
   draftOf,
@@ -48,6 +50,8 @@ export interface Choice {
 }
 
 export interface SweepPlan {
+  /** warnings about some of its runs */
+  notes?: string[]
   name: string
   rows: PlannedRow[]
   /** the version whose defaults apply to everything that the file leaves out */
@@ -77,6 +81,7 @@ export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile
   const corrected = new Map<string, CorrectedDefault>()
   const since = defaults === CONFIG_VERSION ? 1 : defaults
   const used = new Set<string>()
+  const notes = new Set<string>()
   const rows = new Map<string, PlannedRow>()
   /** Combines entries to a run; null if its configuration is invalid. */
   const planned = (entries: SweepEntry[], extra: Draft = {}): PlannedRun | null => {
@@ -85,6 +90,7 @@ export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile
     const draft: Draft = { ...beneath, ...(steps && !('epochs' in chosen) && { steps }), ...chosen }
     const config = complaints.check(entries, draft)
     if (!config) return null
+    if (data) for (const note of aboutSecureAggregation(config, chosenInput(chosen))) notes.add(note)
     const active = new Set([...activeFields(draft).map((field) => field.path), ...Object.keys(ruleSettings(config))])
     for (const path of active) used.add(path)
     const varied = entries.slice(base.length).flatMap((entry) => Object.keys(entry.draft))
@@ -119,7 +125,7 @@ export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile
   }
   complaints.end()
   refuseIdle([...axes, ...tune], base, used)
-  return { name, rows: [...rows.values()], defaults, corrected: [...corrected.values()] }
+  return { name, rows: [...rows.values()], defaults, corrected: [...corrected.values()], notes: [...notes] }
 }
 
 const draftIn = (entries: readonly SweepEntry[]): Draft => Object.assign({}, ...entries.map((entry) => entry.draft))

@@ -131,6 +131,13 @@ it('a sweep may deal the rows of three owners to more workers, and tunes on a va
   ])
 })
 
+it('a sweep says if some of its runs go without secure aggregation', async () => {
+  const file = 'base: { dataset: "table:hospitals" }\naxes: { algorithm: [fedavg, d-sum] }'
+  expect(planOfSweep(await withUserData(readSweep('s.yaml', file))).notes).toEqual([
+    expect.stringMatching(/^Secure aggregation is off.*D-SUM/),
+  ])
+})
+
 it('a sweep does not take the results of other owners for its own, and names the line of a wrong column', async () => {
   const keys = async (base: string) =>
     keysIn(planOfSweep(await withUserData(readSweep('s.yaml', `base: { dataset: "table:${base}", label: ${label} }`))))

@@ -61,10 +61,6 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
 const testsAmong = (shards: readonly Examples[], positions: readonly Uint32Array[], config: RunConfig) => () =>
   new Set(shards.flatMap((shard, rank) => [...setAside(shard, config, rank)].map((i) => positions[rank][i])))
 
-/** The shards for a single collection of examples. @throws as `deal` */
-export const dealExamples = (all: Examples, config: RunConfig, owners?: Uint32Array): Examples[] =>
-  deal({ parts: [all], areShards: false, owners }, config).shards
-
 function joined(parts: readonly Examples[]): Examples {
   if (parts.length === 1) return parts[0]
   const all = (name: 'images' | 'labels' | 'fingerprints') => concatBytes(...parts.flatMap((part) => part[name] ?? []))

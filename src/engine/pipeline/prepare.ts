@@ -7,7 +7,7 @@
 
 import type { TableLayout } from '../data/layout.ts'
 import { modalities, userDataOf } from '../modalities/index.ts'
-import { differentialPrivacyOf, hasSecureAggregation, privacyIssues } from '../privacy.ts'
+import { hasSecureAggregation, privacyIssues } from '../privacy.ts'
 import { ConfigError, configFields, MAX_WORKERS, overlaid, parseRunConfig, type RunConfig, type RunConfigInput } from '../settings/index.ts'
 import { MIN_SECURE_AGGREGATION_WORKERS, mlpRecipe, privateRecipe, tableRecipe } from '../tables/recipe.ts'
 import { addedSums } from '../tables/sums.ts'
@@ -71,13 +71,17 @@ export async function configure(
 ): Promise<{ config: RunConfig; notes: string[] }> {
   const config = await complete(defaultsFor(facts, given))
   const notes = aboutSecureAggregation(config, given)
-  // Epsilon would not cover a choice that follows from the rows.
-  const mayChoose = validate && given.model === undefined && !differentialPrivacyOf(config)
-  if (!mayChoose || facts.modality !== 'tabular' || !isWorthValidating(facts.layout)) return { config, notes }
+  if (!validate || !leavesModelOpen(given) || facts.modality !== 'tabular' || !isWorthValidating(facts.layout)) return { config, notes }
   const { model, rows } = validatedModel(await validate(config))
   if (model === config.model) return { config, notes }
   notes.push(`The model is ${model}, an MLP: in a cross-validation on ${rows} training rows, it was better than the linear one.`)
   return { config: await complete(defaultsFor(facts, { ...given, model })), notes }
+}
+
+/** The MLP's recipe holds for the default optimizer and length only, and epsilon would not cover a choice that follows from the rows. */
+export function leavesModelOpen(given: RunConfigInput): boolean {
+  const training = [given.model, given.algorithm, given.optimizer, given.learningRate, given.steps, given.epochs]
+  return training.every((setting) => setting === undefined) && !String(given.privacy?.id).includes('noise')
 }
 
 function completed(defaults: RunConfigInput, given: RunConfigInput): RunConfig {
@@ -89,7 +93,7 @@ function completed(defaults: RunConfigInput, given: RunConfigInput): RunConfig {
 export function defaultsFor(facts: DataFacts, given: RunConfigInput): RunConfigInput {
   const { shape } = configFields
   // A wrong value is refused later, under its own name.
-  const chosen = (name: 'workers' | 'batchSize' | 'steps') =>
+  const chosen = (name: 'workers' | 'batchSize' | 'steps' | 'epochs') =>
     given[name] === undefined ? undefined : shape[name].safeParse(given[name]).data
   const { ownerCount } = facts
   const workers = chosen('workers') ?? (ownerCount > 0 && ownerCount <= MAX_WORKERS ? ownerCount : shape.workers.parse(undefined))
@@ -98,25 +102,25 @@ export function defaultsFor(facts: DataFacts, given: RunConfigInput): RunConfigI
     return { dataset: modalities[facts.modality].user.dataset, classNames: facts.classNames, workers, trainImages }
   }
   const { layout } = facts
-  const recipe = tableRecipe(layout, workers, hasRoomForSecureAggregation(facts, { ...given, workers }))
+  const recipe = tableRecipe(layout, workers, allowsSecureAggregation(facts, { ...given, workers }))
   const batchSize = chosen('batchSize') ?? Number(recipe.batchSize)
   const defaults: RunConfigInput = {
     ...recipe,
-    ...(given.model === 'mlp-ple' && mlpRecipe(layout)),
+    ...(given.model === 'mlp-ple' && mlpRecipe(layout, given.optimizer?.id)),
     ...(layout.version && { trainImages: epochOf(layout.rows, workers, batchSize) }),
     partition: ownerCount > 0 ? 'owners' : shape.partition.parse(undefined),
   }
   const id = given.privacy?.id
   if (id !== 'noise' && id !== 'masks-and-noise') return defaults
   const { clip, noise, ...others } = privateRecipe(layout, Math.min(facts.minRows, layout.rows / workers), {
-    steps: chosen('steps'),
+    steps: Math.round((chosen('epochs') ?? 0) * Math.floor(Number(defaults.trainImages) / workers / batchSize)) || chosen('steps'),
     batchSize,
   })
   return { ...defaults, ...others, privacy: { id, clip, noise } }
 }
 
 /** Whether such data has secure aggregation by default, and no other setting rules it out. */
-export function hasRoomForSecureAggregation(facts: DataFacts, given: RunConfigInput): boolean {
+export function allowsSecureAggregation(facts: DataFacts, given: RunConfigInput): boolean {
   if (facts.modality !== 'tabular' || !facts.canMask) return false
   const workers = given.workers ?? Number(defaultsFor(facts, {}).workers)
   try {
@@ -128,7 +132,7 @@ export function hasRoomForSecureAggregation(facts: DataFacts, given: RunConfigIn
 }
 
 /** Protection that a run has by default is never dropped without a word. */
-function aboutSecureAggregation(config: RunConfig, { privacy }: RunConfigInput): string[] {
+export function aboutSecureAggregation(config: RunConfig, { privacy }: RunConfigInput): string[] {
   const isExpected = userDataOf(config)?.isSecureByDefault && config.workers >= MIN_SECURE_AGGREGATION_WORKERS
   if (!isExpected || hasSecureAggregation(config) || privacy?.id === 'none') return []
   const [issue] = privacyIssues({ ...config, privacy: { id: 'masks' } })

@@ -60,14 +60,14 @@ export function tableRecipe(
 }
 
 /** What `mlp-ple` needs beside `tableRecipe`. docs/guides/tabular-data.md measures it. */
-export function mlpRecipe({ rows, label }: TableLayout): RunConfigInput {
+export function mlpRecipe({ rows, label }: TableLayout, optimizer = 'sgd'): RunConfigInput {
   const learned = Math.max(learnedOf(rows), 10)
   const steps = learned < MANY_ROWS ? 600 : 1_500
   return {
     model: 'mlp-ple',
     steps,
     evaluateEvery: steps / 10,
-    learningRate: label.kind === 'category' ? 0.2 : 0.1,
+    learningRate: ['adam', 'adamw', 'muon'].includes(optimizer) ? 0.003 : label.kind === 'category' ? 0.2 : 0.1,
     clipNorm: 3,
     weightDecay: rounded(3 / learned),
   }
