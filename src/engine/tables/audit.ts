@@ -129,7 +129,9 @@ function relations(sample: Table, { label, columns }: Wanted, controls: Controls
     // Neighbors in this column have the same target (von Neumann's ratio).
     const left = areFew ? sum(groups.map(variation)) : variation(sorted) - classes
     if (columns.length > 1 && left < MAX_UNEXPLAINED * byChance)
-      return [`${column.name} alone all but gives ${label.name} away. If it is not known beforehand, that is target leakage: leave it out.`]
+      return [
+        `The column “${column.name}” predicts “${label.name}” almost perfectly. If it is not known beforehand, that is target leakage: leave it out.`,
+      ]
     const mayBeCodes =
       column.kind === 'number' && !find(column.name)?.isTyped && areFew && groups.length <= MAX_CODES && values.every(Number.isInteger)
     return mayBeCodes && zigzags(groups.map((rows) => rows.map((row) => effects[row])))
