@@ -74,6 +74,18 @@ function translated(g: OnnxGraph, node: OnnxStep, inputs: string[], model: Model
       const back = g.node('Reshape', [normal, g.integers([-1, channels, height, width])])
       return g.node('Add', [g.node('Mul', [back, constant(layer.scale, [channels, 1, 1])]), constant(layer.bias, [channels, 1, 1])])
     }
+    case 'evo-norm': {
+      const [height, width, channels] = shape
+      const grouped = g.node('Reshape', [x, g.integers([-1, layer.groups, (height * width * channels) / layer.groups])])
+      const centered = g.node('Sub', [grouped, g.node('ReduceMean', [grouped], { axes: [2] })])
+      const variance = g.node('ReduceMean', [g.node('Mul', [centered, centered])], { axes: [2] })
+      const deviation = g.node('Sqrt', [g.node('Add', [variance, g.floats([layer.epsilon], [1])])])
+      const back = g.node('Reshape', [
+        g.node('Div', [g.node('HardSwish', [grouped]), deviation]),
+        g.integers([-1, channels, height, width]),
+      ])
+      return g.node('Add', [g.node('Mul', [back, constant(layer.scale, [channels, 1, 1])]), constant(layer.bias, [channels, 1, 1])])
+    }
     case 'batch-norm': {
       const ofChannels = [layer.scale, layer.bias, layer.mean, layer.variance].map((part) => constant(part, [part.size]))
       return g.node('BatchNormalization', [x, ...ofChannels], { epsilon: layer.epsilon })

@@ -75,12 +75,12 @@ export class ModelBuilder {
     return this.node(name, { op: 'conv', weight, bias: added, stride, pad }, [x], [side(height), side(width), out])
   }
 
-  /** Group normalization over groups of neighboring channels, with scale and bias for each channel. */
-  groupNorm(name: string, x: Wire, groups: number): Wire {
+  /** GroupNorm or EvoNorm over groups of neighboring channels, with scale and bias for each channel. */
+  groupNorm(name: string, x: Wire, groups: number, op: 'group-norm' | 'evo-norm' = 'group-norm'): Wire {
     const shape = this.spatial(name, x)
     const channels = shape[2]
     if (channels % groups !== 0) throw new LabError('model', `${name}: ${channels} channels do not divide into ${groups} groups`)
-    return this.node(name, { op: 'group-norm', groups, epsilon: EPSILON, ...this.affine(name, channels) }, [x], shape)
+    return this.node(name, { op, groups, epsilon: EPSILON, ...this.affine(name, channels) }, [x], shape)
   }
 
   /**

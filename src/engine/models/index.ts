@@ -14,6 +14,7 @@ export const modelNames = [
   'cnn',
   'resnet20-gn',
   'resnet20-bn',
+  'resnet20-evonorm',
   'resnet56-gn',
   'resnet56-bn',
   'vit',
@@ -42,6 +43,7 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   'fast-wide-bn': (data, extras) => fast('fast-wide-bn', [64, 256, 256], 'batch', data, extras),
   'resnet20-gn': (data, extras) => resnet('resnet20-gn', 3, 'group', data, extras),
   'resnet20-bn': (data, extras) => resnet('resnet20-bn', 3, 'batch', data, extras),
+  'resnet20-evonorm': (data, extras) => resnet('resnet20-evonorm', 3, 'evo', data, extras),
   'resnet56-gn': (data, extras) => resnet('resnet56-gn', 9, 'group', data, extras),
   'resnet56-bn': (data, extras) => resnet('resnet56-bn', 9, 'batch', data, extras),
   // As in FLUTE (experiments/cv_lr_mnist) and FedML. These send its outputs through a sigmoid before the softmax, which keeps them from being sure.

@@ -2,32 +2,38 @@ import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'
 
 /**
- * The CIFAR ResNet of He et al. with 1x1 shortcuts (option B) and GroupNorm(2) or BatchNorm. For 10 classes it has 272,474 parameters with three
+ * The CIFAR ResNet of He et al. with 1x1 shortcuts (option B) and GroupNorm(2), BatchNorm or EvoNorm(8). For 10 classes it has 272,474 parameters with three
  * blocks per stage, and 855,770 with nine. Layers and parameters have the order of the reference model cases.
  */
 export function resnet(
   name: string,
   blocksPerStage: number,
-  normalization: 'group' | 'batch',
+  normalization: 'group' | 'batch' | 'evo',
   { imageShape, classes }: DataShape,
   extras: ModelExtras,
 ): Model {
   const g = new ModelBuilder(imageShape, extras)
-  const norm = (at: string, x: Wire) => (normalization === 'group' ? g.groupNorm(at, x, 2) : g.batchNorm(at, x))
+  const norm = {
+    group: (at: string, x: Wire) => g.groupNorm(at, x, 2),
+    batch: (at: string, x: Wire) => g.batchNorm(at, x),
+    evo: (at: string, x: Wire) => g.groupNorm(at, x, 8, 'evo-norm'),
+  }[normalization]
+  // EvoNorm is its own activation.
+  const relu = (at: string, x: Wire) => (normalization === 'evo' ? x : g.relu(at, x))
   let x = g.conv('stem.conv', g.input, { out: 16, kernel: 3, pad: 1 })
-  x = g.relu('stem', norm('stem.norm', x))
+  x = relu('stem', norm('stem.norm', x))
   for (const [i, channels] of [16, 32, 64].entries())
     for (let b = 0; b < blocksPerStage; b++) {
       const block = `stage${i + 1}.block${b}`
       const shrinks = i > 0 && b === 0
       const stride = shrinks ? 2 : 1
       let h = g.conv(`${block}.conv1`, x, { out: channels, kernel: 3, stride, pad: 1 })
-      h = g.relu(`${block}.relu1`, norm(`${block}.norm1`, h))
+      h = relu(`${block}.relu1`, norm(`${block}.norm1`, h))
       h = norm(`${block}.norm2`, g.conv(`${block}.conv2`, h, { out: channels, kernel: 3, pad: 1 }))
       const r = shrinks
         ? norm(`${block}.shortcut.norm`, g.conv(`${block}.shortcut.conv`, x, { out: channels, kernel: 1, stride, pad: 0 }))
         : x
-      x = g.relu(block, g.add(`${block}.add`, h, r))
+      x = relu(block, g.add(`${block}.add`, h, r))
     }
   x = g.meanPool('pool', x)
   g.dense('head', x, classes, { weight: { kind: 'uniform', bound: 1 / 8 }, bias: { kind: 'uniform', bound: 1 / 8 } })

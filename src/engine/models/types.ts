@@ -53,6 +53,11 @@ export type Layer =
   | { op: 'whiten'; filters: StateSlot }
   | { op: 'group-norm'; groups: number; epsilon: number; scale: Parameter; bias: Parameter }
   /**
+   * EvoNorm-S0 (Liu et al., arXiv 2004.02967), normalization and activation in one: scale hardswish(x) / sqrt(variance + epsilon) + bias, with the variance
+   * of x in its group. No mean is subtracted. hardswish(x) = x clamp(x / 6 + 1/2, 0, 1) stands for the paper's x sigmoid(v x), as in GUT's benchmark.
+   */
+  | { op: 'evo-norm'; groups: number; epsilon: number; scale: Parameter; bias: Parameter }
+  /**
    * Normalizes each channel over the batch and all positions. Training divides by the batch's standard deviation (variance over the count n) and
    * updates the running statistics (variance over n - 1), which become (1 - follow) old + follow new. Evaluation uses the running statistics.
    */

@@ -123,6 +123,8 @@ export type Operation =
 
 /** y = [relu] (scale (x - mean) / sqrt(var + epsilon) + bias [+ residual]). Statistics are pairs of mean and 1 / sqrt(var + epsilon). */
 export interface Norm {
+  /** Only for `group-norm`, without a ReLU: whether it is EvoNorm, in which hardswish(x) takes the place of x - mean. */
+  evo?: boolean
   shape: ChannelShape
   epsilon: number
   scale: Parameter

@@ -66,16 +66,8 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return { output: y, backward() {} }
   },
 
-  'group-norm'(p, placed) {
-    const { layer, name } = placed
-    const statistics = p.perImage(`${name} statistics`, 2 * layer.groups)
-    const norm = normOf(p, placed, statistics)
-    p.emit({ op: 'group-norm', groups: layer.groups, ...norm })
-    return {
-      output: norm.y,
-      backward: normBackward(p, norm, (gradient) => ({ op: 'group-norm-gradient', groups: layer.groups, ...gradient })),
-    }
-  },
+  'group-norm': groupNorm,
+  'evo-norm': groupNorm,
 
   'batch-norm'(p, placed) {
     const { layer, name } = placed
@@ -268,8 +260,15 @@ export function writeLayer(p: PlanWriter, placed: PlacedLayer): WrittenLayer {
   return (rules[placed.layer.op] as Rule<Layer>)(p, placed)
 }
 
+function groupNorm(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm'>>): WrittenLayer {
+  const { op, groups } = placed.layer
+  const norm = { ...normOf(p, placed, p.perImage(`${placed.name} statistics`, 2 * groups)), evo: op === 'evo-norm' }
+  p.emit({ op: 'group-norm', groups, ...norm })
+  return { output: norm.y, backward: normBackward(p, norm, (gradient) => ({ op: 'group-norm-gradient', groups, ...gradient })) }
+}
+
 /** Returns the part that group and batch normalization have in common. */
-function normOf(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'batch-norm'>>, statistics: Region): Norm {
+function normOf(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm' | 'batch-norm'>>, statistics: Region): Norm {
   const { layer, name, inputs, inputShape, residual, relu } = placed
   const [height, width, channels] = inputShape
   const { epsilon, scale, bias } = layer

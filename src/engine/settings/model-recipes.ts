@@ -101,6 +101,7 @@ const fast: ModelRecipe = {
 const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   'resnet20-gn': resnetGn,
   'resnet20-bn': resnetBn,
+  'resnet20-evonorm': resnetGn,
   'resnet56-gn': resnetGn,
   'resnet56-bn': resnetBn,
   vit,

@@ -55,6 +55,7 @@ const optionLabels: Record<string, string> = {
   'cnn-tiny': 'Tiny CNN',
   cnn: 'Small CNN',
   'resnet20-gn': 'ResNet20 (GroupNorm)',
+  'resnet20-evonorm': 'ResNet20 (EvoNorm)',
   'resnet20-bn': 'ResNet20 (BatchNorm)',
   'resnet56-gn': 'ResNet56 (GroupNorm)',
   'resnet56-bn': 'ResNet56 (BatchNorm)',

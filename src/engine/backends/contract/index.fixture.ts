@@ -2,13 +2,13 @@ import { textModelNames } from '../../models/index.ts'
 import { attentionContract } from './attention.fixture.ts'
 import { convContract } from './conv.fixture.ts'
 import { crossEntropyContract } from './cross-entropy.fixture.ts'
-import { gptContract } from './gpt.fixture.ts'
 import { gradientContract } from './gradient.fixture.ts'
 import { networksContract } from './networks.fixture.ts'
 import { normalizationContract } from './normalization.fixture.ts'
 import { pairsContract } from './pairs.fixture.ts'
 import { pointwiseContract } from './pointwise.fixture.ts'
 import { poolContract } from './pool.fixture.ts'
+import { pytorchContract } from './pytorch.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { tokensContract } from './tokens.fixture.ts'
 import { vectorContract } from './vector.fixture.ts'
@@ -19,7 +19,7 @@ import { vectorContract } from './vector.fixture.ts'
  */
 export function contract(target: Target, networks: 'all' | 'few'): void {
   operationsContract(target)
-  gptContract(target.name, networks === 'all' ? textModelNames : ['gpt-tiny'])
+  pytorchContract(target.name, networks === 'all' ? [...textModelNames, 'resnet20-evonorm'] : ['gpt-tiny', 'resnet20-evonorm'])
   networksContract(target, networks)
   if (networks === 'all') gradientContract(target)
   vectorContract(target)

@@ -40,13 +40,22 @@ function moments(values: Values, keys: Uint32Array) {
  * Computes [relu] (scale (x - mean) / sqrt(variance + epsilon) + bias [+ residual]), with scale and bias for the last axis. It consists of
  * loops, because it runs twice for every value whose slope is needed.
  */
-function normalize(x: Values, scale: Values, bias: Values, residual: Values | null, relu: boolean, keys: Uint32Array): Float64Array {
+function normalize(
+  x: Values,
+  scale: Values,
+  bias: Values,
+  residual: Values | null,
+  relu: boolean,
+  keys: Uint32Array,
+  evo = false,
+): Float64Array {
   const { mean, variance } = moments(x, keys)
   const deviation = variance.map((value) => Math.sqrt(value + EPSILON))
   const y = new Float64Array(keys.length)
   for (let i = 0; i < y.length; i++) {
     const [key, c] = [keys[i], i % scale.length]
-    const z = (scale[c] * (x[i] - mean[key])) / deviation[key] + bias[c] + (residual ? residual[i] : 0)
+    const numerator = evo ? x[i] * Math.min(1, Math.max(0, x[i] / 6 + 0.5)) : x[i] - mean[key]
+    const z = (scale[c] * numerator) / deviation[key] + bias[c] + (residual ? residual[i] : 0)
     y[i] = relu ? Math.max(z, 0) : z
   }
   return y
@@ -56,11 +65,16 @@ function normalize(x: Values, scale: Values, bias: Values, residual: Values | nu
 export function normalizationContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   /** Checks group normalization, or batch normalization in training, with their gradients. */
-  async function check(over: 'group' | 'batch', { batch, positions, groups, perGroup, residual, relu, gap, variant }: Case): Promise<void> {
+  async function check(
+    over: 'group' | 'batch',
+    { batch, positions, groups, perGroup, residual, relu, gap, variant }: Case,
+    evo = false,
+  ): Promise<void> {
     const channels = groups * perGroup
     const size = batch * positions * channels
     // Values are far from zero to show whether a variance is computed as a difference of large numbers.
-    const xs = noise(random, size).map((value) => 3 + value)
+    // Those of EvoNorm reach all three pieces of hardswish, and keep away from its corners, where it has no slope.
+    const xs = noise(random, size).map((value) => (evo ? Math.round(20 * value) / 4 + 0.1 + value / 100 : 3 + value))
     const [ss, bs] = [noise(random, channels).map((value) => 1.5 + value), noise(random, channels)]
     const [rs, dys] = [noise(random, size), noise(random, size)]
 
@@ -71,7 +85,7 @@ export function normalizationContract(target: Target): void {
     const dz = relu ? trial.output(size) : dy
     const statistics = trial.output(over === 'group' ? batch * groups * 2 : channels * 2)
     const shape = { batch, positions, channels }
-    const norm: Norm = { shape, epsilon: EPSILON, scale, bias, relu, x, residual: residual ? added : null, y, statistics }
+    const norm: Norm = { shape, epsilon: EPSILON, scale, bias, relu, evo, x, residual: residual ? added : null, y, statistics }
     const before = noise(random, channels)
     const [mean, variance] = [trial.state(before), trial.state(before.map((value) => 2 + value))]
     const outcome = await trial.run(
@@ -90,7 +104,7 @@ export function normalizationContract(target: Target): void {
       over === 'group' ? Math.floor(i / positions / channels) * groups + Math.floor((i % channels) / perGroup) : i % channels,
     )
     const forward = (x: Values, scale: Values, bias: Values, added: Values) =>
-      normalize(x, scale, bias, residual ? added : null, relu, keys)
+      normalize(x, scale, bias, residual ? added : null, relu, keys, evo)
     expectClose(outcome.of(y), forward(xs, ss, bs, rs), 'y')
     expectClose(
       outcome.of(dx),
@@ -154,6 +168,12 @@ export function normalizationContract(target: Target): void {
     it('group normalization with its gradients', () =>
       fc.assert(
         fc.asyncProperty(cases, (example) => check('group', example)),
+        settings,
+      ))
+
+    it('EvoNorm with its gradients', () =>
+      fc.assert(
+        fc.asyncProperty(cases, (example) => check('group', { ...example, relu: false }, true)),
         settings,
       ))
 

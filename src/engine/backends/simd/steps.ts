@@ -241,7 +241,7 @@ function sizes({ batch, height, width, channels, outHeight, outWidth, outChannel
 
 /** @param extent batch, positions and groups as the kernels should see them */
 function normalization(norm: Norm, extent: number[], k: Kernels, { of }: Layout, measured = true): BoundOperation {
-  const { shape, epsilon, scale, bias, relu, x, residual, y, statistics } = norm
+  const { shape, epsilon, scale, bias, relu, evo = false, x, residual, y, statistics } = norm
   const [batch, positions, groups] = extent
   const { channels } = shape
   return {
@@ -249,7 +249,7 @@ function normalization(norm: Norm, extent: number[], k: Kernels, { of }: Layout,
     run({ parameters, scratch }) {
       if (measured) k.normStatistics(of(x), of(statistics), batch, positions, channels, groups, epsilon, scratch)
       const [factors, added] = [parameters + 4 * scale.offset, parameters + 4 * bias.offset]
-      const to = [residual ? of(residual) : 0, Number(relu), of(y)]
+      const to = [residual ? of(residual) : 0, Number(relu), Number(evo), of(y)]
       k.normApply(of(x), of(statistics), factors, added, ...to, batch, positions, channels, groups, scratch)
     },
   }
@@ -262,13 +262,13 @@ function normalizationGradient(
   { of }: Layout,
   isFrozen = false,
 ): BoundOperation {
-  const { shape, scale, bias, relu, x, y, dy, dz, dx, statistics } = norm
+  const { shape, scale, bias, relu, evo = false, x, y, dy, dz, dx, statistics } = norm
   const [batch, positions, groups] = extent
   const { channels } = shape
   return {
     scratch: k.normScratch(channels),
     run({ parameters, gradient, scratch }) {
-      const given = [of(x), of(y), of(dy), of(statistics), parameters + 4 * scale.offset, Number(relu), of(dz), of(dx)]
+      const given = [of(x), of(y), of(dy), of(statistics), parameters + 4 * scale.offset, Number(relu), Number(evo), of(dz), of(dx)]
       const into = [gradient + 4 * scale.offset, gradient + 4 * bias.offset]
       k.normGradient(...given, ...into, batch, positions, channels, groups, scratch, Number(isFrozen))
     },

@@ -34,6 +34,16 @@ export function groupNorm(x: tf.Tensor4D, scale: tf.Tensor1D, bias: tf.Tensor1D,
   return run(x, scale, bias) as tf.Tensor4D
 }
 
+/** EvoNorm-S0 of [N, H, W, C], as in models/types.ts. tfjs finds its gradient, so it checks the formula that the other engines use. */
+export function evoNorm(x: tf.Tensor4D, scale: tf.Tensor1D, bias: tf.Tensor1D, groups: number, epsilon: number): tf.Tensor4D {
+  const [count, height, width, channels] = x.shape
+  const grouped = x.reshape([count, height * width, groups, channels / groups])
+  const meanOf = (values: tf.Tensor) => tf.mean(tf.mean(values, 3, true), 1, true)
+  const variance = meanOf(tf.square(tf.sub(grouped, meanOf(grouped))))
+  const hardswish = tf.mul(grouped, tf.clipByValue(tf.add(tf.div(grouped, 6), 0.5), 0, 1))
+  return tf.add(tf.mul(tf.mul(hardswish, tf.rsqrt(tf.add(variance, epsilon))).reshape(x.shape), scale), bias)
+}
+
 /** Replaces every channel by the mean of its group: [N, 1, 1, C] -> [N, 1, 1, C]. */
 function shareInGroup(x: tf.Tensor, groups: number): tf.Tensor4D {
   const [count, , , channels] = x.shape as [number, number, number, number]

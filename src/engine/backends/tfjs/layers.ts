@@ -5,7 +5,7 @@ import { attention } from './attention.ts'
 import { batchNorm } from './batch-norm.ts'
 import { dense } from './dense.ts'
 import { gelu } from './gelu.ts'
-import { groupNorm } from './group-norm.ts'
+import { evoNorm, groupNorm } from './group-norm.ts'
 import { layerNorm } from './layer-norm.ts'
 import type { LayerContext } from './layer-parts.ts'
 import { patches } from './patches.ts'
@@ -39,6 +39,8 @@ export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerCont
     }
     case 'group-norm':
       return groupNorm(x as tf.Tensor4D, vector(layer.scale), vector(layer.bias), layer.groups, layer.epsilon)
+    case 'evo-norm':
+      return evoNorm(x as tf.Tensor4D, vector(layer.scale), vector(layer.bias), layer.groups, layer.epsilon)
     case 'batch-norm':
       return batchNorm(x as tf.Tensor4D, layer, context)
     case 'layer-norm':

@@ -2,7 +2,7 @@ import * as tf from '@tensorflow/tfjs'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel, initialParameters } from '../../models/index.ts'
-import { gptContract } from '../contract/gpt.fixture.ts'
+import { pytorchContract } from '../contract/pytorch.fixture.ts'
 import { chooseBackend, openBackend } from '../index.ts'
 import type { Backend } from '../types.ts'
 import { groupNorm } from './group-norm.ts'
@@ -125,4 +125,4 @@ describe('a model on tfjs', () => {
 })
 
 // The small one takes tfjs ten times as long.
-gptContract('wasm', ['gpt-tiny'])
+pytorchContract('wasm', ['gpt-tiny', 'resnet20-evonorm'])

@@ -1,6 +1,6 @@
 // Group and batch normalization of x [batch, positions, channels]. A group consists of neighboring channels at all positions of one image,
 // which share a mean and a variance. For batch normalization, the whole batch is one image, and each channel is a group. Statistics are
-// [batch, groups, 2]: mean and 1 / sqrt(variance + epsilon).
+// [batch, groups, 2]: mean and 1 / sqrt(variance + epsilon). With `evo`, hardswish(x) takes the place of x - mean (EvoNorm).
 
 import { addTo, firstLanes, storeLanes, sumOfLanes } from './lanes'
 
@@ -52,6 +52,7 @@ export function normApply(
   bias: usize,
   residual: usize,
   relu: bool,
+  evo: bool,
   y: usize,
   batch: i32,
   positions: i32,
@@ -67,8 +68,8 @@ export function normApply(
     for (let p = 0; p < positions; p++) {
       for (let c = 0; c < channels; c += 4) {
         const at = (<usize>c) << 2
-        const centered = f32x4.sub(v128.load(x + at), v128.load(means + at))
-        let value = f32x4.add(f32x4.mul(centered, v128.load(factors + at)), v128.load(bias + at))
+        const numerator = evo ? hardswish(v128.load(x + at)) : f32x4.sub(v128.load(x + at), v128.load(means + at))
+        let value = f32x4.add(f32x4.mul(numerator, v128.load(factors + at)), v128.load(bias + at))
         if (residual) value = f32x4.add(value, v128.load(residual + at))
         if (relu) value = f32x4.pmax(zero, value)
         storeLanes(y + at, value, channels - c)
@@ -90,6 +91,7 @@ export function normGradient(
   statistics: usize,
   scale: usize,
   relu: bool,
+  evo: bool,
   dz: usize,
   dx: usize,
   scaleGradient: usize,
@@ -115,7 +117,7 @@ export function normGradient(
   memory.fill(biasGradient, 0, (<usize>channels) << 2)
   for (let n = 0; n < batch; n++) {
     spread(statistics, 0, means, inverses, channels, groups)
-    sumGradients(x, y, dy, relu, dz, means, inverses, sums, products, positions, channels)
+    sumGradients(x, y, dy, relu, evo, dz, means, inverses, sums, products, positions, channels)
     addTo(biasGradient, sums, channels)
     addTo(scaleGradient, products, channels)
     // The two means below come from how the statistics depend on x, which frozen ones do not.
@@ -135,7 +137,8 @@ export function normGradient(
         const k = (<usize>c) << 2
         const at = p + k
         const centered = f32x4.sub(v128.load(x + at), v128.load(means + k))
-        const straight = f32x4.sub(f32x4.mul(v128.load(scale + k), v128.load(dz + at)), v128.load(bases + k))
+        const scaled = f32x4.mul(v128.load(scale + k), v128.load(dz + at))
+        const straight = evo ? f32x4.mul(scaled, hardswishSlope(v128.load(x + at))) : f32x4.sub(scaled, v128.load(bases + k))
         const bent = f32x4.sub(straight, f32x4.mul(centered, v128.load(slopes + k)))
         storeLanes(dx + at, f32x4.mul(v128.load(inverses + k), bent), channels - c)
       }
@@ -175,6 +178,17 @@ export function moveRunning(statistics: usize, mean: usize, variance: usize, cha
  */
 function spaceFor(channels: i32): usize {
   return (<usize>((channels + 7) & ~3)) << 2
+}
+
+function hardswish(x: v128): v128 {
+  const line = f32x4.add(f32x4.mul(x, f32x4.splat(1.0 / 6)), f32x4.splat(0.5))
+  return f32x4.mul(x, f32x4.pmin(f32x4.splat(1), f32x4.pmax(f32x4.splat(0), line)))
+}
+
+/** 0 below -3, 1 above 3, and x / 3 + 1/2 in between. */
+function hardswishSlope(x: v128): v128 {
+  const line = f32x4.add(f32x4.mul(x, f32x4.splat(1.0 / 3)), f32x4.splat(0.5))
+  return v128.and(v128.bitselect(line, f32x4.splat(1), f32x4.le(x, f32x4.splat(3))), f32x4.ge(x, f32x4.splat(-3)))
 }
 
 function fill(to: usize, value: v128, count: i32): void {
@@ -266,6 +280,7 @@ function sumGradients(
   y: usize,
   dy: usize,
   relu: bool,
+  evo: bool,
   dz: usize,
   means: usize,
   inverses: usize,
@@ -293,7 +308,7 @@ function sumGradients(
           storeLanes(dz + at, d, channels - c)
         }
         blockSum = f32x4.add(blockSum, d)
-        blockProduct = f32x4.add(blockProduct, f32x4.mul(d, f32x4.sub(v128.load(x + at), mean)))
+        blockProduct = f32x4.add(blockProduct, f32x4.mul(d, evo ? hardswish(v128.load(x + at)) : f32x4.sub(v128.load(x + at), mean)))
         at += row
       }
       sum = f32x4.add(sum, blockSum)

@@ -6,6 +6,13 @@
 import type { ChannelShape, Norm, OperationOf } from '../../../plan/index.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
+/** Returns WGSL for what a normalization divides by the standard deviation: x - mean, or hardswish(x) for EvoNorm. */
+export const numeratorOf = ({ evo }: Pick<Norm, 'evo'>, x: string, mean: string, as: string): string =>
+  evo ? `(${x} * clamp(${x} / 6.0 + 0.5, ${as}(0.0), ${as}(1.0)))` : `(${x} - ${mean})`
+
+export const hardswishSlope = (x: string, as: string): string =>
+  `select(select(${x} / 3.0 + 0.5, ${as}(1.0), ${x} > ${as}(3.0)), ${as}(), ${x} < ${as}(-3.0))`
+
 /** How a normalization divides positions into chunks. */
 export interface Chunking {
   /** number of positions that one thread adds up */
@@ -54,7 +61,7 @@ store_partial((block * 2 + 1) * g.channels + c, squares - sum * mean);`,
  * Computes y = [relu] ((x - mean) factor + bias [+ residual]). The coefficients [sets, 2, channels] are mean and factor, with one set for each
  * image or for all.
  */
-export function normalize({ shape, bias, relu, x, residual, y }: Norm, sets: number): Kernel {
+export function normalize({ shape, bias, relu, evo, x, residual, y }: Norm, sets: number): Kernel {
   const { positions, channels } = shape
   const width = widthFor(channels)
   const as = typeOf(width)
@@ -73,7 +80,7 @@ export function normalize({ shape, bias, relu, x, residual, y }: Norm, sets: num
     body: `
 let c = i % g.channels;
 let own = i * ${width} / g.perSet * 2 * g.channels;
-let z = (load_x(i) - load_coefficients(own + c)) * load_coefficients(own + g.channels + c) + ${as}(${biases.join(', ')})${residual ? ' + load_residual(i)' : ''};
+let z = ${numeratorOf({ evo }, 'load_x(i)', 'load_coefficients(own + c)', as)} * load_coefficients(own + g.channels + c) + ${as}(${biases.join(', ')})${residual ? ' + load_residual(i)' : ''};
 store_y(i, ${relu ? `max(z, ${as}())` : 'z'});`,
   }
 }
@@ -83,7 +90,7 @@ store_y(i, ${relu ? `max(z, ${as}())` : 'z'});`,
  * are [sets, groups, 2], with mean and inverse.
  */
 export function channelProducts(
-  { shape, relu, x, y, statistics, dy, dz }: Norm & { dy: OperationOf<'add'>['a']; dz: OperationOf<'add'>['a'] },
+  { shape, relu, evo, x, y, statistics, dy, dz }: Norm & { dy: OperationOf<'add'>['a']; dz: OperationOf<'add'>['a'] },
   { chunk, chunks }: Chunking,
   sets: number,
   groups: number,
@@ -120,15 +127,15 @@ for (var p = start; p < min(start + g.chunk, g.positions); p++) {
   let at = (n * g.positions + p) * g.channels + c;
   ${relu ? `let d = select(${as}(), load_dy(at), load_y(at) > ${as}());\n  store_dz(at, d);` : 'let d = load_dy(at);'}
   sum = sum + d;
-  products = products + d * (load_x(at) - mean);
+  products = products + d * ${numeratorOf({ evo }, 'load_x(at)', 'mean', as)};
 }
 store_partial(block * 2 * g.channels + c, sum);
 store_partial((block * 2 + 1) * g.channels + c, products * inverse);`,
   }
 }
 
-/** Computes dx = dz A + (x - mean) B + D. The coefficients [sets, stride, channels] begin with A, B, D and mean. */
-export function normGradient({ shape, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] }, sets: number, stride: number): Kernel {
+/** Computes dx = dz A + (x - mean) B + D, where EvoNorm multiplies dz by the slope of hardswish. The coefficients [sets, stride, channels] begin with A, B, D and mean. */
+export function normGradient({ shape, evo, x, dz, dx }: Norm & { dz: Norm['x']; dx: Norm['x'] }, sets: number, stride: number): Kernel {
   const { positions, channels } = shape
   const width = widthFor(channels)
   const as = typeOf(width)
@@ -139,6 +146,6 @@ export function normGradient({ shape, x, dz, dx }: Norm & { dz: Norm['x']; dx: N
     threads: x.size / width,
     body: `
 let at = i * ${width} / g.perSet * g.stride * g.channels + i % g.channels;
-store_dx(i, load_dz(i) * load_coefficients(at) + (load_x(i) - load_coefficients(at + 3 * g.channels)) * load_coefficients(at + g.channels) + load_coefficients(at + 2 * g.channels));`,
+store_dx(i, load_dz(i)${evo ? ` * ${hardswishSlope('load_x(i)', as)}` : ''} * load_coefficients(at) + (load_x(i) - load_coefficients(at + 3 * g.channels)) * load_coefficients(at + g.channels) + load_coefficients(at + 2 * g.channels));`,
   }
 }

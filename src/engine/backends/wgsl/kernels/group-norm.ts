@@ -53,7 +53,7 @@ for (var c = first; c < first + g.perGroup; c++) {
 
 /**
  * With normalized = (x - mean) inverse, and for each group a = mean(scale dz) and b = mean(scale dz normalized): dx = scale inverse dz - inverse
- * (a + normalized b); dScale = sum dz normalized; dBias = sum dz.
+ * (a + normalized b); dScale = sum dz normalized; dBias = sum dz. EvoNorm subtracts no mean, so it has no a.
  */
 export function groupNormGradient(operation: OperationOf<'group-norm-gradient'>, chunk: number): Kernel[] {
   const { shape, groups, scale, bias, statistics } = operation
@@ -99,7 +99,7 @@ for (var c = first; c < first + g.perGroup; c++) {
 let count = f32(g.positions * g.perGroup);
 for (var c = first; c < first + g.perGroup; c++) {
   store_coefficients(to + g.channels + c, -inverse * inverse * b / count);
-  store_coefficients(to + 2 * g.channels + c, -inverse * a / count);
+  store_coefficients(to + 2 * g.channels + c, ${operation.evo ? '0.0' : '-inverse * a / count'});
   store_coefficients(to + 3 * g.channels + c, mean);
 }`,
     },

@@ -6,6 +6,7 @@
 import type { Norm, OperationOf } from '../../../../plan/index.ts'
 import { divisorUpTo } from '../../../parts.ts'
 import { arrayOf, type Kernel, lines, typeOf, widthFor } from '../../kernel.ts'
+import { hardswishSlope, numeratorOf } from '../channel-norm.ts'
 import { type ConvolvedImage, convolveImage, type ImageConv } from './image-conv.ts'
 import { addRows, ROWS, total } from './reduce.ts'
 import type { Slices } from './slices.ts'
@@ -45,7 +46,7 @@ function lanesFor({ positions, channels }: Norm['shape'], groups: number, conv: 
 }
 
 /** Returns the common parts of both directions: where a lane's vectors are, and the scale of its channels. */
-function layOf({ shape, scale, bias }: Norm, groups: number, { width, vectors, lanes, held, first, apart }: Lanes) {
+function layOf({ shape, scale, bias, evo }: Norm, groups: number, { width, vectors, lanes, held, first, apart }: Lanes) {
   const { positions, channels } = shape
   const as = typeOf(width)
   const ragged = (positions * vectors) % lanes !== 0
@@ -59,6 +60,8 @@ function layOf({ shape, scale, bias }: Norm, groups: number, { width, vectors, l
     count,
     threads: shape.batch * groups * lanes,
     integers: { positions, groups, scale: scale.offset, bias: bias.offset },
+    /** of a value from which the mean has been subtracted */
+    numerator: (k: number) => (evo ? numeratorOf({ evo }, `(x${k} + mean)`, 'mean', as) : `x${k}`),
     at: (k: number) => `first + ${k * apart * vectors} * g.groups`,
     begin: `
 let n = group / g.groups;
@@ -84,7 +87,7 @@ export function groupNorm(
   const { shape, groups, epsilon, relu, x, residual, y, statistics } = operation
   const lay = lanesFor(shape, groups, conv && { shape: conv.shape, input: conv.x, weight: conv.weight.offset, direction: 1 })
   if (!lay) return null
-  const { as, each, count, threads, integers, at, begin } = layOf(operation, groups, lay)
+  const { as, each, count, threads, integers, numerator, at, begin } = layOf(operation, groups, lay)
   const { width, held, lanes, source } = lay
   const sumOf = (value: string) => (width === 4 ? `dot(${value}, vec4f(1.0))` : value)
   // The gradient needs to know which values have passed the ReLU. A note with one bit for each value is an eighth as large as y.
@@ -122,7 +125,7 @@ if (lane == 0) {
   store_statistics(group * 2 + 1, inverse);
 }
 ${each(
-  (k) => `let z${k} = x${k} * inverse * scale + bias${residual ? ` + load_residual(${at(k)})` : ''};
+  (k) => `let z${k} = ${numerator(k)} * inverse * scale + bias${residual ? ` + load_residual(${at(k)})` : ''};
 store_y(${at(k)}, ${relu ? `max(z${k}, ${as}())` : `z${k}`});`,
 )}
 ${note === null ? '' : `store_slices(g.note + group * ${lanes} + lane, ${Array.from({ length: held }, (_, k) => `select(vec4f(), vec4f(${2 ** k}), z${k} > vec4f())`).join(' + ')});`}`,
@@ -146,7 +149,7 @@ export function groupNormGradient(
   const note = conv && slices.noteAbout(y)
   // With a convolution, y would be one buffer more than every device can bind.
   if (conv && relu && residual && note === null) return null
-  const { as, each, count, threads, integers, at, begin } = layOf(operation, groups, lay)
+  const { as, each, count, threads, integers, numerator, at, begin } = layOf(operation, groups, lay)
   const { width, vectors, lanes, held, source } = lay
   const addend = conv?.addend
   const [ofScale, ofBias] = [slices.reserve(scale, shape.batch), slices.reserve(bias, shape.batch)]
@@ -194,7 +197,7 @@ ${each(
   (k) => `d${k} = ${relu ? `select(${as}(), ${given(k)}, ${passed(k)})` : given(k)};
 ${relu && residual ? `store_dz(${at(k)}, d${k});` : ''}
 dBias += d${k};
-dScale += d${k} * x${k};`,
+dScale += d${k} * ${numerator(k)};`,
 )}
 dScale *= inverse;
 ${['dBias', 'dScale']
@@ -214,7 +217,7 @@ if (lane < ${ROWS}) {
 workgroupBarrier();
 let means = (${Array.from({ length: ROWS }, (_, r) => `weighted[${r}]`).join(' + ')}) / ${count};
 let slope = means.y * inverse;
-${each((k) => `store_dx(${at(k)}, inverse * (scale * d${k} - means.x - x${k} * slope));`)}
+${each((k) => `store_dx(${at(k)}, inverse * (scale * d${k} ${operation.evo ? `* ${hardswishSlope(`(x${k} + mean)`, as)}` : '- means.x'} - x${k} * slope));`)}
 if (lane < ${vectors}) {
   let to = n * g.stride + vector;
   store_slices(g.biases + to, ${Array.from({ length: ROWS / vectors }, (_, r) => `kept[lane + ${r * vectors}]`).join(' + ')});

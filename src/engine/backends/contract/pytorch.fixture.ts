@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { buildModel, type Model, type textModelNames } from '../../models/index.ts'
+import { buildModel, type Model } from '../../models/index.ts'
 import type { Backend, BackendName, Batch } from '../index.ts'
-import references from './gpt-reference.fixture.json'
+import references from './pytorch-reference.fixture.json'
 import { backendOf } from './target.fixture.ts'
 
 /** largest error relative to the gradient of a tensor */
@@ -9,7 +9,7 @@ const TOLERANCE = 1e-4
 /** where the numbers of random tokens and labels begin; parameters have the numbers before */
 const [TOKENS, LABELS] = [1e9, 2e9]
 
-/** The finalizer of MurmurHash3. gpt-reference.py has the same, and needs no stored weights. */
+/** The finalizer of MurmurHash3. pytorch-reference.py has the same, and needs no stored weights. */
 function hash(value: number): number {
   let h = value ^ (value >>> 16)
   h = Math.imul(h, 0x85ebca6b)
@@ -24,28 +24,32 @@ function parametersOf({ size, parameters }: Model): Float32Array {
   for (const { name, shape, offset, size } of parameters)
     for (let i = offset; i < offset + size; i++) {
       if (name.endsWith('.scale')) values[i] = 1 + values[i] / 2
-      if (name.endsWith('.weight')) values[i] /= Math.sqrt(shape[0])
+      if (name.endsWith('.weight')) values[i] /= Math.sqrt(size / shape[shape.length - 1])
     }
   return Float32Array.from(values)
 }
 
-function batchOf({ positions }: Model, count: number): Batch {
-  const bytes = (first: number) => Uint8Array.from({ length: count * positions }, (_, i) => hash(first + i) & 255)
-  const table = Float32Array.from({ length: 256 }, (_, byte) => byte)
-  return { images: { bytes: bytes(TOKENS), crops: new Int8Array(3 * count), table }, labels: bytes(LABELS) }
+function batchOf({ positions, imageShape: [height, width, channels], classes }: Model, count: number): Batch {
+  const bytes = (first: number, length: number) => Uint8Array.from({ length }, (_, i) => hash(first + i) & 255)
+  // Tokens are their own numbers. Pixels are large enough to reach all three pieces of hardswish.
+  const table = Float32Array.from({ length: 256 * channels }, (_, i) => (positions > 1 ? i : (i % 256) / 16 - 8))
+  return {
+    images: { bytes: bytes(TOKENS, count * height * width * channels), crops: new Int8Array(3 * count), table },
+    labels: bytes(LABELS, count * positions).map((byte) => byte % classes),
+  }
 }
 
-/** Compares losses and gradients of the GPTs with those of PyTorch. */
-export function gptContract(name: BackendName, models: readonly (typeof textModelNames)[number][]): void {
+/** Compares losses and gradients of models with those of PyTorch. */
+export function pytorchContract(name: BackendName, models: readonly (keyof typeof references)[]): void {
   let backend: Backend
   beforeAll(async () => {
     backend = await backendOf(name)
   })
 
-  describe('GPTs', () => {
+  describe('beside PyTorch', () => {
     it.each(models)('%s has the loss and gradients of PyTorch, and evaluates every position', async (name) => {
       const { batch: count, loss, gradients } = references[name]
-      const model = buildModel(name, { imageShape: [1, 1, 1], classes: 1 })
+      const model = buildModel(name, { imageShape: [32, 32, 3], classes: 10 })
       const batch = batchOf(model, count)
       const runner = backend.runner(model)
       const [x, g] = [runner.space.zeros(), runner.space.zeros()]
