@@ -1,5 +1,14 @@
 import { findLimit, limitText, PaceMeter, type RunPace } from '../cluster/index.ts'
-import { bitsPerCharacter, countedIn, isText, type LearningClients, learnedIn, type MetricEvent, type RunConfig } from '../engine/index.ts'
+import {
+  bitsPerCharacter,
+  countedIn,
+  type LearningClients,
+  learnedIn,
+  type MetricEvent,
+  type RunConfig,
+  scores,
+  taskOf,
+} from '../engine/index.ts'
 import { draftOf, flagOf } from '../form/index.ts'
 import { type ProgressLine, progressLine } from './progress.ts'
 
@@ -32,7 +41,7 @@ export class RunProgress {
     } else if (event.type === 'evaluation') {
       const { averagedAccuracy, averagedLoss } = event
       if (averagedAccuracy !== null && averagedLoss !== null)
-        this.accuracy = `, averaged model ${isText(this.config.dataset) ? this.lossText(averagedLoss) : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`} at ${countedIn(this.config)} ${event.step}`
+        this.accuracy = `, averaged model ${this.isScoredByLoss ? this.lossText(averagedLoss) : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`} at ${countedIn(this.config)} ${event.step}`
     } else if (event.type === 'view') this.line.tell(event.message)
     this.draw()
   }
@@ -52,8 +61,12 @@ export class RunProgress {
     this.line.update('training', (slowest + (round?.withParts ?? 0) / clientsPerRound) / steps, `${place}${this.loss}${this.accuracy}`)
   }
 
+  private get isScoredByLoss(): boolean {
+    return scores[taskOf(this.config)].field === 'loss'
+  }
+
   private lossText(loss: number): string {
-    return isText(this.config.dataset) ? `${bitsPerCharacter(loss).toFixed(3)} bits per character` : `loss ${loss.toFixed(3)}`
+    return this.isScoredByLoss ? `${bitsPerCharacter(loss).toFixed(3)} bits per character` : `loss ${loss.toFixed(3)}`
   }
 
   done(message: string): void {

@@ -13,6 +13,8 @@ const fraction = z.number().min(0).max(1)
 /** `interval` is the 95 % confidence interval of the mean over the seeds; null for fewer than two seeds. */
 const estimate = z.object({ mean: fraction, interval: z.tuple([z.number(), z.number()]).nullable() })
 
+const signedEstimate = estimate.extend({ mean: z.number() })
+
 const row = z.object({
   settings,
   /** Values chosen on held-out images; null before that, and if nothing is tuned. */
@@ -24,6 +26,9 @@ const row = z.object({
   accuracy: estimate.nullable(),
   /** Mean accuracy of the workers' own models. */
   localAccuracy: estimate.nullable(),
+  /** The same two for a regression, whose accuracies are R², but at least 0. */
+  r2: signedEstimate.nullable().optional(),
+  localR2: signedEstimate.nullable().optional(),
   /** Payload and framing sent by all workers, as a mean over the runs. */
   sentBytes: size.nullable(),
   /** All settings of its first run, as in that run's config.json. Null until tuned values are chosen; missing in sweeps of earlier releases. */
@@ -48,6 +53,8 @@ const run = z.object({
   seconds: size,
   /** As in the summary of a run. */
   accuracy: scoresSchema.nullable(),
+  /** Only for a regression. */
+  r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
   consensusDistance: size.nullable(),
   sentBytes: z.object({ payload: size, framing: size, control: size }).nullable(),
   parametersSha256: z.string().nullable(),

@@ -1,5 +1,5 @@
 import type { BackendChoice, MetricEvent, RunConfig } from '../engine/index.ts'
-import { type OnSave, RegularSaves } from './regular-saves.ts'
+import { Checkpointing, type OnSave } from './checkpointing.ts'
 import type { Simulation, SimulationOptions } from './simulation.ts'
 import { RunningSummary, type RunSummary } from './summary.ts'
 
@@ -44,23 +44,18 @@ export async function wholeRun(
     running?.add(event)
     onEvent?.(event)
   })
-  let saves: RegularSaves | null = null
-  const stop = () => {
-    const saved = saves?.last() ?? Promise.resolve()
-    void saved.catch(() => {}).then(() => simulation.stop())
-  }
+  const saving = onSave && !signal?.aborted ? new Checkpointing(simulation, onSave) : null
+  const stop = () => void (saving ? saving.saveAndStop() : simulation.stop())
   try {
     const backends = Array.from({ length: config.workers }, () => ({ ...choice, selfTest: simulation.facts.selfTest }))
     running = new RunningSummary({ run, config, backends, simulated: true })
     onBegin?.(running)
     signal?.addEventListener('abort', stop)
     if (signal?.aborted) stop()
-    else if (onSave) saves = new RegularSaves(simulation, onSave)
-    const summary = running.now((await simulation.run()) ? 'finished' : 'stopped')
+    const summary = running.now((await (saving ?? simulation).run()) ? 'finished' : 'stopped')
     const simulatedTime = simulation.simulatedTime()
     return { summary: simulatedTime ? { ...summary, simulatedTime } : summary }
   } finally {
-    void saves?.end()
     signal?.removeEventListener('abort', stop)
     await simulation.dispose()
   }

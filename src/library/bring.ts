@@ -1,5 +1,5 @@
 import { isActive, keyFor, type Tab } from '../cluster/index.ts'
-import { foldedName, PASSAGE_BYTES } from '../engine/index.ts'
+import { auditSpellings, auditTable, type Controls, foldedName, PASSAGE_BYTES, type TableLayout } from '../engine/index.ts'
 import { classesAmong, type OwnData } from './data.ts'
 
 /** Tells a room what a tab without a page has: the outline of its table, or how many passages or images of each class. Call it once the tab has joined. */
@@ -27,3 +27,7 @@ export async function bring({ room, coordinator, tables }: Tab, data: OwnData): 
         if (!hasClass(name) && !(run && isActive(run))) throw error
       })
 }
+
+/** Warnings about what a tab has brought, which can be given once its room has said what is predicted from what. */
+export const auditOf = ({ tables }: Tab, data: OwnData | null, layout: TableLayout | undefined, controls?: Controls): string[] =>
+  layout && data?.modality === 'tabular' ? [...auditSpellings(tables.tables.tabs, layout), ...auditTable(data.table, layout, controls)] : []

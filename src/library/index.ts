@@ -12,7 +12,7 @@ export const libraryIn = (environment: Environment): Omit<typeof tabswarm, 'Conf
   loadModel: (file) => modelFrom(readModelFile(file), environment),
 })
 
-export { bring } from './bring.ts'
+export { auditOf, bring } from './bring.ts'
 export { examplesFor, type OwnData } from './data.ts'
 export type { Environment } from './environment.ts'
 export { HeadlessWorker } from './headless-worker.ts'

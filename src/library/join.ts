@@ -2,8 +2,6 @@
 
 import { isActive, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
 import {
-  auditSpellings,
-  auditTable,
   columnChoiceSchema,
   configure,
   type EvaluationEvent,
@@ -16,7 +14,7 @@ import {
   userDataOf,
 } from '../engine/index.ts'
 import { MAX_TABS, mendedLink, type Schema, SETTINGS_FILE } from '../p2p/index.ts'
-import { bring } from './bring.ts'
+import { auditOf, bring } from './bring.ts'
 import { examplesFor, type OwnData, ownData } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { HeadlessWorker } from './headless-worker.ts'
@@ -218,11 +216,7 @@ class ProgramInRoom implements tabswarm.Room {
         return null
       }, signal)
       const { data } = this
-      const { layout } = trained
-      const audit =
-        layout && data?.modality === 'tabular'
-          ? [...auditSpellings(this.tab.tables.tables.tabs, layout), ...auditTable(data.table, layout, controls)]
-          : []
+      const audit = auditOf(this.tab, data, trained.layout, controls)
       return {
         ...modelFrom({ ...trained, given: data?.given }, this.environment),
         ...outcomeOf(config, last, [...(data?.notes ?? []), ...notes, ...warnAbout(audit)]),

@@ -13,6 +13,7 @@ import {
   imagesOf,
   isTableModel,
   LabError,
+  modalityOfModel,
   openBackbone,
   pictureShapeOf,
   type RunConfig,
@@ -61,7 +62,10 @@ export const modelFrom = (trained: TrainedModel, environment: Environment): Mode
     const shape = pictureShapeOf(trained)
     const pixels = checkedPicture(input, 'input')
     const picture = imageFor(pixels, shape)
-    const probabilities = await classify(trained, trained.rowsFrom ? await (await backboneIn(environment))(picture, shape) : picture)
+    const probabilities = await classify(
+      trained,
+      modalityOfModel(trained).needsBackbone ? await (await backboneIn(environment))(picture, shape) : picture,
+    )
     return withNotes(classOf(trained, probabilities), cropNotes([pixels]))
   },
   async write(beginning = '', { length = 200, ...options } = {}) {

@@ -1,15 +1,6 @@
 import { createContext, useContext } from 'react'
 import { type Faults, type Run, RunRefused, type Tab, workersFrom } from '../../cluster/index.ts'
-import {
-  type ColumnChoice,
-  imagesOf,
-  parseRunConfig,
-  type RunConfigInput,
-  recordsIn,
-  sum,
-  type TrainedModel,
-  userDataOf,
-} from '../../engine/index.ts'
+import { type ColumnChoice, nounsOf, parseRunConfig, type RunConfigInput, sum, type TrainedModel, userDataOf } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import { takeRun } from '../base/locks.ts'
 import { isActive } from '../base/state.ts'
@@ -21,9 +12,8 @@ import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import { noInsight } from '../record/predictions/recorded-insight.ts'
 import { type IsAnybodyIn, joinClass, lockFor, rememberLock } from './class/leading.ts'
 import { enterStep } from './lessons/visit.ts'
-import { ownExamplesFor } from './own-data/own-images.ts'
-import { ownRowsFor } from './own-data/own-table.ts'
-import { configureTables, layoutFor, tablesIn, useNextTables } from './own-data/room-tables.ts'
+import { simulatedExamplesFor } from './own-data/own-images.ts'
+import { configureTables, layoutFor, useNextTables } from './own-data/room-tables.ts'
 import { leaveFront, offerUndo, setSimulated } from './page-actions.ts'
 import { type InterruptedRun, upTo, useInterrupted } from './past-runs/interrupted.ts'
 import { recordingOf } from './past-runs/kept-runs.ts'
@@ -226,9 +216,8 @@ export class Actions {
 function refuseOtherImages({ config, shards }: ArchivedRun): void {
   if (!userDataOf(config) || !shards) return
   const before = sum(shards.flat())
-  const owners = config.dataset === 'own-table' ? tablesIn(config.workers) : null
-  const length = sum((owners?.map((table) => ownRowsFor(config, table)) ?? [ownExamplesFor(config)]).map(({ labels }) => labels.length))
-  if (length !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(recordsIn(imagesOf(config)), before, length))
+  const length = sum(simulatedExamplesFor(config).map(({ labels }) => labels.length))
+  if (length !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(nounsOf(config.dataset).examples, before, length))
 }
 
 /** Returns a function that brings back the settings and the results that are on screen now. A run of this page returns as a recording. */

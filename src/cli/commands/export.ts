@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
 import { writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
-import { ConfigError } from '../../engine/index.ts'
+import { ConfigError, modalityOfModel } from '../../engine/index.ts'
 import { builtLabFolder } from '../paths.ts'
 import { loadBackbone } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
@@ -33,7 +33,7 @@ export function exportCommand(): Command {
       if (onnx) await write('--onnx', onnx, writeOnnx(trained))
       if (html) {
         await makeReady({ build: true })
-        const network = trained.rowsFrom && (await loadBackbone())
+        const network = modalityOfModel(trained).needsBackbone ? await loadBackbone() : undefined
         await write('--html', html, writePage(await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'), trained, network))
       }
       if (half) await write('--half', half, writeSafetensors(trained, true))

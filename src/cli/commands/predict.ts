@@ -7,6 +7,7 @@ import {
   type ImageShape,
   isTableModel,
   leftOutLines,
+  modalityOfModel,
   pictureShapeOf,
 } from '../../engine/index.ts'
 import { readPictures, rowsOfFiles } from '../pictures/index.ts'
@@ -31,7 +32,7 @@ export function predictCommand(): Command {
     refuseTableFlags(flags, 'allowed only with the model of a table')
     const { files, images } = await readAll(paths, pictureShapeOf(trained))
     if (files.length === 0) return
-    const probabilities = await classify(trained, trained.rowsFrom ? await rowsOfFiles(files) : images)
+    const probabilities = await classify(trained, modalityOfModel(trained).needsBackbone ? await rowsOfFiles(files) : images)
     const width = Math.max(...files.map(({ length }) => length))
     for (const [i, path] of files.entries()) {
       const own = probabilities.subarray(i * classNames.length, (i + 1) * classNames.length)

@@ -25,6 +25,7 @@ import {
   type Insight,
   isOnGpu,
   maxPlayers,
+  modalityOfModel,
   openBackend,
   type Prepared,
   type RunConfig,
@@ -118,7 +119,7 @@ async function plannedRun(flags: Flags): Promise<PlannedRun> {
   const files = await findUserFiles(flags, { run: resumed, trained })
   const allFlags: Flags = {
     ...(trained && { model: trained.model, layers: trained.layers, whitening: `${trained.whitening ?? false}` }),
-    ...(trained?.rowsFrom && { startFrom: 'photos' }),
+    ...(trained && modalityOfModel(trained).needsBackbone && { startFrom: 'photos' }),
     ...flags,
     ...files?.flags,
   }

@@ -1,7 +1,7 @@
 import { availableParallelism, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, Option } from 'commander'
-import { ConfigError } from '../../engine/index.ts'
+import { ConfigError, imagesOf } from '../../engine/index.ts'
 import { renewIceServers } from '../../p2p/index.ts'
 import { parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
@@ -54,7 +54,7 @@ async function work({ join, count, name, cores, backend, state, dataset, ...word
   const { readInvitation } = await import('../worker/invitation.ts')
   const { leave, startWorkers } = await import('../worker/start-workers.ts')
   const { WorkerLog } = await import('../worker/worker-log.ts')
-  const { bring } = await import('../../library/index.ts')
+  const { auditOf, bring } = await import('../../library/index.ts')
   const data = dataset === undefined ? undefined : await (await import('../worker/own-data.ts')).readOwnData(dataset, words)
   for (const note of data?.notes ?? []) say(note)
   const invitation = await readInvitation(join, say, signal)
@@ -71,6 +71,7 @@ async function work({ join, count, name, cores, backend, state, dataset, ...word
   const log = new WorkerLog(workers)
   const isOut = () => workers.every(({ tab }) => tab.room.getState().phase === 'left')
   let hasBrought = false
+  let audited = ''
   let hasEntered = invitation.lostRelays.length === 0
   for (const startedAtMs = performance.now(); !over.aborted && !isOut(); ) {
     log.update()
@@ -78,6 +79,11 @@ async function work({ join, count, name, cores, backend, state, dataset, ...word
     if (data && phase === 'joined' && !hasBrought) {
       hasBrought = true
       bring(workers[0].tab, data).catch((error) => broken.abort(error))
+    }
+    const { run } = workers[0].tab.coordinator.getState()
+    if (run && run.config.table !== audited) {
+      audited = run.config.table
+      for (const warning of auditOf(workers[0].tab, data ?? null, imagesOf(run.config).layout)) log.say(warning)
     }
     hasEntered ||= phase === 'joined'
     if (!hasEntered && signaling === 'connected' && performance.now() - startedAtMs > ENTER_LIMIT_MS)

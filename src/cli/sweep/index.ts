@@ -12,10 +12,12 @@ export {
   estimateOf,
   estimateText,
   markdownTable,
+  type RunRecord,
   settingNames,
   settingsText,
   settingText,
   type TableRow,
+  tableOf,
   tableText,
 } from './table.ts'
 export { work } from './work.ts'

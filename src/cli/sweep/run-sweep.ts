@@ -142,15 +142,15 @@ class SweepProgress {
     )
   }
 
-  run({ settings, purpose, status, message, accuracy, seconds, machine }: RunRecord, { table }: SweepSummary): void {
+  run({ settings, purpose, status, message, accuracy, r2, seconds, machine }: RunRecord, { table }: SweepSummary): void {
     const result =
       status === 'failed'
         ? `FAILED: ${message}`
-        : `${((accuracy?.averaged ?? 0) * 100).toFixed(1)} %${purpose === 'trial' ? ' on the validation set' : ''}`
+        : `${r2 ? 'R² ' : ''}${(((r2 ?? accuracy)?.averaged ?? 0) * 100).toFixed(1)} %${purpose === 'trial' ? ' on the validation set' : ''}`
     this.say(`${settingsText(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`)
     const row = table.find((row) => Object.entries(row.settings).every(([name, value]) => settings[name] === value))
     if (purpose === 'result' && row && row.planned > 1 && row.finished + row.failed === row.planned)
-      this.say(`${settingsText(row.settings)}: ${estimateText(row.accuracy)} over ${row.finished} runs`)
+      this.say(`${settingsText(row.settings)}: ${estimateText(row.r2 ?? row.accuracy)} over ${row.finished} runs`)
   }
 
   say(message: string): void {

@@ -209,6 +209,7 @@ async function readFinished(
     steps,
     seconds: wallSeconds,
     accuracy,
+    ...(summary.regression && { r2: summary.regression.r2 }),
     consensusDistance,
     sentBytes: { payload, framing, control },
     parametersSha256,

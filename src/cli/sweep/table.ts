@@ -18,7 +18,7 @@ export function chosenOf({ choices }: PlannedRow, records: Records): PlannedRow[
   if (choices.length === 1) return choices[0]
   const scores = choices.map(({ trial }) => {
     const record = records.get(trial.key)
-    return record && (record.accuracy?.averaged ?? Number.NEGATIVE_INFINITY)
+    return record && ((record.r2 ?? record.accuracy)?.averaged ?? Number.NEGATIVE_INFINITY)
   })
   if (scores.includes(undefined)) return null
   const best = Math.max(...scores.map(Number))
@@ -39,6 +39,10 @@ export function tableOf({ rows }: SweepPlan, records: Records): TableRow[] {
       failed: own.length - finished.length,
       accuracy: accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
       localAccuracy: accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
+      ...(finished.some(({ r2 }) => r2) && {
+        r2: estimateOf(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
+        localR2: estimateOf(finished.flatMap(({ r2 }) => r2?.mean ?? [])),
+      }),
       sentBytes: bytes.length > 0 ? meanOf(bytes) : null,
       config: chosen && storedConfig(chosen.runs[0].config),
     }
@@ -92,13 +96,14 @@ export const settingText = (value: string | number | boolean): string =>
 export function tableText(table: TableRow[]): string {
   const names = settingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
-  const header = [...names, ...(isTuned ? ['tuned'] : []), 'runs', 'averaged model', "workers' mean", 'MB sent']
-  const cells = table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, sentBytes }) => [
+  const averaged = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
+  const header = [...names, ...(isTuned ? ['tuned'] : []), 'runs', averaged, "workers' mean", 'MB sent']
+  const cells = table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, sentBytes }) => [
     ...names.map((name) => settingText(settings[name] ?? '')),
     ...(isTuned ? [tuned ? settingsText(tuned) : '-'] : []),
     `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
-    estimateText(accuracy),
-    estimateText(localAccuracy),
+    estimateText(r2 ?? accuracy),
+    estimateText(localR2 ?? localAccuracy),
     sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
   ])
   return markdownTable(header, cells)
@@ -118,7 +123,7 @@ export function markdownTable(header: string[], cells: string[][], { isAligned =
 /** The table as CSV, with unrounded numbers and accuracies as fractions. */
 export function tableCsv(table: TableRow[]): string {
   return csvIn(
-    table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, sentBytes }) => ({
+    table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, sentBytes }) => ({
       ...settings,
       ...Object.fromEntries(Object.entries(tuned ?? {}).map(([name, value]) => [`tuned ${name}`, value])),
       finished,
@@ -130,6 +135,7 @@ export function tableCsv(table: TableRow[]): string {
       localLow: localAccuracy?.interval?.[0],
       localHigh: localAccuracy?.interval?.[1],
       sentBytes,
+      ...(r2 && { r2: r2.mean, r2Low: r2.interval?.[0], r2High: r2.interval?.[1], localR2: localR2?.mean }),
     })),
   )
 }
@@ -137,7 +143,7 @@ export function tableCsv(table: TableRow[]): string {
 /** All runs as CSV, including trials. */
 export function runsCsv(records: readonly RunRecord[]): string {
   return csvIn(
-    records.map(({ key, purpose, settings, status, accuracy, sentBytes, steps, seconds, machine }) => ({
+    records.map(({ key, purpose, settings, status, accuracy, r2, sentBytes, steps, seconds, machine }) => ({
       key,
       purpose,
       ...settings,
@@ -150,6 +156,7 @@ export function runsCsv(records: readonly RunRecord[]): string {
       steps,
       seconds,
       machine,
+      ...(r2 && { r2: r2.averaged, localR2: r2.mean, worstR2: r2.worst }),
     })),
   )
 }

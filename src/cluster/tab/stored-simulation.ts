@@ -3,9 +3,9 @@
  * without metrics: the page keeps those itself.
  */
 
-import type { PieceReader, RunConfig } from '../../engine/index.ts'
+import { messageOf, type PieceReader, type RunConfig } from '../../engine/index.ts'
 import { checkpointPieces, openCheckpoint } from '../checkpoint/index.ts'
-import { RegularSaves } from '../regular-saves.ts'
+import { Checkpointing } from '../checkpointing.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation.ts'
 
 /** Most bytes that are stored of one run. While it is written, the save before is there as well. */
@@ -38,138 +38,72 @@ export async function storedWorkers(store: CheckpointStore | null, run: string, 
   return (await openCheckpoint(file)).worker
 }
 
-/** Passes on orders to a simulation, and stores it at intervals and at each pause. */
-export class StoredSimulation implements Pick<Simulation, 'run' | 'runUntil' | 'save' | 'stop'> {
-  /** True from when the user's order to pause is carried out. Otherwise, workers only stop to be saved. */
-  isPausedByUser = false
-  private saves: RegularSaves | null = null
-  /** Settles when all orders are carried out. They wait for each other. */
-  private orders: Promise<unknown> = Promise.resolve()
-  /** Settles when no save reads the workers any more. Orders wait for that, but not for the disk. */
-  private read: Promise<unknown> = Promise.resolve()
-  /** Settles when the last save is on the disk. */
-  private written: Promise<unknown> = Promise.resolve()
+/** A simulation whose checkpoints go to a page's store. */
+export class StoredSimulation extends Checkpointing {
   private over = false
-  private isTooLarge = false
   private hasRefused = false
 
   constructor(
-    private readonly simulation: Simulation,
+    simulation: Simulation,
     private readonly about: { run: string; config: RunConfig },
     private readonly checkpoints: CheckpointStore,
     private readonly listener: Listener,
-  ) {}
+  ) {
+    super(simulation, (workers) => this.store(workers[Symbol.asyncIterator]()))
+  }
 
-  /** As in Simulation. What was stored is deleted when the run is over. */
-  async run(): Promise<boolean> {
-    this.saveRegularly()
+  /** What was stored is deleted when the run is over. */
+  override async run(): Promise<boolean> {
     try {
-      const finished = await this.simulation.run()
-      this.over = true
-      await this.orders
-      await this.saves?.end()
-      await this.written
-      return finished
+      return await super.run()
     } finally {
-      // After a failure, a save may wait for a thread that is gone, so nothing waits for that save.
-      this.over = true
-      void this.saves?.end()
       await this.checkpoints.forget(this.about.run).catch(() => {})
     }
   }
 
-  runUntil(step: number | null): void {
-    this.orders = this.orders.then(async () => {
-      void this.saves?.end()
-      await this.read
-      this.isPausedByUser = step !== null
-      this.simulation.runUntil(step)
-      if (step === null) return this.saveRegularly()
-      this.read = new Promise<void>((resolve) => {
-        // If the run is over before all workers have paused, there is nothing to store.
-        this.store(this.simulation.save(), resolve).catch(() => {})
-      })
-    })
-  }
-
-  async *save(): AsyncGenerator<SimulatedWorkerState, void> {
-    await this.orders
-    await this.read
-    yield* this.simulation.save()
-  }
-
-  stop(): void {
+  override saveNoMore(): void {
     this.over = true
-    this.simulation.stop()
+    super.saveNoMore()
   }
 
-  private saveRegularly(): void {
-    if (this.over || this.isTooLarge) return
-    let goOn = () => {}
-    const simulation: Pick<Simulation, 'runUntil' | 'save'> = {
-      runUntil: (step) => {
-        this.simulation.runUntil(step)
-        if (step === null) goOn()
-        else
-          this.read = new Promise<void>((resolve) => {
-            goOn = resolve
-          })
-      },
-      save: () => this.simulation.save(),
-    }
-    this.saves = new RegularSaves(simulation, (workers) => this.store(workers))
-  }
-
-  /** @param onRead is called once all workers are copied, or none will be */
-  private async store(workers: AsyncIterable<SimulatedWorkerState>, onRead = () => {}): Promise<void> {
-    try {
-      const all = workers[Symbol.asyncIterator]()
-      const first = await all.next()
-      if (first.done || this.isTooLarge) return
-      const others = () =>
-        all.next().catch((error) => {
-          // Workers can be read to their end until the run is over. That is no problem of the storage.
-          this.over = true
-          throw error
-        })
-      const whole = async function* () {
-        for (let worker: IteratorResult<SimulatedWorkerState> = first; !worker.done; ) {
-          const next = await others()
-          if (next.done) onRead()
-          yield worker.value
-          worker = next
-        }
-      }
-      const writing = this.written.then(() => this.write(first.value, whole()))
-      this.written = writing
-      await writing
-    } finally {
-      onRead()
-    }
-  }
-
-  /** Never rejects: a run that cannot be stored trains on. */
-  private async write(first: SimulatedWorkerState, workers: AsyncIterable<SimulatedWorkerState>): Promise<void> {
+  private async store(all: AsyncIterator<SimulatedWorkerState>): Promise<void> {
+    const first = await all.next()
+    if (first.done) return
     const { run, config } = this.about
-    const { steps: step } = first
-    const bytes = config.workers * bytesIn(first)
-    try {
-      if (bytes > MAX_BYTES) {
-        this.isTooLarge = true
-        void this.saves?.end()
-        throw new Error(
-          `its ${config.workers} workers take ${megabytes(bytes)}, and the page stores at most ${megabytes(MAX_BYTES)} of a run`,
-        )
+    const { steps: step } = first.value
+    const bytes = config.workers * bytesIn(first.value)
+    if (bytes > MAX_BYTES) {
+      this.refuse(`its ${config.workers} workers take ${megabytes(bytes)}, and the page stores at most ${megabytes(MAX_BYTES)} of a run`)
+      return this.saveNoMore()
+    }
+    const next = () =>
+      all.next().catch((error) => {
+        // Workers can be read to their end until the run is over. That is no problem of the storage.
+        this.saveNoMore()
+        throw error
+      })
+    // Reading one worker ahead lets training go on while the last one is written.
+    const workers = (async function* () {
+      for (let worker: IteratorResult<SimulatedWorkerState> = first; !worker.done; ) {
+        const following = await next()
+        yield worker.value
+        worker = following
       }
+    })()
+    try {
       await this.checkpoints.write(
         { run, step, bytes },
         checkpointPieces({ run, simulated: true, config, workers, events: [], metrics: 0 }),
       )
       if (!this.over) this.listener.onStored(step)
     } catch (error) {
-      if (!this.over && !this.hasRefused) this.listener.onRefused(error instanceof Error ? error.message : String(error))
-      this.hasRefused = true
+      this.refuse(messageOf(error))
     }
+  }
+
+  private refuse(why: string): void {
+    if (!this.over && !this.hasRefused) this.listener.onRefused(why)
+    this.hasRefused = true
   }
 }
 

@@ -236,7 +236,7 @@ export class TrainingWorker {
     const saved = typeof from === 'number' ? await storedWorkers(store, id, from) : from
     let stored: StoredSimulation | null = null
     const onPaused = (step: number) => {
-      if (!stored || stored.isPausedByUser) shared.onPaused?.(step)
+      if (!stored || stored.isPaused) shared.onPaused?.(step)
     }
     const options = { ...shared, onPaused, saved, userExamples, signal: place.stopping.signal }
     // Each thread opens the files itself, so they must be there before.

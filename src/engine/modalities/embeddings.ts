@@ -10,6 +10,7 @@ export const embeddings: ModalityOf<'embeddings'> = {
   models: [...rowModelNames, 'own-layers'],
   needsBackbone: true,
   canStayOnDisk: false,
+  isSlow: false,
   whyNot: {
     ...images.whyNot,
     onnx: 'the model needs the pretrained backbone, which the lab cannot write as ONNX',

@@ -10,6 +10,8 @@ export const images: ModalityOf<'images'> = {
   taskOf: () => 'classification',
   needsBackbone: false,
   canStayOnDisk: true,
+  isSlow: true,
+  countsEpochs: true,
   showsEachModel: false,
   whyNot: { onnx: null, labelFlip: null, featureSkew: null, backbone: null, pixelSettings: null },
   user: {
@@ -21,6 +23,7 @@ export const images: ModalityOf<'images'> = {
     needed: `at least ${MIN_EXAMPLES} images of its own. Add some in “Teach it together”`,
     isSecureByDefault: false,
     isWeighted: false,
+    staysWithOwners: false,
     isShown: true,
   },
 }

@@ -33,6 +33,8 @@ export interface UserData {
   isSecureByDefault: boolean
   /** whether algorithms that weigh workers do so by the size of their shards */
   isWeighted: boolean
+  /** whether its examples usually stay with their owners, instead of being dealt with a label skew */
+  staysWithOwners: boolean
   /** Whether the dashboard shows examples. Pages record what they show, and a text or a row that somebody has removed must not live on there. */
   isShown: boolean
 }
@@ -54,6 +56,10 @@ export interface ModalityOf<Id extends string> {
   needsBackbone: boolean
   /** whether clients can read their examples when their round comes; the characters of texts are counted, and embeddings computed, before the first */
   canStayOnDisk: boolean
+  /** whether a run takes long enough to be worth an estimate of its duration */
+  isSlow: boolean
+  /** whether its length is usually counted in epochs */
+  countsEpochs: boolean
   /** whether a page shows what each worker's own model makes, and so needs all of them */
   showsEachModel: boolean
   whyNot: Limits

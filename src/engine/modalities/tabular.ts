@@ -11,6 +11,8 @@ export const tabular: ModalityOf<'tabular'> = {
   taskOf: ({ table = '' }) => (predictsNumber(readLayout(String(table))) ? 'regression' : 'classification'),
   needsBackbone: false,
   canStayOnDisk: false,
+  isSlow: false,
+  countsEpochs: false,
   showsEachModel: false,
   whyNot: {
     onnx: null,
@@ -28,6 +30,7 @@ export const tabular: ModalityOf<'tabular'> = {
     needed: 'a table with the columns of this run. Add one under “Learn from a table”',
     isSecureByDefault: true,
     isWeighted: true,
+    staysWithOwners: true,
     isShown: false,
   },
 }

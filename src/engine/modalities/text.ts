@@ -10,6 +10,8 @@ export const text: ModalityOf<'text'> = {
   taskOf: () => 'language-modeling',
   needsBackbone: false,
   canStayOnDisk: false,
+  isSlow: true,
+  countsEpochs: false,
   showsEachModel: true,
   whyNot: {
     onnx: 'the model learns text, and an ONNX file would lack the lab’s tokenizer',
@@ -27,6 +29,7 @@ export const text: ModalityOf<'text'> = {
     needed: `at least ${MIN_EXAMPLES} passages of text of its own. Add some under “Your own texts”`,
     isSecureByDefault: false,
     isWeighted: false,
+    staysWithOwners: false,
     isShown: false,
   },
 }

@@ -3,6 +3,7 @@ import { type ImageShape, pictureSizes } from '../data/dataset.ts'
 import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
 import { headOf, type TableLayout } from '../data/layout.ts'
 import { LabError, shortened } from '../errors.ts'
+import { userDataOf } from '../modalities/index.ts'
 import { buildModel, initialParameters, isTextModel, type Model, type Parameter, type StateSlot } from '../models/index.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { Snapshot } from '../trainer/worker-state.ts'
@@ -71,7 +72,7 @@ const takes = (layout?: TableLayout) =>
 /** Names the setting that scales own pictures for this model, if there is one. */
 function otherSize({ imageShape: [height, width, channels] }: TrainedModel, { dataset }: RunConfig): string {
   const size = pictureSizes.find((size) => size === height && size === width)
-  return dataset === 'own' && size && channels === 3 ? `; take pictureSize ${size}` : ''
+  return userDataOf({ dataset })?.settings.includes('pictureSize') && size && channels === 3 ? `; take pictureSize ${size}` : ''
 }
 
 /**

@@ -1,7 +1,7 @@
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useMemo, useState } from 'react'
 import { computingSeconds } from '../../../cluster/index.ts'
-import { hasClients, imagesOf, isText, type RunConfig, userDataOf } from '../../../engine/index.ts'
+import { hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
 import { speedKeyOf } from '../../../engine/speed/index.ts'
 import { FULL_EPOCHS, lengthIn, withLength } from '../../../form/index.ts'
 import { isActive } from '../../base/state.ts'
@@ -27,8 +27,8 @@ export function RunLength() {
   const tabs = useLab(tabWorkers)
   const hasLesson = useLab(({ lesson }) => lesson !== null)
   const { config } = checkRun(draft, tabs)
-  if (!config || hasLesson || imagesOf(config).kind === 'rows') return null
-  const hasLengths = !userDataOf(config) && !isText(config.dataset) && !hasClients(config)
+  if (!config || hasLesson || !modalityOf(config).isSlow) return null
+  const hasLengths = !userDataOf(config) && modalityOf(config).countsEpochs && !hasClients(config)
   return (
     <>
       {hasLengths && (

@@ -1,5 +1,5 @@
 import { useState } from 'react'
-import { hasClients } from '../../../engine/index.ts'
+import { hasClients, userDataOf } from '../../../engine/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { followsLesson } from '../../lab/lessons/place.ts'
 import { shownControls } from '../../lab/lessons/visit.ts'
@@ -50,11 +50,10 @@ export function useDeal(): Deal {
     setBefore(run?.id ?? null)
     setDraft({ ...useLab.getState().draft, alpha: String(alpha) })
   }
-  // The rows of tables usually stay with their owners.
   const mayDeal =
     !active &&
     !follows &&
-    config?.dataset !== 'own-table' &&
+    !userDataOf(config ?? {})?.staysWithOwners &&
     config?.partition.startsWith('dirichlet') === true &&
     (controls?.includes('alpha') ?? true)
   return {

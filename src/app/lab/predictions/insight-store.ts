@@ -1,6 +1,6 @@
 import { create } from 'zustand'
 import { fetchBackbone, trainedIn, writePage } from '../../../cluster/index.ts'
-import { type Insight, type LearningClients, messageOf, type TrainedModel } from '../../../engine/index.ts'
+import { type Insight, type LearningClients, messageOf, modalityOfModel, type TrainedModel } from '../../../engine/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
@@ -78,7 +78,7 @@ export async function savePage(name: string, trained: TrainedModel): Promise<voi
   try {
     const answer = await fetch(new URL('classifier.html', document.baseURI))
     if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
-    const network = trained.rowsFrom && (await fetchBackbone(datasetsUrl()))
+    const network = modalityOfModel(trained).needsBackbone ? await fetchBackbone(datasetsUrl()) : undefined
     download(`${name}.html`, new Blob([writePage(await answer.text(), trained, network)]))
   } catch (error) {
     addToLog('error', teachTexts.noPage(messageOf(error)))

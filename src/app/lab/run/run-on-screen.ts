@@ -1,8 +1,9 @@
 import { keepsOut, type RunCoordinator, type RunState } from '../../../cluster/index.ts'
-import { isText, type MetricEvent, type RefusedEvent, type RunConfig } from '../../../engine/index.ts'
+import { type MetricEvent, modalityOf, type RefusedEvent, type RunConfig } from '../../../engine/index.ts'
 import { draftOf } from '../../../form/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { screenOf } from '../own-data/own-images.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { takeInsight } from '../predictions/insight-store.ts'
@@ -73,11 +74,12 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
 
 /** Takes this tab along when somebody starts another activity, wherever in the page it is. */
 function showItsScreen({ config, simulation }: ShownRun): void {
-  if (simulation || config.dataset === 'own') return
-  if (config.dataset === 'own-table') return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: 'table' }))
+  const own = screenOf(config)
+  if (simulation || own === 'teach') return
+  if (own === 'table') return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: 'table' }))
   useLab.setState(({ view, screen }) => ({
     screen: 'dashboard',
-    view: screen === 'teach' && isText(config.dataset) ? 'predictions' : view,
+    view: screen === 'teach' && modalityOf(config).showsEachModel ? 'predictions' : view,
   }))
 }
 
@@ -104,7 +106,7 @@ function showLater(view: RunState | null): void {
 function showInForm({ config, simulation }: ShownRun): void {
   // The first screen and “Teach it together” choose their own settings, which do not belong in the form.
   if (simulation && isRace(config)) return
-  if (config.dataset === 'own' && (!simulation || useLab.getState().screen === 'teach')) return
+  if (screenOf(config) === 'teach' && (!simulation || useLab.getState().screen === 'teach')) return
   const { draft } = useLab.getState()
   const simulated = simulation !== null
   useLab.setState({ simulated })

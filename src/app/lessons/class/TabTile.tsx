@@ -86,6 +86,7 @@ const stepText = ({ step, steps, clients }: NonNullable<ClassTile['trains']>, de
 function resultText(result: ClassTile['result'], dense: boolean): string {
   if (result === null) return dense ? '' : classTexts.notEvaluated
   if ('bits' in result) return dense ? chartTexts.ofText.bits(formatBits(result.bits)) : writingTexts.bits(formatBits(result.bits))
+  if ('r2' in result) return `R² ${formatPercent(result.r2)}`
   return dense ? formatPercent(result.accuracy) : classTexts.right(formatPercent(result.accuracy))
 }
 

@@ -1,5 +1,5 @@
 import type { Assignment } from '../../../cluster/index.ts'
-import { type BackendChoice, bitsPerCharacter, imagesPerStep, isOnGpu, isText } from '../../../engine/index.ts'
+import { type BackendChoice, bitsPerCharacter, imagesPerStep, isOnGpu, taskOf } from '../../../engine/index.ts'
 import { isActive, type ShownRoom, type ShownRun, type ShownTab } from '../../base/state.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { classTexts } from '../../lab/class/texts.ts'
@@ -37,8 +37,8 @@ export interface ClassTile {
   /** its progress as a worker of the run on screen; null if it is none */
   trains: { step: number; steps: number; clients: number } | null
   imagesPerSecond: number | null
-  /** how good its own model was at its last evaluation: its accuracy, or for text its bits for each character; null before that */
-  result: { accuracy: number } | { bits: number } | null
+  /** how good its own model was at its last evaluation: its accuracy, R² or bits for each character; null before that */
+  result: { accuracy: number } | { r2: number } | { bits: number } | null
   /** number of images of each class that it holds */
   shard: number[] | null
   /** its place in the next run, if that differs from the current one */
@@ -79,7 +79,11 @@ export function tilesOf(room: ShownRoom, shown: ShownRun | null, metrics: Metric
 }
 
 const resultOf = ({ config }: ShownRun, { evaluations }: WorkerMetrics): ClassTile['result'] =>
-  isText(config.dataset) ? { bits: bitsPerCharacter(evaluations.last('loss')) } : { accuracy: evaluations.last('accuracy') }
+  ({
+    classification: { accuracy: evaluations.last('accuracy') },
+    regression: { r2: evaluations.last(evaluations.lastWith('r2') >= 0 ? 'r2' : 'accuracy') },
+    'language-modeling': { bits: bitsPerCharacter(evaluations.last('loss')) },
+  })[taskOf(config)]
 
 function nextPlace(rank: number | null, next: number | null, sitsOut: boolean): ClassTile['next'] {
   if (sitsOut) return rank === null ? null : 'out'

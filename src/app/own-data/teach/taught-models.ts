@@ -1,6 +1,6 @@
 import { create } from 'zustand'
 import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
-import { classify, type TrainedModel } from '../../../engine/index.ts'
+import { classify, modalityOfModel, type TrainedModel } from '../../../engine/index.ts'
 import { rowOf } from '../../lab/own-data/photo-rows.ts'
 
 /** The models that “Teach it together” has trained. */
@@ -34,7 +34,7 @@ export const forgetOpened = (): void => useTaught.setState({ opened: null })
 export type Answers = Record<'together' | 'own' | 'alone', Float32Array | null>
 
 export async function answersOf({ together, own, alone }: TaughtModels, picture: Uint8Array): Promise<Answers> {
-  const images = together.rowsFrom ? await rowOf(picture) : picture
+  const images = modalityOfModel(together).needsBackbone ? await rowOf(picture) : picture
   const ask = async (weights: Float32Array | null) => weights && (await classify({ ...together, weights }, images))
   return { together: await ask(together.weights), own: await ask(own), alone: await ask(alone) }
 }

@@ -18,7 +18,13 @@ export default function BytesCard({ curves, unit }: { curves: SweepCurve[]; unit
     .map((curve) => ({ ...curve, points: curve.points.filter(({ sentBytes }) => sentBytes > 0) }))
     .filter(({ points }) => points.length > 0)
   return (
-    <Card title={texts.bytes} unit={unit} help={texts.bytesHelp} className="chart" empty={sending.length === 0 && texts.empty}>
+    <Card
+      title={sending.some(({ row }) => row.r2) ? texts.r2Bytes : texts.bytes}
+      unit={unit}
+      help={texts.bytesHelp}
+      className="chart"
+      empty={sending.length === 0 && texts.empty}
+    >
       <div ref={ref} className="plot" role="img" aria-label={endsOf(sending)}>
         {area && <Drawing curves={sending} size={size} area={area} />}
       </div>

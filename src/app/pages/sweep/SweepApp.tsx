@@ -84,7 +84,7 @@ function Results({ summary }: { summary: SweepSummary }) {
       </Group>
       <div className="plots">
         <LineChartCard
-          title={texts.curves}
+          title={summary.table.some(({ r2 }) => r2) ? texts.r2Curves : texts.curves}
           unit={unit}
           help={texts.curvesHelp}
           xUnit={`${counted}s`}

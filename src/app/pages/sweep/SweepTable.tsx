@@ -20,6 +20,10 @@ const settingsText = (settings: SweepRow['settings'] | null) =>
     .map(([name, value]) => `${name} ${value}`)
     .join(', ')
 
+const scoreOf = ({ r2, accuracy }: SweepRow) => r2 ?? accuracy
+const localScoreOf = ({ localR2, localAccuracy }: SweepRow) => localR2 ?? localAccuracy
+const percentOf = (estimate: SweepRow['accuracy']) => (estimate ? formatPercent(estimate.mean) : '–')
+
 /** The columns of the table: the row's position in the file, then all settings that any row has, then the results. */
 export function columnsOf(table: SweepRow[]): Column[] {
   const { columns } = texts
@@ -52,21 +56,24 @@ export function columnsOf(table: SweepRow[]): Column[] {
       : []),
     column(
       'accuracy',
-      columns.accuracy,
-      ({ accuracy }) => accuracy?.mean,
-      ({ accuracy }) => (accuracy ? formatPercent(accuracy.mean) : '–'),
+      table.some(({ r2 }) => r2) ? columns.r2 : columns.accuracy,
+      (row) => scoreOf(row)?.mean,
+      (row) => percentOf(scoreOf(row)),
     ),
     column(
       'interval',
       columns.interval,
-      ({ accuracy }) => accuracy?.interval?.[0],
-      ({ accuracy }) => accuracy?.interval?.map((end) => (100 * end).toFixed(1)).join(' to ') ?? '–',
+      (row) => scoreOf(row)?.interval?.[0],
+      (row) =>
+        scoreOf(row)
+          ?.interval?.map((end) => (100 * end).toFixed(1))
+          .join(' to ') ?? '–',
     ),
     column(
       'local',
       columns.local,
-      ({ localAccuracy }) => localAccuracy?.mean,
-      ({ localAccuracy }) => (localAccuracy ? formatPercent(localAccuracy.mean) : '–'),
+      (row) => localScoreOf(row)?.mean,
+      (row) => percentOf(localScoreOf(row)),
     ),
     column(
       'sent',

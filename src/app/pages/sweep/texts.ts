@@ -28,6 +28,7 @@ export const texts = {
     row: 'Row',
     tuned: 'Tuned',
     accuracy: 'Averaged model',
+    r2: 'R² of the averaged model',
     interval: '95 % interval',
     local: 'Workers’ mean',
     sent: 'MB sent',
@@ -44,7 +45,9 @@ export const texts = {
   firstRows: (drawn: number, all: number) => (drawn < all ? `first ${drawn} of ${all} rows` : ''),
   curves: 'Accuracy of the averaged model',
   curvesHelp: 'The mean over the seeds of each row, and behind it a band from the worst seed to the best.',
+  r2Curves: 'R² of the averaged model, drawn as 0 where it is negative',
   bytes: 'Accuracy against bytes',
+  r2Bytes: 'R² against bytes',
   bytesHelp:
     'What had been sent in all when they were so accurate; further left is cheaper. The mark is the end of training, with the 95 % confidence interval. The axis is logarithmic.',
   empty: 'No run with results yet',

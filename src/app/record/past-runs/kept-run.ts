@@ -20,6 +20,7 @@ import {
   type RunConfig,
   scores,
   taskOf,
+  userDataOf,
 } from '../../../engine/index.ts'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
@@ -79,7 +80,7 @@ export function runTitle(config: RunConfig): string {
   const shards = { iid: 'IID', classes: `${classesPerWorker} classes each`, owners: 'by owner' }[partition as string] ?? `α ${alpha}`
   const gossip = partnersOf({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
   const who = hasClients(config) ? `${clients} clients` : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
-  return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), ...(dataset === 'own-table' ? [] : [shards])].join(', ')
+  return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), ...(userDataOf(config)?.staysWithOwners ? [] : [shards])].join(', ')
 }
 
 /** The title of an algorithm, or the name that somebody has given a typed rule. */

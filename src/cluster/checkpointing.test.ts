@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { RegularSaves } from './regular-saves.ts'
+import { Checkpointing } from './checkpointing.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }))
 afterEach(() => void vi.useRealTimers())
@@ -10,13 +10,16 @@ function saving(writeMs: number) {
   const simulation = {
     runUntil: (step: number | null) => void done.push(step === null ? 'resume' : 'pause'),
     save: async function* () {},
+    run: () => new Promise<boolean>(() => {}),
+    stop: () => void done.push('stop'),
   }
-  const saves = new RegularSaves(simulation, async (workers) => {
+  const saves = new Checkpointing(simulation, async (workers) => {
     done.push('save')
     for await (const _ of workers) done.push('worker')
     await new Promise((resolve) => setTimeout(resolve, writeMs))
     done.push('written')
   })
+  void saves.run()
   return { done, saves }
 }
 
@@ -26,7 +29,7 @@ it('saves every few seconds, and trains on while the file is written', async () 
   expect(done).toEqual(['pause', 'save', 'resume'])
   await vi.advanceTimersByTimeAsync(5_010)
   expect(done.slice(3)).toEqual(['written', 'pause', 'save', 'resume'])
-  saves.end()
+  saves.saveNoMore()
   await vi.advanceTimersByTimeAsync(60_000)
   expect(done.slice(7)).toEqual(['written'])
 })
@@ -43,11 +46,11 @@ it.each([
   expect(saves()).toBe(2)
 })
 
-it('is saved once more at the end, after a save that is under way, and waits from then on', async () => {
+it('is saved once more at the end, after a save that is under way, and stops then', async () => {
   const { done, saves } = saving(100)
   await vi.advanceTimersByTimeAsync(5_050)
-  const last = saves.last()
+  const last = saves.saveAndStop()
   await vi.advanceTimersByTimeAsync(60_000)
   await last
-  expect(done).toEqual(['pause', 'save', 'resume', 'written', 'pause', 'save', 'written'])
+  expect(done).toEqual(['pause', 'save', 'resume', 'pause', 'written', 'save', 'written', 'stop'])
 })
