@@ -18,7 +18,7 @@ describe('didYouMean', () => {
     ['wgls', backendNames, 'wgsl'],
     ['webgup', backendNames, 'webgpu'],
     ['CNN', modelNames, 'cnn'],
-    ['resnet_20', modelNames, 'resnet20-gn or resnet20-bn'],
+    ['resnet_20', modelNames, 'resnet20-gn or resnet20-bn or resnet20-evonorm'],
     ['dsum', algorithmIds, 'd-sum'],
     ['scafold', algorithmIds, 'scaffold'],
     ['momentum', algorithmIds, 'momentum-tracking'],

@@ -21,7 +21,8 @@ describe('merging', () => {
       expect(merged).toHaveLength(count(model, 'relu') - alone.length)
       expect(merged.map(({ node }) => node.layer.op).filter((op) => op !== 'group-norm' && op !== 'batch-norm')).toEqual([])
       const residuals = steps.filter(({ residual }) => residual !== null)
-      expect(residuals).toHaveLength(count(model, 'add'))
+      // EvoNorm is its own activation, so no ReLU follows a sum, which then stays a step of its own.
+      expect(residuals).toHaveLength(count(model, 'evo-norm') > 0 ? 0 : count(model, 'add'))
       expect(steps).toHaveLength(model.nodes.length - merged.length - residuals.length)
     },
   )

@@ -22,7 +22,7 @@ describe('parseRunConfig', () => {
   it.each([
     [{ alpha: 0 }, 'alpha', /got 0; .*>=0.001/],
     [{ model: 'vgg' }, 'model', /got "vgg"; allowed: cnn-tiny, cnn, resnet20-gn.*gpt-small$/],
-    [{ model: 'resnet' }, 'model', /\. Did you mean resnet20-gn or resnet20-bn or resnet56-gn\?$/],
+    [{ model: 'resnet' }, 'model', /\. Did you mean resnet20-gn or resnet20-bn or resnet20-evonorm\?$/],
     [{ steps: 1.5 }, 'steps', /got 1.5/],
     [{ algorithm: { id: 'adam' } }, 'algorithm.id', /got "adam"; allowed: d-sum, /],
     [{ algorithm: { id: 'gmcplus' } }, 'algorithm.id', /, own-rule\. Did you mean gmc-plus\?$/],
