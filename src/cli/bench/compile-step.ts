@@ -3,10 +3,16 @@ import { buildModel, loadEstimate, type ModelName, shapes10, type WgslName } fro
 import { MARK } from './gpu-estimate.ts'
 
 /** Compiles the shaders of a training step. The driver writes its statistics about each to stderr, after MARK. */
-const [backend, name, batch, workers] = process.argv.slice(2)
+const [backend, name, batch, workers, size] = process.argv.slice(2)
 const model = buildModel(name as ModelName, shapes10.manifest)
-const { compileStep } = await loadEstimate()
-const step = { backend: backend as WgslName, model, batch: Number(batch), workers: Number(workers) }
+const { compileStep, largeKernels, smallKernels } = await loadEstimate()
+const step = {
+  backend: backend as WgslName,
+  model,
+  batch: Number(batch),
+  workers: Number(workers),
+  kernels: size === 'small' ? smallKernels : largeKernels,
+}
 await compileStep(step, () => writeSync(2, `\n${MARK}\n`))
 // The package `webgpu` would keep the process running.
 process.exit(0)

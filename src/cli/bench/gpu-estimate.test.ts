@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { estimateOn, MARK, shaderCostsIn } from './gpu-estimate.ts'
+import { registersIn } from './registers.ts'
 
 const statistics = (latency: number, interval: number, spilled: number) => `${MARK}
 *** SHADER STATS ***
@@ -19,6 +20,18 @@ describe('the estimate of a training step', () => {
       { latency: 800, interval: 16, spilled: 7 },
     ])
     expect(() => shaderCostsIn(`${MARK}\nnothing`)).toThrow('does not tell "Spilled VGPRs"')
+  })
+
+  it('says which kernels spill on another vendor’s GPU, and how much of the work they do', () => {
+    const printed = `${MARK}\nGPRs: 255\nSpills: 30\n${MARK}\nGPRs: 40\nSpills: 0\n`
+    const work = [0, 1, 1, 0].map((shader) => ({ kernel: `kernel ${shader}`, shader, flops: 1 + 2 * shader }))
+    expect(registersIn(printed, 'apple', work)).toEqual({
+      gpu: 'Apple M1',
+      registers: 128,
+      spills: 30,
+      spillingShare: 0.25,
+      spillingKernels: ['kernel 0'],
+    })
   })
 
   it('takes the longest of waiting, computing and moving memory, with the real rounds of loops, and the start of each dispatch', () => {

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import { driverEnvironment } from '../../../scripts/tools/gpu-drivers.mjs'
+import { nodeCompilingFor } from '../../../scripts/tools/gpu-drivers.mjs'
 import { buildModel, type DispatchWork, loadEstimate, type ModelName, shapes10, type WgslName } from '../../engine/index.ts'
 import { BenchError } from './hosts.ts'
 
@@ -67,13 +67,17 @@ export const MARK = '@@ shader'
  */
 export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
   const { workOfStep } = await loadEstimate()
-  const shaders = compile(step)
+  const shaders = shaderCostsIn(compile(step, 'amd', 'large') ?? '')
   const work = workOfStep({ ...step, model: buildModel(step.model, shapes10.manifest) })
   return gpus.map((gpu) => ({ ...step, gpu: gpu.name, ...estimateOn(gpu, work, shaders) }))
 }
 
 /** @param shaders statistics of each shader, by its number in `work` */
-export function estimateOn(gpu: Gpu, work: DispatchWork[], shaders: ShaderCost[]): Omit<EstimateRow, keyof StepSettings | 'gpu'> {
+export function estimateOn(
+  gpu: Gpu,
+  work: Omit<DispatchWork, 'flops'>[],
+  shaders: ShaderCost[],
+): Omit<EstimateRow, keyof StepSettings | 'gpu'> {
   const byKernel = new Map<string, { kernel: string; dispatches: number; ms: number }>()
   for (const { kernel, shader, threads, workgroup, loops, bytes } of work) {
     const { latency, interval } = shaders[shader]
@@ -94,31 +98,42 @@ export function estimateOn(gpu: Gpu, work: DispatchWork[], shaders: ShaderCost[]
   }
 }
 
-/** Compiles in another process, because a process chooses its driver when it starts. */
-function compile({ backend, model, batch, workers }: StepSettings): ShaderCost[] {
+export type Vendor = Parameters<typeof nodeCompilingFor>[0]
+
+/**
+ * Compiles in another process, because a process chooses its driver when it starts. Returns what the compiler has printed, or null if it is not here.
+ * @param tiles which variant of every kernel
+ */
+export function compile({ backend, model, batch, workers }: StepSettings, vendor: Vendor, tiles: 'large' | 'small'): string | null {
+  const node = nodeCompilingFor(vendor)
+  if (!node) return null
+  const [program, ...flags] = node.command
   const script = fileURLToPath(new URL('../../../scripts/compile-step.mjs', import.meta.url))
-  const { status, stderr } = spawnSync(process.execPath, [script, backend, model, String(batch), String(workers)], {
-    env: { ...process.env, ...driverEnvironment('amd') },
+  const { status, stderr } = spawnSync(program, [...flags, script, backend, model, String(batch), String(workers), tiles], {
+    env: { ...process.env, ...node.env },
     encoding: 'utf8',
     maxBuffer: 2 ** 28,
   })
   if (status !== 0) throw new BenchError(`the shaders of ${model} could not be compiled: ${stderr.trim().split('\n').slice(-3).join(' ')}`)
-  return shaderCostsIn(stderr)
+  return stderr
 }
+
+/** Splits what a compiler has printed by shader. Each function returns one of that shader's statistics by its name. */
+export const statisticsIn = (text: string) =>
+  text
+    .split(`${MARK}\n`)
+    .slice(1)
+    .map((block) => (name: string) => {
+      const match = new RegExp(`^${name}: (\\d+)`, 'm').exec(block)
+      if (!match) throw new BenchError(`the compiler does not tell "${name}" of a shader; this needs a newer Mesa`)
+      return Number(match[1])
+    })
 
 /** Reads the statistics that Mesa prints with RADV_DEBUG=shaderstats. */
 export function shaderCostsIn(text: string): ShaderCost[] {
-  const blocks = text.split(`${MARK}\n`).slice(1)
-  return blocks.map((block) => {
-    const statistic = (name: string) => {
-      const match = new RegExp(`^${name}: (\\d+)`, 'm').exec(block)
-      if (!match) throw new BenchError(`AMD's compiler does not tell "${name}" of a shader; this needs Mesa 23 or newer`)
-      return Number(match[1])
-    }
-    return {
-      spilled: statistic('Spilled VGPRs') + statistic('Spilled SGPRs'),
-      latency: statistic('Latency'),
-      interval: statistic('Inverse Throughput'),
-    }
-  })
+  return statisticsIn(text).map((statistic) => ({
+    spilled: statistic('Spilled VGPRs') + statistic('Spilled SGPRs'),
+    latency: statistic('Latency'),
+    interval: statistic('Inverse Throughput'),
+  }))
 }

@@ -2,6 +2,7 @@ import { type DeviceSpeed, rateText } from '../../engine/speed/index.ts'
 import type { EngineRow } from './engine-suite.ts'
 import type { EstimateRow } from './gpu-estimate.ts'
 import type { KernelResult } from './kernel-suite.ts'
+import type { RegisterRow } from './registers.ts'
 
 /** One line for each model, with images a second on each engine, and what limits the first of them. */
 export function deviceTable({ models }: DeviceSpeed): string {
@@ -49,6 +50,16 @@ export function estimateTable(rows: EstimateRow[]): string {
     return [model, gpu, String(workers), String(batch), ms.toFixed(2), String(dispatches), String(spilledRegisters), longest.join(', ')]
   })
   return tableOf([head, ...lines], 2, head.length - 1)
+}
+
+export function registerTable(rows: RegisterRow[]): string {
+  const head = ['model', 'gpu', 'tiles', 'batch', 'registers', 'spills', 'FLOPs with spills', 'kernels that spill']
+  const lines = rows.map(({ model, gpu, tiles, batch, registers, spills, spillingShare, spillingKernels }) => [
+    ...[model, gpu, tiles, batch, registers, spills].map(String),
+    `${(100 * spillingShare).toFixed(0)} %`,
+    spillingKernels.join('; '),
+  ])
+  return tableOf([head, ...lines], 3, head.length - 1)
 }
 
 /** One line for each model's whole step, followed by one for each of its kernels. */

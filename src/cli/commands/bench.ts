@@ -8,7 +8,8 @@ import { type EstimateRow, estimateStep, type StepSettings } from '../bench/gpu-
 import { type BenchHost, chromiumHost, nodeHost } from '../bench/hosts.ts'
 import { benchKernels } from '../bench/kernel-suite.ts'
 import { type EngineName, engineNames } from '../bench/page/port.ts'
-import { deviceTable, engineTable, estimateTable, kernelTable } from '../bench/tables.ts'
+import { type RegisterRow, registersOfStep } from '../bench/registers.ts'
+import { deviceTable, engineTable, estimateTable, kernelTable, registerTable } from '../bench/tables.ts'
 import { SOFTWARE_GPU_HELP } from '../chromium.ts'
 import { listOf, oneOf, parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 
@@ -125,7 +126,9 @@ interface EstimateFlags extends Pick<StepSettings, 'backend' | 'workers'> {
 
 function estimateSuite(): Command {
   return new Command('gpu-estimate')
-    .description("estimate a training step of wgsl on GPUs that are not here, with AMD's compiler (first: npm run gpu-drivers)")
+    .description(
+      "estimate a training step of wgsl on GPUs that are not here, and count its registers and spills on AMD, Apple, Adreno and NVIDIA, with Mesa's compilers (first: npm run gpu-drivers)",
+    )
     .addOption(modelList(['resnet20-gn', 'vit']))
     .option(
       '--batches <list>',
@@ -143,9 +146,17 @@ function estimateSuite(): Command {
     .addOption(oneOf(new Option('--backend <name>', 'which engine'), ['wgsl', 'wgsl-f16']).default('wgsl'))
     .action(async ({ models, batches, json, ...step }: EstimateFlags) => {
       const rows: EstimateRow[] = []
-      for (const model of models) for (const batch of batches) rows.push(...(await estimateStep({ ...step, model, batch })))
-      if (json) return printJson('gpu-estimate', { rows })
-      process.stdout.write(`${estimateTable(rows)}\n`)
+      const registers: RegisterRow[] = []
+      for (const model of models)
+        for (const batch of batches) {
+          say(`compiling ${model} with batches of ${batch}`)
+          rows.push(...(await estimateStep({ ...step, model, batch })))
+          registers.push(...(await registersOfStep({ ...step, model, batch })))
+        }
+      if (new Set(registers.map(({ gpu }) => gpu)).size === 1)
+        say('Only AMD’s compiler is here; on Debian, npm run gpu-drivers unpacks the others.')
+      if (json) return printJson('gpu-estimate', { rows, registers })
+      process.stdout.write(`${estimateTable(rows)}\n\n${registerTable(registers)}\n`)
     })
 }
 

@@ -1,8 +1,10 @@
-import { LabError } from '../errors.ts'
+import { LabError, messageOf } from '../errors.ts'
 import { inBrowser } from '../runtime.ts'
 
 /** the WebGPU feature for 16-bit floats in shaders */
 export const HALVES = 'shader-f16'
+/** the WebGPU feature for operations among the threads that run in lockstep */
+export const SUBGROUPS = 'subgroups'
 
 let fromPackage: Promise<GPU | null> | null = null
 
@@ -15,29 +17,37 @@ export async function findGpu(): Promise<GPU | null> {
 }
 
 /**
- * Returns the adapter that the engine uses, which is the faster of two GPUs. Code that shows the GPU's name must also call this, or
- * it might show the other one.
+ * Returns the adapter that the engine uses: the faster of two GPUs, where the browser lets a page choose, and one in compatibility mode if there is no
+ * other. Code that shows the GPU's name must also call this, or it might show the other one.
  */
 export async function requestAdapter(): Promise<GPUAdapter | null> {
-  return (await findGpu())?.requestAdapter({ powerPreference: 'high-performance' }) ?? null
+  const gpu = await findGpu()
+  const wish = { powerPreference: 'high-performance' } as const
+  return (await gpu?.requestAdapter(wish)) ?? (await gpu?.requestAdapter({ ...wish, featureLevel: 'compatibility' })) ?? null
 }
 
 /** Whether shaders can use 16-bit floats here. */
 export const hasHalves = async (): Promise<boolean> => (await requestAdapter())?.features.has(HALVES) ?? false
 
 /**
- * Opens a device whose buffers may be as large as the adapter allows.
+ * Opens a device whose buffers and workgroups may be as large as the adapter allows, with subgroups if it has them.
  * @param halves whether shaders need 16-bit floats
- * @throws LabError `backend` if there is no adapter
+ * @throws LabError `backend` if there is no adapter, or it gives no device
  */
 export async function openDevice(halves = false): Promise<GPUDevice> {
   const adapter = await requestAdapter()
   if (!adapter) throw new LabError('backend', 'backend: got wgsl, but there is no WebGPU adapter here; simd, wasm and cpu need none')
-  const { maxBufferSize, maxStorageBufferBindingSize } = adapter.limits
-  return adapter.requestDevice({
-    requiredFeatures: halves ? [HALVES] : [],
-    requiredLimits: { maxBufferSize, maxStorageBufferBindingSize },
-  })
+  const { maxBufferSize, maxStorageBufferBindingSize, maxComputeInvocationsPerWorkgroup, maxComputeWorkgroupSizeX } = adapter.limits
+  const requiredLimits = { maxBufferSize, maxStorageBufferBindingSize, maxComputeInvocationsPerWorkgroup, maxComputeWorkgroupSizeX }
+  const requiredFeatures: GPUFeatureName[] = halves ? [HALVES] : []
+  if (adapter.features.has(SUBGROUPS)) requiredFeatures.push(SUBGROUPS)
+  try {
+    return await adapter.requestDevice({ requiredFeatures, requiredLimits })
+  } catch (cause) {
+    throw new LabError('backend', `backend: the WebGPU adapter gives no device (${messageOf(cause)}); simd, wasm and cpu need none`, {
+      cause,
+    })
+  }
 }
 
 async function loadPackage(): Promise<GPU | null> {

@@ -7,7 +7,7 @@ import { compileForDevice } from './compiled.ts'
 import { Pipelines } from './pipelines.ts'
 import { type WgslParts, wgslRunner } from './runner.ts'
 import { storeAsHalves } from './storage.ts'
-import { tilesFor } from './tiles.ts'
+import { abilitiesOf, isLikeHardware, largeKernels, tilesOf } from './tiles.ts'
 import { TrainingSteps } from './training-steps.ts'
 import { GpuVector, VectorKernels } from './vector.ts'
 
@@ -39,7 +39,7 @@ export async function openParts(choice: BackendChoice): Promise<WgslParts & { pi
   const commands = new Commands(device)
   const vectors = await VectorKernels.compile(commands)
   const pipelines = new Pipelines(device)
-  const tiles = tilesFor(choice)
+  const tiles = tilesOf(isLikeHardware(choice) ? largeKernels : 'plain', abilitiesOf(device))
   const plans = new Plans(async (plan: NetworkPlan, networks) => {
     const lossScale = halves ? storeAsHalves(plan.operations) : 1
     const compiled = await compileForDevice(plan, commands, pipelines, { tiles, lossScale, networks })

@@ -7,7 +7,9 @@ import { kernelsOf, type Work } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
 import { Pipelines } from './pipelines.ts'
 import { isHalf, storeAsHalves } from './storage.ts'
-import { hardwareTiles } from './tiles.ts'
+import { type Kernels, largeKernels, tilesOf } from './tiles.ts'
+
+export { largeKernels, smallKernels } from './tiles.ts'
 
 /** A training step whose time is to be estimated. */
 export interface EstimatedStep {
@@ -17,6 +19,8 @@ export interface EstimatedStep {
   batch: number
   /** number of workers whose steps are computed at once */
   workers: number
+  /** default: the large ones */
+  kernels?: Kernels
 }
 
 /** The work of one dispatch in a training step, to estimate its time on hardware that is not here. */
@@ -31,6 +35,8 @@ export interface DispatchWork {
   loops: number[]
   /** number of bytes read and written, counting each buffer once */
   bytes: number
+  /** as in `Kernel` */
+  flops: number
 }
 
 /** Returns every dispatch of a training step as hardware gets it. */
@@ -50,6 +56,7 @@ export function workOfStep(step: EstimatedStep): DispatchWork[] {
       workgroup: kernel.workgroup?.size ?? WORKGROUP,
       loops: kernel.loops ?? [],
       bytes: bytesOf(kernel, operation, left) * networks,
+      flops: (kernel.flops ?? 0) * networks,
     }
   })
 }
@@ -68,10 +75,10 @@ export async function compileStep(step: EstimatedStep, begin: () => void): Promi
 }
 
 /** Returns the dispatches of the step, each with its number of networks. */
-function kernelsOfStep({ backend, model, batch, workers }: EstimatedStep): (Work & { networks: number })[] {
+function kernelsOfStep({ backend, model, batch, workers, kernels: chosen = largeKernels }: EstimatedStep): (Work & { networks: number })[] {
   const plan = compilePlan(model, batch, 'gradient')
   const lossScale = backend === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
-  const { work, slices } = kernelsOf(plan.operations, hardwareTiles, lossScale)
+  const { work, slices } = kernelsOf(plan.operations, tilesOf(chosen), lossScale)
   const kernels = work.map(({ kernel }) => kernel)
   const memory = new BufferMemory(plan, kernels, slices, workers, { maxStorageBufferBindingSize: Number.POSITIVE_INFINITY })
   const { networks } = memory

@@ -57,8 +57,8 @@ export interface Kernel {
    * network's part of each buffer to the next one's, in elements.
    */
   apart?: Record<string, number>
-  /** Invocations that share memory and wait for each other: their number, and the shared arrays by name, as WGSL types. */
-  workgroup?: { size: number; shared: Record<string, string> }
+  /** Invocations that share memory and wait for each other: their number, and the shared arrays by name, as WGSL types. With subgroups, the body also has `subgroupSize`. */
+  workgroup?: { size: number; shared: Record<string, string>; hasSubgroups?: boolean }
   /**
    * Number of rounds of its loops, outermost first, to estimate the time of a step (estimate.ts). Loops with a constant number of rounds and no
    * inner loop do not count, because compilers unroll them.
@@ -84,7 +84,8 @@ export function shaderOf({ buffers, integers, body, workgroup, apart }: Kernel):
     ...accessTo(name, binding, body, apart !== undefined),
   ])
   const extension = Object.values(buffers).some(({ at }) => isHalf(at)) ? 'enable f16;\n' : ''
-  const head = `${extension}struct Integers { ${fields.map((field) => `${field}: i32`).join(', ')} }
+  const subgroups = workgroup?.hasSubgroups ? ['enable subgroups;\n', ', @builtin(subgroup_size) subgroupSize: u32'] : ['', '']
+  const head = `${extension}${subgroups[0]}struct Integers { ${fields.map((field) => `${field}: i32`).join(', ')} }
 @group(0) @binding(0) var<uniform> g: Integers;
 ${apart ? 'var<private> network: i32;\n' : ''}${declarations.join('\n')}`
   const begin = apart ? 'network = i32(id.z);\n' : ''
@@ -93,7 +94,7 @@ ${apart ? 'var<private> network: i32;\n' : ''}${declarations.join('\n')}`
 ${Object.entries(workgroup.shared)
   .map(([name, type]) => `var<workgroup> ${name}: ${type};`)
   .join('\n')}
-@compute @workgroup_size(${workgroup.size}) fn main(@builtin(workgroup_id) id: vec3u, @builtin(local_invocation_index) index: u32) {
+@compute @workgroup_size(${workgroup.size}) fn main(@builtin(workgroup_id) id: vec3u, @builtin(local_invocation_index) index: u32${subgroups[1]}) {
 ${begin}let group = i32(id.x + id.y * ${ROW_GROUPS}u);
 let lane = i32(index);
 if (group * ${workgroup.size} >= g.threads) { return; }

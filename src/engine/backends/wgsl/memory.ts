@@ -64,7 +64,8 @@ export class BufferMemory {
       const label = typeof key === 'number' ? `slot ${key}` : key
       this.buffers.set(key, commands.buffer(bytes * (isCommon(key) ? 1 : this.networks), undefined, label))
     }
-    commands.device.queue.writeBuffer(this.placeOf('sums').buffer, 0, this.slices.table)
+    // Deno 2.9 crashes on an empty write.
+    if (this.slices.table.length > 0) commands.device.queue.writeBuffer(this.placeOf('sums').buffer, 0, this.slices.table)
   }
 
   /** Returns where a network's part of the memory begins. */

@@ -1,3 +1,6 @@
+/* How kernels divide their work, and the variants of the hot ones. */
+
+import { SUBGROUPS } from '../gpu.ts'
 import type { BackendChoice } from '../types.ts'
 
 /** How much one thread of the convolution kernels computes. This depends on the adapter. */
@@ -24,6 +27,14 @@ export interface FilterTile {
 export interface Tiles {
   /** whether to use kernels whose threads work in groups that share memory, where there are any (kernels/index.ts) */
   workgroups: boolean
+  /** the most threads of such a group: 256, or 128 in compatibility mode */
+  lanes: 128 | 256
+  /** the fewest threads of a subgroup, if sums over a workgroup use subgroup operations; otherwise 0 */
+  subgroupSize: number
+  /** whether a workgroup computes a convolution and its GroupNorm at once (kernel fusion) */
+  fusesNormalization: boolean
+  /** the most pixels that a thread of the implicit GEMM computes */
+  productPixels: 4 | 8
   conv: ConvTile
   inputGradient: ConvTile
   filterGradient: FilterTile
@@ -41,6 +52,10 @@ export interface Tiles {
  */
 export const softwareTiles: Tiles = {
   workgroups: false,
+  lanes: 128,
+  subgroupSize: 0,
+  fusesNormalization: false,
+  productPixels: 4,
   conv: { pixels: 8, channels: 8, loaded: 1 },
   inputGradient: { pixels: 8, channels: 8, loaded: 1 },
   filterGradient: { pixels: 2, channels: 4, denseChannels: 16, outChannels: 8, threads: 2048 },
@@ -50,11 +65,15 @@ export const softwareTiles: Tiles = {
 }
 
 /**
- * These sizes were chosen by the cycles that AMD's compiler counts for a Radeon 780M and an RX 7900 XTX. All values fit into registers, and no
- * other size is better on both.
+ * These sizes were chosen by the cycles that AMD's compiler counts for a Radeon 780M and an RX 7900 XTX. There all values fit into registers, and
+ * no other size is better on both.
  */
 export const hardwareTiles: Tiles = {
   workgroups: true,
+  lanes: 256,
+  subgroupSize: 0,
+  fusesNormalization: true,
+  productPixels: 8,
   conv: { pixels: 4, channels: 8, loaded: 4 },
   inputGradient: { pixels: 4, channels: 8, loaded: 4 },
   filterGradient: { pixels: 4, channels: 4, denseChannels: 12, outChannels: 8, threads: 1_536 },
@@ -63,7 +82,54 @@ export const hardwareTiles: Tiles = {
   evaluationBatch: 256,
 }
 
-/** Chooses by the adapter. llvmpipe is software too, but stands in for hardware in `npm run test:gpu-drivers`. */
-export function tilesFor({ adapter, hardware }: Pick<BackendChoice, 'adapter' | 'hardware'>): Tiles {
-  return hardware || adapter?.includes('llvmpipe') ? hardwareTiles : softwareTiles
+/** What a device allows. */
+export type Abilities = Pick<Tiles, 'lanes' | 'subgroupSize'>
+
+export function abilitiesOf({ limits, features, adapterInfo }: GPUDevice): Abilities {
+  const lanes = Math.min(limits.maxComputeInvocationsPerWorkgroup, limits.maxComputeWorkgroupSizeX) >= 256 ? 256 : 128
+  return { lanes, subgroupSize: features.has(SUBGROUPS) ? (adapterInfo?.subgroupMinSize ?? 4) : 0 }
 }
+
+/**
+ * The variants of each family of hot kernels; the first is that of `hardwareTiles`. Smaller tiles load more for each product, but need fewer registers:
+ * with them, nothing spills on Apple, Adreno or NVIDIA (`lab bench gpu-estimate`).
+ */
+export const variants = {
+  filterGradient: {
+    large: () => ({}),
+    small: () => ({ filterGradient: { ...hardwareTiles.filterGradient, outChannels: 4, threads: 3_072 } }),
+  },
+  convolution: {
+    large: () => ({}),
+    small: () => ({ fusesNormalization: false, productPixels: 4, conv: SMALL_CONV, inputGradient: SMALL_CONV }),
+  },
+  attention: {
+    large: () => ({}),
+    small: () => ({ tokens: { forward: 1, gradient: 1 } }),
+  },
+  reduction: {
+    shared: () => ({}),
+    subgroups: ({ subgroupSize }) => ({ subgroupSize }),
+  },
+} satisfies Record<string, Record<string, (device: Abilities) => Partial<Tiles>>>
+
+const SMALL_CONV: ConvTile = { pixels: 2, channels: 8, loaded: 4 }
+
+export type Family = keyof typeof variants
+export const families = Object.keys(variants) as Family[]
+
+/** A variant for each family, or `plain` for the kernels without workgroup memory. */
+export type Kernels = 'plain' | { [F in Family]: keyof (typeof variants)[F] }
+
+export const largeKernels = { filterGradient: 'large', convolution: 'large', attention: 'large', reduction: 'shared' } as const
+export const smallKernels = { filterGradient: 'small', convolution: 'small', attention: 'small', reduction: 'shared' } as const
+
+export function tilesOf(kernels: Kernels, device: Abilities = { lanes: 256, subgroupSize: 0 }): Tiles {
+  if (kernels === 'plain') return softwareTiles
+  const changes = families.map((family) => (variants[family] as Record<string, (of: Abilities) => object>)[kernels[family]](device))
+  return Object.assign({ ...hardwareTiles, lanes: device.lanes }, ...changes)
+}
+
+/** Whether an adapter gets kernels with workgroup memory. llvmpipe is software too, but stands in for hardware in `npm run test:gpu-drivers`. */
+export const isLikeHardware = ({ adapter, hardware }: Pick<BackendChoice, 'adapter' | 'hardware'>): boolean =>
+  hardware || Boolean(adapter?.includes('llvmpipe'))

@@ -11,7 +11,7 @@ import { compileForDevice } from './compiled.ts'
 import type { KernelMemory } from './kernel.ts'
 import { Pipelines } from './pipelines.ts'
 import { storeAsHalves } from './storage.ts'
-import { hardwareTiles, softwareTiles, type Tiles } from './tiles.ts'
+import { type Abilities, abilitiesOf, hardwareTiles, softwareTiles, type Tiles } from './tiles.ts'
 
 const onHalves = await hasHalves()
 const partsOn = async (halves: boolean) => {
@@ -20,13 +20,17 @@ const partsOn = async (halves: boolean) => {
 }
 
 /** Returns the tiles of a software adapter for 0, those of hardware for 1, and random ones for other numbers. */
-function tilesOf(variant: number): Tiles {
+function tilesOf(variant: number, { subgroupSize }: Abilities): Tiles {
   if (variant <= 1) return variant === 0 ? softwareTiles : hardwareTiles
   const random = randomStream(variant, 'tiles')
   const one = <const T>(...of: T[]) => of[random.integer(of.length)]
   const conv = () => ({ pixels: one(1, 2, 4, 8, 16), channels: one(4, 8, 16), loaded: one(1, 4) })
   return {
     workgroups: one(true, false),
+    lanes: one(128, 256),
+    subgroupSize: one(0, subgroupSize),
+    fusesNormalization: one(true, false),
+    productPixels: one(4, 8),
     conv: conv(),
     inputGradient: conv(),
     filterGradient: { pixels: one(1, 2, 4), channels: one(4, 8), denseChannels: 16, outChannels: one(4, 8), threads: one(1, 64, 65_536) },
@@ -56,7 +60,7 @@ async function run(
   if (name === 'wgsl-f16') storeAsHalves(plan.operations)
   // The plan computes up to three networks at once, of which the last one is compared.
   const networks = 1 + (variant % 3)
-  const compiled = await compileForDevice(plan, commands, pipelines, { tiles: tilesOf(variant), networks })
+  const compiled = await compileForDevice(plan, commands, pipelines, { tiles: tilesOf(variant, abilitiesOf(commands.device)), networks })
   const placeOf = (at: KernelMemory) => compiled.placeOf(at, networks - 1)
   for (let time = 0; time < 2; time++) {
     for (const [region, values] of regions) commands.write(region.half ? Uint16Array.from(values, halfBits) : values, placeOf(region))

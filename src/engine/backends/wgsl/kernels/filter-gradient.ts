@@ -28,6 +28,8 @@ ${lines(sums, (s) => `store_out(to + ${placeOf(`${s}`)}, sum${s});`)}`,
 const PARTS = 8
 const TEAMS = 16
 const LANES = PARTS * TEAMS
+/** Sums that threads exchange at a time, through 4 KiB. Safari and Firefox clear workgroup memory with a single thread, so more costs them time. */
+const EXCHANGED = 2
 
 /**
  * Does the same for hardware. In a workgroup, several threads share the rows of each slice, which leaves fewer slices for the step's last dispatch
@@ -40,17 +42,19 @@ export function sharedFilterGradient(operation: OperationOf<'conv-filter-gradien
   const as = typeOf(outputLanes)
   const own = all.reserve(weight, slices)
   const ofBias = bias && biasSums > 0 ? all.reserve(bias, slices) : null
-  /** Adds up name0, name1, ... over the threads of a slice, one sum for each thread at a time. `store` gets the number of the sum that is in `total`. */
+  /** Adds up name0, name1, ... over the threads of a slice, which then have one total each to store. `store` gets the number of the sum that is in `total`. */
   const exchange = (name: string, count: number, store: (number: string) => string) =>
     lines(Math.ceil(count / PARTS), (round) => {
       const first = round * PARTS
-      return `
+      const many = Math.min(PARTS, count - first)
+      const turn = (t: number) => `workgroupBarrier();
+${lines(Math.min(EXCHANGED, many - t * EXCHANGED), (s) => `kept[${s}][part][team] = ${name}${first + t * EXCHANGED + s};`)}
 workgroupBarrier();
-${lines(Math.min(PARTS, count - first), (s) => `kept[${s}][part][team] = ${name}${first + s};`)}
-workgroupBarrier();
-if (i < g.items && part + ${first} < ${count}) {
-  let total = ${Array.from({ length: PARTS }, (_, p) => `kept[part][${p}][team]`).join(' + ')};
-  ${store(`(part + ${first})`)}
+if (part / ${EXCHANGED} == ${t}) { total = ${Array.from({ length: PARTS }, (_, p) => `kept[part % ${EXCHANGED}][${p}][team]`).join(' + ')}; }`
+      return `{
+var total = ${as}();
+${lines(Math.ceil(many / EXCHANGED), turn)}
+if (i < g.items && part < ${many}) { ${store(`(part + ${first})`)} }
 }`
     })
   return {
@@ -64,7 +68,7 @@ if (i < g.items && part + ${first} < ${count}) {
       ...(ofBias && { biases: ofBias.at / outputLanes, biasStride: ofBias.stride / outputLanes }),
     },
     threads: Math.ceil(threads / TEAMS) * LANES,
-    workgroup: { size: LANES, shared: { kept: arrayOf(as, PARTS, PARTS, TEAMS) } },
+    workgroup: { size: LANES, shared: { kept: arrayOf(as, EXCHANGED, PARTS, TEAMS) } },
     loops: [Math.ceil(loops[0] / PARTS), loops[1]],
     body: `
 let team = lane % ${TEAMS};

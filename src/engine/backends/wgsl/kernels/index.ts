@@ -67,32 +67,32 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
  * support a shape, they return null, and the kernels above are used.
  */
 const byWorkgroups: { [K in Operation['op']]?: (...given: Parameters<Maker<K>>) => Kernel[] | null } = {
-  conv: (operation) => workgroups.conv(operation),
-  'conv-input-gradient': (operation) => workgroups.convInputGradient(operation),
+  conv: (operation, tiles) => workgroups.conv(operation, tiles),
+  'conv-input-gradient': (operation, tiles) => workgroups.convInputGradient(operation, tiles),
   'conv-filter-gradient'(operation, tiles, slices) {
     const { shape, dy, bias } = operation
     // Only a 1x1 kernel reads every row, so others need a separate sum for the bias.
     const apart = bias && (shape.kernel > 1 || shape.pad > 0)
     return [sharedFilterGradient(operation, tiles.filterGradient, slices), ...(apart ? rowSum(dy, bias, tiles.chunk) : [])]
   },
-  'group-norm': (operation) => workgroups.groupNorm(operation),
-  'group-norm-gradient': (operation, _, slices) => workgroups.groupNormGradient(operation, slices),
-  'batch-norm': (operation) => workgroups.batchNorm(operation),
-  'batch-norm-gradient': (operation) => workgroups.batchNormGradient(operation),
-  'layer-norm': (operation) => workgroups.layerNorm(operation),
-  'layer-norm-gradient': (operation, _, slices) => workgroups.layerNormGradient(operation, slices),
+  'group-norm': (operation, tiles) => workgroups.groupNorm(operation, tiles),
+  'group-norm-gradient': workgroups.groupNormGradient,
+  'batch-norm': workgroups.batchNorm,
+  'batch-norm-gradient': workgroups.batchNormGradient,
+  'layer-norm': workgroups.layerNorm,
+  'layer-norm-gradient': workgroups.layerNormGradient,
 }
 
 /** Returns one dispatch for a pair of operations, or null if their shapes do not allow it. */
-function pairByWorkgroups(first: Operation, second: Operation, all: Operation[], slices: Slices): Kernel[] | null {
-  if (first.op === 'conv' && second.op === 'group-norm') {
+function pairByWorkgroups(first: Operation, second: Operation, all: Operation[], tiles: Tiles, slices: Slices): Kernel[] | null {
+  if (first.op === 'conv' && second.op === 'group-norm' && tiles.fusesNormalization) {
     const keepsX = all.slice(all.indexOf(second) + 1).some((later) => regionsOf(later).includes(first.y))
-    return first.bias || first.addend ? null : workgroups.groupNorm(second, { conv: first, keepsX, slices })
+    return first.bias || first.addend ? null : workgroups.groupNorm(second, tiles, { conv: first, keepsX, slices })
   }
-  if (first.op === 'conv' && second.op === 'gelu') return workgroups.conv(first, second)
+  if (first.op === 'conv' && second.op === 'gelu') return workgroups.conv(first, tiles, second)
   if (first.op !== 'conv-input-gradient') return null
-  if (second.op === 'group-norm-gradient') return workgroups.groupNormGradient(second, slices, first)
-  if (second.op === 'gelu-gradient') return workgroups.convInputGradient(first, second)
+  if (second.op === 'group-norm-gradient' && tiles.fusesNormalization) return workgroups.groupNormGradient(second, tiles, slices, first)
+  if (second.op === 'gelu-gradient') return workgroups.convInputGradient(first, tiles, second)
   return null
 }
 
@@ -107,14 +107,14 @@ export interface Work {
  * @param lossScale as in storage.ts
  */
 export function kernelsOf(operations: Operation[], tiles: Tiles, lossScale = 1): { work: Work[]; slices: Slices } {
-  const slices = new Slices()
+  const slices = new Slices(tiles.lanes)
   const kernelsOfOne = (operation: Operation): Kernel[] => {
     const { op } = operation
     const shared = tiles.workgroups ? (byWorkgroups[op] as Maker<typeof op>)?.(operation as never, tiles, slices) : null
     return shared ?? (makers[op] as Maker<typeof op>)(operation as never, tiles, slices)
   }
   const work = pairUp(operations).flatMap(([first, second]): Work[] => {
-    const both = second && tiles.workgroups ? pairByWorkgroups(first, second, operations, slices) : null
+    const both = second && tiles.workgroups ? pairByWorkgroups(first, second, operations, tiles, slices) : null
     if (both) return both.map((kernel) => ({ kernel, operation: first }))
     return [first, second].flatMap((operation) => (operation ? kernelsOfOne(operation).map((kernel) => ({ kernel, operation })) : []))
   })

@@ -4,12 +4,11 @@ import { buildModel, modelNames } from '../../../models/index.ts'
 import { compilePlan } from '../../../plan/index.ts'
 import { integersOf, type Kernel, type KernelMemory } from '../kernel.ts'
 import { storeAsHalves } from '../storage.ts'
-import { hardwareTiles, softwareTiles } from '../tiles.ts'
+import { hardwareTiles, smallKernels, softwareTiles, tilesOf } from '../tiles.ts'
 import { kernelsOf } from './index.ts'
 
 /** Limits that every WebGPU device supports, https://www.w3.org/TR/webgpu/#limits */
 const MAX_STORAGE_BUFFERS = 8
-const MAX_LANES = 256
 const MAX_SHARED_BYTES = 16_384
 /** bytes from one uniform block of a plan to the next */
 const BLOCK_BYTES = 256
@@ -36,6 +35,9 @@ function loopDepth(code: string): number {
   return deepest
 }
 
+/** The other variant of each family, within the limits of compatibility mode. */
+const compatibilityTiles = tilesOf({ ...smallKernels, reduction: 'subgroups' }, { lanes: 128, subgroupSize: 4 })
+
 const { imageShape: usual } = shapes10.manifest
 /** Which operations share a dispatch, and how much memory they share, depends on the size of images. */
 const others: ImageShape[] = [
@@ -57,8 +59,8 @@ describe.each(cases)('the dispatches of %s for images of %j', (name, imageShape)
       return [false, true].flatMap((halves) => {
         const { operations, memory } = compilePlan(model, batch, purpose)
         const lossScale = halves ? storeAsHalves(operations) : 1
-        return [softwareTiles, hardwareTiles].flatMap((tiles) =>
-          kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) => ({ kernel, memory })),
+        return [softwareTiles, hardwareTiles, compatibilityTiles].flatMap((tiles) =>
+          kernelsOf(operations, tiles, lossScale).work.map(({ kernel }) => ({ kernel, memory, tiles })),
         )
       })
     }),
@@ -72,11 +74,11 @@ describe.each(cases)('the dispatches of %s for images of %j', (name, imageShape)
   })
 
   it('keep to the limits of every device', () => {
-    for (const { kernel } of dispatches) {
+    for (const { kernel, tiles } of dispatches) {
       expect(Object.keys(kernel.buffers).length, kernel.name).toBeLessThanOrEqual(MAX_STORAGE_BUFFERS)
       expect(integersOf(kernel).byteLength, kernel.name).toBeLessThanOrEqual(BLOCK_BYTES)
       if (!kernel.workgroup) continue
-      expect(kernel.workgroup.size, kernel.name).toBeLessThanOrEqual(MAX_LANES)
+      expect(kernel.workgroup.size, kernel.name).toBeLessThanOrEqual(tiles.lanes)
       expect(kernel.threads % kernel.workgroup.size, kernel.name).toBe(0)
       expect(sharedBytes(kernel.workgroup.shared), kernel.name).toBeLessThanOrEqual(MAX_SHARED_BYTES)
     }
@@ -113,6 +115,13 @@ describe('ResNet20 on hardware', () => {
     expect(named(kernels, 'conv, group norm')).toHaveLength(21)
     // The other three get their gradient from the pool or from an addition.
     expect(named(kernels, 'conv input gradient, group norm gradient')).toHaveLength(18)
+  })
+
+  it('gives the filter gradient at most 4 KiB of workgroup memory, which Safari and Firefox clear with one thread', () => {
+    const sizes = named(kernelsFor('gradient'), 'conv filter gradient').map(({ workgroup }) => sharedBytes(workgroup?.shared ?? {}))
+    // The dense layer is one of them.
+    expect(sizes).toHaveLength(22)
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(4096)
   })
 
   it('writes nothing in an evaluation that only gradients need', () => {

@@ -2,6 +2,7 @@
 
 import { type ConvShape, convFlops, type OperationOf, type Region } from '../../../../plan/index.ts'
 import { arrayOf, type Kernel, lines, widthFor } from '../../kernel.ts'
+import type { Tiles } from '../../tiles.ts'
 import { geluOf, geluSlope } from '../pointwise.ts'
 
 const LANES = 64
@@ -42,10 +43,14 @@ interface Product {
 }
 
 /** Computes y = x * weight [+ bias] [+ addend], and the GELU of y if there is one. */
-export function conv({ shape, x, weight, bias, addend, y }: OperationOf<'conv'>, gelu?: OperationOf<'gelu'>): Kernel[] | null {
+export function conv(
+  { shape, x, weight, bias, addend, y }: OperationOf<'conv'>,
+  tiles: Tiles,
+  gelu?: OperationOf<'gelu'>,
+): Kernel[] | null {
   const common = { shape, weight: weight.offset, bias: bias ? bias.offset : null }
   const name = gelu ? 'conv, gelu' : 'conv'
-  return product({ ...common, name, input: x, output: y, addend, direction: 1, gelu: gelu?.y })
+  return product({ ...common, name, input: x, output: y, addend, direction: 1, gelu: gelu?.y }, tiles)
 }
 
 /**
@@ -54,25 +59,26 @@ export function conv({ shape, x, weight, bias, addend, y }: OperationOf<'conv'>,
  */
 export function convInputGradient(
   { shape, dy, weight, addend, dx }: OperationOf<'conv-input-gradient'>,
+  tiles: Tiles,
   gelu?: OperationOf<'gelu-gradient'>,
 ): Kernel[] | null {
   if (shape.stride > 1) return null
   const common = { shape, weight: weight.offset, bias: null }
   const name = gelu ? 'conv input gradient, gelu gradient' : 'conv input gradient'
-  return product({ ...common, name, input: dy, output: gelu?.dx ?? dx, addend, direction: -1, geluAt: gelu?.x })
+  return product({ ...common, name, input: dy, output: gelu?.dx ?? dx, addend, direction: -1, geluAt: gelu?.x }, tiles)
 }
 
 /**
  * Multiplies the weights with a matrix that has a row for each output pixel, with the channels of all taps. That im2col matrix is never stored (implicit GEMM): a
  * workgroup loads a few channels of one tap at a time into shared memory, and loads the next ones while it computes.
  */
-function product({ name, shape, input, output, weight, bias, addend, direction, gelu, geluAt }: Product): Kernel[] | null {
+function product({ name, shape, input, output, weight, bias, addend, direction, gelu, geluAt }: Product, tiles: Tiles): Kernel[] | null {
   const { batch, kernel, stride, pad } = shape
   const outside = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
   const [from, to] = direction === 1 ? [shape, outside] : [outside, shape]
   if (from.channels % DEPTH !== 0 || to.channels % DEPTH !== 0 || widthFor(weight, bias ?? 0) === 1) return null
   const rows = batch * to.height * to.width
-  const tile = tileFor(rows, to.channels)
+  const tile = tileFor(rows, to.channels, tiles.productPixels)
   const { down, across, pixels, vectors } = tile
   const [high, wide] = [down * pixels, across * vectors]
   const chunks = from.channels / DEPTH
@@ -213,11 +219,11 @@ ${lines(vectors, (v) => store(p, v))}
 }
 
 /** Large tiles need fewer loads for the same product. Small ones keep a GPU busy if there is little to compute. */
-function tileFor(rows: number, channels: number): WorkgroupTile {
+function tileFor(rows: number, channels: number, mostPixels: number): WorkgroupTile {
   const wide = [16, 8, 4].find((vectors) => (channels / 4) % vectors === 0) as number
   const vectors = wide === 16 ? 2 : 1
   const across = wide / vectors
   const down = LANES / across
-  const pixels = [8, 4].find((pixels) => Math.ceil(rows / down / pixels) * (channels / 4 / wide) >= ENOUGH_WORKGROUPS) ?? 2
+  const pixels = [mostPixels, 4].find((pixels) => Math.ceil(rows / down / pixels) * (channels / 4 / wide) >= ENOUGH_WORKGROUPS) ?? 2
   return { down, across, pixels, vectors }
 }

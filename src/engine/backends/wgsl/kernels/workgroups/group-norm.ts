@@ -6,12 +6,12 @@
 import type { Norm, OperationOf } from '../../../../plan/index.ts'
 import { divisorUpTo } from '../../../parts.ts'
 import { arrayOf, type Kernel, lines, typeOf, widthFor } from '../../kernel.ts'
+import type { Tiles } from '../../tiles.ts'
 import { hardswishSlope, numeratorOf } from '../channel-norm.ts'
 import { type ConvolvedImage, convolveImage, type ImageConv } from './image-conv.ts'
-import { addRows, ROWS, total } from './reduce.ts'
+import { addRows, ROWS, totalsOf } from './reduce.ts'
 import type { Slices } from './slices.ts'
 
-const MAX_LANES = 256
 const MIN_LANES = 64
 /** number of vectors of each input that a lane keeps in registers */
 const MAX_HELD = 16
@@ -31,16 +31,16 @@ interface Lanes {
 }
 
 /** Returns null if the lanes cannot share the channels evenly, or cannot keep all values. */
-function lanesFor({ positions, channels }: Norm['shape'], groups: number, conv: ImageConv | null): Lanes | null {
+function lanesFor({ positions, channels }: Norm['shape'], groups: number, conv: ImageConv | null, mostLanes: number): Lanes | null {
   const width = widthFor(channels / groups)
   const vectors = channels / groups / width
   if (ROWS % vectors !== 0) return null
   if (conv) {
-    const source = width === 4 ? convolveImage(conv, vectors, conv.direction === 1 ? 'x' : 'd') : null
+    const source = width === 4 ? convolveImage(conv, vectors, conv.direction === 1 ? 'x' : 'd', mostLanes) : null
     return source && { width, vectors, ...source, source }
   }
   const all = positions * vectors
-  const lanes = Math.max(MIN_LANES, divisorUpTo(all, MAX_LANES, MIN_LANES))
+  const lanes = Math.max(MIN_LANES, divisorUpTo(all, mostLanes, MIN_LANES))
   const held = Math.ceil(all / lanes)
   return held <= MAX_HELD ? { width, vectors, lanes, held, first: `lane / ${vectors}`, apart: lanes / vectors } : null
 }
@@ -81,14 +81,16 @@ let bias = ${parameter('bias')};`,
  */
 export function groupNorm(
   operation: OperationOf<'group-norm'>,
+  tiles: Tiles,
   pair?: { conv: OperationOf<'conv'>; keepsX: boolean; slices: Slices },
 ): Kernel[] | null {
   const conv = pair?.conv ?? null
   const { shape, groups, epsilon, relu, x, residual, y, statistics } = operation
-  const lay = lanesFor(shape, groups, conv && { shape: conv.shape, input: conv.x, weight: conv.weight.offset, direction: 1 })
+  const lay = lanesFor(shape, groups, conv && { shape: conv.shape, input: conv.x, weight: conv.weight.offset, direction: 1 }, tiles.lanes)
   if (!lay) return null
   const { as, each, count, threads, integers, numerator, at, begin } = layOf(operation, groups, lay)
   const { width, held, lanes, source } = lay
+  const { workgroup, total } = totalsOf(['sum', 'deviations'], lanes, tiles)
   const sumOf = (value: string) => (width === 4 ? `dot(${value}, vec4f(1.0))` : value)
   // The gradient needs to know which values have passed the ReLU. A note with one bit for each value is an eighth as large as y.
   const note = pair?.keepsX && relu && residual ? pair.slices.reserveNote(y, threads * 4) : null
@@ -107,18 +109,18 @@ export function groupNorm(
       },
       integers: { ...integers, ...source?.integers, ...(note !== null && { note: note / 4 }) },
       threads,
-      workgroup: { size: lanes, shared: { ...source?.shared, sums: arrayOf('f32', lanes), rows: arrayOf('f32', ROWS) } },
+      workgroup: { ...workgroup, shared: { ...source?.shared, ...workgroup.shared } },
       ...(source && { loops: source.loops, flops: source.flops }),
       body: `${begin}
 ${given}
 ${pair?.keepsX ? each((k) => `store_x(${at(k)}, x${k});`) : ''}
 var all = ${as}();
 ${each((k) => `all += x${k};`)}
-${total('sum', sumOf('all'), lanes)}
+${total('sum', sumOf('all'))}
 let mean = sum / ${count};
 var squares = ${as}();
 ${each((k) => `x${k} -= mean;\nsquares += x${k} * x${k};`)}
-${total('deviations', sumOf('squares'), lanes)}
+${total('deviations', sumOf('squares'))}
 let inverse = 1.0 / sqrt(deviations / ${count} + ${epsilon});
 if (lane == 0) {
   store_statistics(group * 2, mean);
@@ -140,11 +142,12 @@ ${note === null ? '' : `store_slices(g.note + group * ${lanes} + lane, ${Array.f
  */
 export function groupNormGradient(
   operation: OperationOf<'group-norm-gradient'>,
+  tiles: Tiles,
   slices: Slices,
   conv: OperationOf<'conv-input-gradient'> | null = null,
 ): Kernel[] | null {
   const { shape, groups, scale, bias, relu, residual, x, y, statistics, dy, dz, dx } = operation
-  const lay = lanesFor(shape, groups, conv && { shape: conv.shape, input: conv.dy, weight: conv.weight.offset, direction: -1 })
+  const lay = lanesFor(shape, groups, conv && { shape: conv.shape, input: conv.dy, weight: conv.weight.offset, direction: -1 }, tiles.lanes)
   if (!lay) return null
   const note = conv && slices.noteAbout(y)
   // With a convolution, y would be one buffer more than every device can bind.

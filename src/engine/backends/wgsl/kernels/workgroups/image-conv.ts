@@ -9,7 +9,6 @@ import { arrayOf, type Kernel, lines } from '../../kernel.ts'
 /** number of neighboring pixels in a column that a lane computes; the rows that they are in are a band */
 const PIXELS = 8
 const MIN_LANES = 64
-const MAX_LANES = 256
 /** Shared memory for pixels and weights. Every device has 16,384 bytes, and the normalization needs the rest. */
 const MAX_BYTES = 12_000
 
@@ -30,7 +29,7 @@ export interface ImageConv {
  * @param vectors number of vectors of a pixel that the workgroup computes
  * @returns null for shapes that cannot be divided evenly, or are too large
  */
-export function convolveImage({ shape, input, weight, direction }: ImageConv, vectors: number, name: string) {
+export function convolveImage({ shape, input, weight, direction }: ImageConv, vectors: number, name: string, mostLanes: number) {
   const { kernel, pad } = shape
   const outside = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
   const [from, to] = direction === 1 ? [shape, outside] : [outside, shape]
@@ -38,7 +37,7 @@ export function convolveImage({ shape, input, weight, direction }: ImageConv, ve
   const even = shape.height === outside.height * shape.stride && shape.width === outside.width * shape.stride
   // Kernels of 1x1 and 3x3 that keep or halve the size of the image.
   if (!even || kernel !== 2 * pad + 1 || pad > 1 || shape.stride > 2) return null
-  if (to.height % PIXELS !== 0 || lanes % MIN_LANES !== 0 || lanes > MAX_LANES) return null
+  if (to.height % PIXELS !== 0 || lanes % MIN_LANES !== 0 || lanes > mostLanes) return null
 
   // A 1x1 kernel never sees the pixels that its stride skips, so they are not loaded.
   const skip = direction === 1 && kernel === 1 ? shape.stride : 1

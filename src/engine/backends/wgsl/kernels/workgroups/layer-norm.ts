@@ -2,12 +2,12 @@
 
 import type { OperationOf } from '../../../../plan/index.ts'
 import { arrayOf, type Kernel, lines, typeOf, widthFor } from '../../kernel.ts'
+import type { Tiles } from '../../tiles.ts'
 import { addRows, ROWS } from './reduce.ts'
 import type { Slices } from './slices.ts'
 
-/** Number of lanes that share a row, so that each can add up the results of all others. A workgroup takes the same number of rows at a time. */
+/** Number of lanes that share a row, so that each can add up the results of all others. */
 const PER_ROW = ROWS
-const LANES = PER_ROW * PER_ROW
 /** number of vectors of a row that a lane keeps in registers */
 const MAX_HELD = 8
 /** A workgroup takes several rounds of rows if enough workgroups remain, because each leaves a slice of the gradients of scale and bias. */
@@ -17,16 +17,19 @@ const ENOUGH_WORKGROUPS = 96
 type LayerNormOperation = OperationOf<'layer-norm'> | OperationOf<'layer-norm-gradient'>
 
 /** Returns null if the lanes cannot share the columns evenly. */
-function layOf({ rows, columns, scale, bias }: LayerNormOperation, most: number) {
+function layOf({ rows, columns, scale, bias }: LayerNormOperation, most: number, lanes: number) {
+  const atOnce = lanes / PER_ROW
   const held = columns / 4 / PER_ROW
   if (widthFor(columns, scale.offset, bias.offset) === 1 || !Number.isInteger(held) || held > MAX_HELD) return null
-  const rounds = Math.max(1, Math.min(most, Math.floor(rows / PER_ROW / ENOUGH_WORKGROUPS)))
-  const groups = Math.ceil(rows / PER_ROW / rounds)
+  const rounds = Math.max(1, Math.min(most, Math.floor(rows / atOnce / ENOUGH_WORKGROUPS)))
+  const groups = Math.ceil(rows / atOnce / rounds)
   return {
     held,
+    /** number of rows that a workgroup takes at a time */
+    atOnce,
     rounds,
     groups,
-    threads: groups * LANES,
+    threads: groups * lanes,
     integers: { rows, columns: columns / 4, scale: scale.offset / 4, bias: bias.offset / 4 },
     each: (line: (k: number) => string) => lines(held, line),
     column: (k: number) => `lane % ${PER_ROW} + ${k * PER_ROW}`,
@@ -36,9 +39,9 @@ function layOf({ rows, columns, scale, bias }: LayerNormOperation, most: number)
 }
 
 /** Reads each row only once. */
-export function layerNorm(operation: OperationOf<'layer-norm'>): Kernel[] | null {
+export function layerNorm(operation: OperationOf<'layer-norm'>, { lanes }: Tiles): Kernel[] | null {
   const { columns, epsilon, x, y, statistics } = operation
-  const lay = layOf(operation, 1)
+  const lay = layOf(operation, 1, lanes)
   if (!lay) return null
   const { threads, integers, each, column, overRow } = lay
   const as = typeOf(4)
@@ -53,10 +56,10 @@ export function layerNorm(operation: OperationOf<'layer-norm'>): Kernel[] | null
       },
       integers,
       threads,
-      workgroup: { size: LANES, shared: { sums: arrayOf('f32', LANES), squares: arrayOf('f32', LANES) } },
+      workgroup: { size: lanes, shared: { sums: arrayOf('f32', lanes), squares: arrayOf('f32', lanes) } },
       body: `
 let own = lane - lane % ${PER_ROW};
-let row = group * ${PER_ROW} + lane / ${PER_ROW};
+let row = group * ${lay.atOnce} + lane / ${PER_ROW};
 let first = min(row, g.rows - 1) * g.columns;
 ${each((k) => `var x${k} = load_x(first + ${column(k)});`)}
 sums[lane] = dot(${sumOf(lay.held, (k) => `x${k}`)}, vec4f(1.0));
@@ -78,9 +81,9 @@ ${each((k) => `store_y(first + ${column(k)}, x${k} * inverse * load_parameters(g
 }
 
 /** Computes dx [+ addend] by rows, as for software (../layer-norm.ts), and at the same time slices of the gradients of scale and bias. */
-export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>, slices: Slices): Kernel[] | null {
+export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>, { lanes }: Tiles, slices: Slices): Kernel[] | null {
   const { columns, scale, bias, x, statistics, dy, addend, dx } = operation
-  const lay = layOf(operation, MAX_ROUNDS)
+  const lay = layOf(operation, MAX_ROUNDS, lanes)
   if (!lay) return null
   const { rounds, groups, threads, integers, each, column, overRow } = lay
   const [ofScale, ofBias] = [slices.reserve(scale, groups), slices.reserve(bias, groups)]
@@ -99,13 +102,13 @@ export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>,
       },
       integers: { ...integers, rounds, scales: ofScale.at / 4, biases: ofBias.at / 4 },
       threads,
-      workgroup: { size: LANES, shared: { sums: arrayOf('vec2f', LANES), kept: arrayOf('vec4f', LANES) } },
+      workgroup: { size: lanes, shared: { sums: arrayOf('vec2f', lanes), kept: arrayOf('vec4f', lanes) } },
       loops: [rounds],
       body: `
 let own = lane - lane % ${PER_ROW};
 ${each((k) => `let scale${k} = load_parameters(g.scale + ${column(k)});\nvar sum${k} = vec4f();\nvar product${k} = vec4f();`)}
 for (var round = 0; round < g.rounds; round++) {
-  let row = (group * g.rounds + round) * ${PER_ROW} + lane / ${PER_ROW};
+  let row = (group * g.rounds + round) * ${lay.atOnce} + lane / ${PER_ROW};
   let inside = row < g.rows;
   let first = min(row, g.rows - 1) * g.columns;
   let mean = load_statistics(min(row, g.rows - 1) * 2);
@@ -134,7 +137,7 @@ ${each((k) =>
       ([name, place]) => `workgroupBarrier();
 kept[lane] = ${name}${k};
 workgroupBarrier();
-if (lane < ${PER_ROW}) { store_slices(g.${place} + group * g.columns + ${column(k)}, ${addRows('kept', LANES)}); }`,
+if (lane < ${PER_ROW}) { store_slices(g.${place} + group * g.columns + ${column(k)}, ${addRows('kept', lanes)}); }`,
     )
     .join('\n'),
 )}`,

@@ -2,9 +2,8 @@ import type { Parameter } from '../../../../models/types.ts'
 import type { Region } from '../../../../plan/index.ts'
 import { arrayOf, type Kernel } from '../../kernel.ts'
 
-/** In the final sum, a workgroup takes COLUMNS vectors of four floats, and ROWS lanes share each. */
+/** In the final sum, a workgroup takes COLUMNS vectors of four floats, and several lanes share each. */
 const COLUMNS = 32
-const ROWS = 8
 const FLOATS = COLUMNS * 4
 /** number of integers in a workgroup's entry in the table */
 const ENTRY = 5
@@ -20,6 +19,12 @@ export class Slices {
   /** number of floats that the final sum reads */
   private summed = 0
   private readonly notes = new Map<Region, number>()
+  /** number of lanes that share a vector */
+  private readonly rows: number
+
+  constructor(lanes: number) {
+    this.rows = lanes / COLUMNS
+  }
 
   /** Reserves room for `count` slices of a parameter's gradient. The first slice begins at `at`, and the next ones follow every `stride` floats. */
   reserve({ offset, size }: Parameter, count: number): { at: number; stride: number } {
@@ -29,7 +34,7 @@ export class Slices {
     this.summed += count * stride
     for (let done = 0; done < size; done += FLOATS) {
       this.entries.push((at + done) / 4, stride / 4, count, offset + done, Math.min(FLOATS, size - done))
-      this.rounds += Math.ceil(count / ROWS)
+      this.rounds += Math.ceil(count / this.rows)
     }
     return { at, stride }
   }
@@ -60,6 +65,7 @@ export class Slices {
 
   /** Returns the final sum, which is empty if no kernel has left slices. */
   sum(): Kernel[] {
+    const { rows } = this
     const groups = this.entries.length / ENTRY
     if (groups === 0) return []
     return [
@@ -71,8 +77,8 @@ export class Slices {
           gradient: { at: 'gradient', as: 'f32', writes: true, floats: groups * FLOATS },
         },
         integers: {},
-        threads: groups * COLUMNS * ROWS,
-        workgroup: { size: COLUMNS * ROWS, shared: { rows: arrayOf('vec4f', COLUMNS * ROWS) } },
+        threads: groups * COLUMNS * rows,
+        workgroup: { size: COLUMNS * rows, shared: { rows: arrayOf('vec4f', COLUMNS * rows) } },
         loops: [this.rounds / groups],
         body: `
 let entry = group * ${ENTRY};
@@ -80,12 +86,12 @@ let column = lane % ${COLUMNS};
 let left = load_sums(entry + 4) - column * 4;
 var sum = vec4f();
 if (left > 0) {
-  for (var slice = lane / ${COLUMNS}; slice < load_sums(entry + 2); slice += ${ROWS}) { sum += load_slices(load_sums(entry) + slice * load_sums(entry + 1) + column); }
+  for (var slice = lane / ${COLUMNS}; slice < load_sums(entry + 2); slice += ${rows}) { sum += load_slices(load_sums(entry) + slice * load_sums(entry + 1) + column); }
 }
 rows[lane] = sum;
 workgroupBarrier();
 if (lane < ${COLUMNS} && left > 0) {
-  for (var row = 1; row < ${ROWS}; row++) { sum += rows[lane + row * ${COLUMNS}]; }
+  for (var row = 1; row < ${rows}; row++) { sum += rows[lane + row * ${COLUMNS}]; }
   for (var c = 0; c < min(left, 4); c++) { store_gradient(load_sums(entry + 3) + lane * 4 + c, sum[c]); }
 }`,
       },
