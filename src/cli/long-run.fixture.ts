@@ -14,6 +14,9 @@ function startThread() {
   const ranks = Array.from({ length: config.workers }, (_, rank) => rank)
   port2.onmessage = async ({ data }) => {
     if (data.type === 'prepare') port2.postMessage({ type: 'ready', facts: { shards: [], selfTest: null } })
+    // A run of more than a few seconds is checkpointed, and does not end before the thread has answered.
+    if (data.type === 'runUntil') port2.postMessage({ type: 'limited', step: config.steps })
+    if (data.type === 'save') port2.postMessage({ type: 'saved', worker: null })
     if (data.type !== 'run') return
     for (let step = 1; step <= config.steps; step++) {
       port2.postMessage({ type: 'metrics', events: ranks.map((rank) => stepEvent(rank, step)) })
