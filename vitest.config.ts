@@ -22,7 +22,7 @@ const onGpuDriver = {
     name: 'gpu-driver',
     environment: 'node' as const,
     setupFiles: [seedProperties, 'scripts/test/set-up-tests.mjs'],
-    include: ['src/engine/backends/wgsl/*.browser.test.ts'],
+    include: ['src/engine/backends/wgsl/**/*.browser.test.ts', 'src/cluster/gpu/*.browser.test.ts'],
     testTimeout: DRIVER_TEST_TIMEOUT_MS,
     hookTimeout: DRIVER_TEST_TIMEOUT_MS,
   },

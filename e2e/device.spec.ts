@@ -1,7 +1,7 @@
 import { violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'
 
-test('the page about this device measures each engine, says what limits it, and gives a line to send', async ({ server, page }) => {
+test('the page about this device measures each engine, says what limits it, and gives a report to send', async ({ server, page }) => {
   await page.goto(new URL('device.html?models=cnn,resnet&batch=4&seconds=0.1', server.url).href)
   await expect(page.getByRole('alert')).toContainText('models: got "resnet"; allowed: cnn-tiny, cnn, ')
   await page.getByRole('button', { name: 'Measure' }).click()
@@ -13,10 +13,11 @@ test('the page about this device measures each engine, says what limits it, and 
   expect(await violations(page)).toEqual([])
 
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
-  await page.getByRole('button', { name: 'Copy as a line of text' }).click()
+  await page.getByRole('button', { name: 'Copy the report' }).click()
   await expect(page.getByRole('button', { name: 'Copied' })).toBeVisible()
-  const line = await page.evaluate(() => navigator.clipboard.readText())
-  expect(line).toMatch(
+  const report = await page.evaluate(() => navigator.clipboard.readText())
+  expect(report).toMatch(/^cnn\s+simd: [\d,.]+ images\/s\s+first step after [\d.]+ s.*slowest kernels of simd:\s+\d+ % /s)
+  expect(report.split('\n').at(-1)).toMatch(
     /^Tabswarm speed, images\/s in batches of 4: cnn simd [\d,.]+, wasm [\d,.]+ \(.* GFLOP\/s, .* GB\/s, .*Chrome \d+, \d+ cores\)$/,
   )
 })

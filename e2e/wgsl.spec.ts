@@ -30,6 +30,7 @@ for (const { device, broken, reason } of [
   { device: 'is slower than the CPU', broken: false, reason: 'times as fast here as the GPU' },
 ])
   test(`a GPU that ${device} is left alone, and the tab says why`, async ({ openTabs }) => {
+    test.setTimeout(480_000)
     const [tab] = await openTabs(1)
     const [worker] = tab.page.workers()
     await worker.evaluate((broken) => {
@@ -42,11 +43,26 @@ for (const { device, broken, reason } of [
         return createShaderModule.call(this, { ...shader, code })
       }
     }, broken)
-    await tab.start({ ...short, backend: 'auto' })
-    await tab.waitForPhase('finished')
+    // For a short run, `auto` would not even try the GPU.
+    await tab.start({ ...short, steps: 500_000, backend: 'auto' })
+    await tab.waitForStep(short.steps)
     await tab.page.getByRole('button', { name: 'Details' }).click()
     const line = tab.page.locator('.member-backend')
     await expect(line).toContainText('simd')
     await line.focus()
     await expect(tab.page.getByRole('tooltip')).toContainText(reason)
+    if (broken) return
+
+    // The verdict outlives the page, so the next run asks for no device.
+    await tab.call('stop')
+    await tab.waitForPhase('stopped')
+    const [next] = await Promise.all([tab.page.waitForEvent('worker'), tab.page.reload()])
+    await next.evaluate(() => {
+      Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false })
+      GPUAdapter.prototype.requestDevice = () => Promise.reject(new Error('not again'))
+    })
+    await expect.poll(() => tab.page.evaluate(() => window.lab?.state().members.length)).toBe(1)
+    await tab.start({ ...short, steps: 500_000, backend: 'auto' })
+    await tab.waitForPhase('running')
+    expect((await tab.state()).run?.backends[0]?.reason).toContain(reason)
   })

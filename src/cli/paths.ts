@@ -37,6 +37,8 @@ export const datasetsFolder = isPackage ? path.join(kept, 'datasets') : placeFor
 export const ownDatasetsFolder = path.join(projectFolder, isPackage ? 'dist/datasets' : 'public/datasets')
 /** Unfinished downloads, kept so that they can be resumed, and the archive of EMNIST, which has several data sets. */
 export const downloadsFolder = path.join(kept, 'downloads')
+/** What autotuning has found for this machine's GPU. */
+export const tuningsFolder = path.join(kept, 'autotuning')
 /** Key and certificate of the lab on the local network. */
 export const lanCertificateFile = path.join(kept, 'lan-certificate.pem')
 /** The secret of rooms whose address contains none. */

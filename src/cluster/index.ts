@@ -17,6 +17,7 @@ export {
 } from './metric-lines.ts'
 export * from './model-files/index.ts'
 export { mixingOf, spectralGapOf } from './partners.ts'
+export { type Cores, placeSimulation } from './placement.ts'
 export * from './quadratic/index.ts'
 export * from './reference/index.ts'
 export * from './result.ts'

@@ -30,6 +30,7 @@ import {
   randomStream,
   type SelfTest,
   SHARD_SAMPLE,
+  type SharedDevice,
   type Snapshot,
   STRIP_IMAGES,
   type Standing,
@@ -79,6 +80,8 @@ export interface RunWorkerOptions {
   /** The pictures or passages of text that this worker brings to a run with own data. They are shown on its own page and sent nowhere else. */
   userExamples?: Examples
   backend: Backend
+  /** Set if all workers of the run have this backend, so that a GPU can combine their vectors. */
+  sharedDevice?: SharedDevice
   onEvent(event: MetricEvent): void
   onInsight?(insight: Insight): void
   onPaused?(step: number): void
@@ -152,6 +155,10 @@ function weighsWorkers(config: RunConfig): boolean {
   return Boolean(isWeighted) && hasUnevenShards(config) && defence === 'none'
 }
 
+/** Whether a round only adds up what the workers have, so that nothing has to see their values. */
+const hasPlainSums = (config: RunConfig): boolean =>
+  config.attack === 'none' && config.defence === 'none' && !config.float16 && config.maxStaleRounds === 0 && !hasSecureAggregation(config)
+
 /** number of images by which a worker says how its pixels are related */
 const WHITENED_BY = 500
 
@@ -190,9 +197,12 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     start: options.startIsUnknown ? undefined : (from?.start ?? start.parameters),
   })
   const { device, selfTest } = await place.open(from ?? withModel(start), (fraction) => onProgress?.('model', fraction))
-  const replace = async (last: Snapshot, message: string) => {
+  const replace = async (last: Snapshot, reason: string) => {
+    const before = place.choice.reason
     const replaced = await place.reopen(last)
-    await exchange.renewed(() => options.renewRoster(message))
+    const where =
+      place.choice.reason === before ? 'on a new one, from the last known model' : `from the last known model with ${place.choice.reason}`
+    await exchange.renewed(() => options.renewRoster(`${reason}. Training continues ${where}.`))
     return replaced
   }
   const trainer = new Trainer({
@@ -202,11 +212,12 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     device,
     restartFrom: hasSecureAggregation(config) ? async (last) => (await place.open(withModel(last ?? start))).device : null,
     randomness: (step) => (options.repeatable ? randomStream(config.seed, 'noise', worker, step) : secretStream()),
-    recovery: place.canBeReplaced ? { start, replace } : null,
+    recovery: place.canBeReplaced ? { start, replace, fallsBack: options.backend.fallsBack } : null,
     batches,
     clients:
       batches instanceof ClientBatches ? { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } : undefined,
     communicator: exchange,
+    shared: options.sharedDevice && hasPlainSums(config) ? { device: options.sharedDevice, rounds: exchange } : undefined,
     begin: config.whitening
       ? async (runner) => {
           // With clients, all workers take the same images of theirs.

@@ -12,6 +12,7 @@ import {
   type OpenDataset,
   type RunConfig,
   roundUp,
+  SharedDevice,
   sum,
   type WorkerState,
   yieldToMessages,
@@ -108,6 +109,7 @@ class WorkersHere implements LocalSimulation {
   private readonly ranks: number[]
   private readonly network: MemoryNetwork
   private readonly workers: RunWorker[] = []
+  private readonly sharedDevice = new SharedDevice()
   private roster: Roster
   private shards: number[][] = []
   /** Indices of workers that wait because of `runUntil`. */
@@ -159,6 +161,8 @@ class WorkersHere implements LocalSimulation {
       ...sources,
       userExamples: userExamples?.[rank] ?? undefined,
       backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
+      // Simulated time follows from the real frames.
+      sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
       onEvent: (event) => onEvent?.(event),
       // The models of many workers are large. Only with own pictures and with text does each of them show something of its own.
       onInsight: (insight) => {
@@ -167,6 +171,7 @@ class WorkersHere implements LocalSimulation {
         if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
       },
       renewRoster: (message) => {
+        this.sharedDevice.clear()
         this.roster = { ...this.roster, number: this.roster.number + 1 }
         for (const worker of this.workers) worker.changeRoster(this.roster, `worker ${rank}: ${message}`)
       },
@@ -229,6 +234,7 @@ class WorkersHere implements LocalSimulation {
 
   dispose(): void {
     for (const worker of this.workers) worker.dispose()
+    this.sharedDevice.clear()
   }
 
   private clocks(): SimulatedClock[] {

@@ -1,6 +1,7 @@
 import {
   type AlgorithmDefinition,
   type Backend,
+  type BackendChoice,
   createCompressor,
   differentialPrivacyOf,
   dpSgdOf,
@@ -54,6 +55,10 @@ export class WorkerDevice {
     this.backend = options.backend
   }
 
+  get choice(): BackendChoice {
+    return this.backend.choice
+  }
+
   get canBeReplaced(): boolean {
     return this.backend.reopen !== undefined
   }
@@ -61,7 +66,7 @@ export class WorkerDevice {
   async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: OnDevice; selfTest: SelfTest | null }> {
     const { config, definition, model, worker, data, strip, start } = this.options
     const runner = this.backend.runner(model)
-    const selfTest = await runner.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress)
+    const selfTest = await runner.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress, config.testImages)
     const memory = new Memory(runner.space, from.algorithm)
     if (from.modelState) runner.state?.write(from.modelState)
     const place = { size: model.size, tensors: model.parameters.map(({ size }) => size), seed: config.seed, worker }

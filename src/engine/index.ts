@@ -69,6 +69,7 @@ export {
   withNumber,
 } from './rules/index.ts'
 export { inBrowser } from './runtime.ts'
+export * from './selection/index.ts'
 export * from './settings/aliases.ts'
 export * from './settings/index.ts'
 export { pathOfName, withStoredNames } from './settings/stored-names.ts'
@@ -93,12 +94,14 @@ export { STEPS_IN_TURN } from './trainer/client-rounds.ts'
 export {
   beginExchange,
   type Communicator,
+  type DryRounds,
   exchangeVectors,
   RosterChanged,
   type RoundArray,
   type RoundTimes,
   type SentBytes,
   tradeCounted,
+  type VectorShape,
   type WholeArray,
   withNumbers,
 } from './trainer/communicator.ts'
@@ -115,6 +118,7 @@ export {
   STRIP_IMAGES,
   uniformChoice,
 } from './trainer/insight.ts'
+export { SharedDevice } from './trainer/shared-device.ts'
 export type { Standing } from './trainer/trainer.ts'
 export { Trainer, type TrainerParts } from './trainer/trainer.ts'
 export type { OnDevice, Snapshot, WorkerState } from './trainer/worker-state.ts'

@@ -7,6 +7,8 @@ import type { Message } from './message.ts'
  */
 export interface Vector {
   readonly size: number
+  /** Present if the vector is on a GPU, where reading it means waiting for everything that was recorded. */
+  readonly gpu?: GpuMath
   /** v = a v */
   scale(a: number): this
   /** v = a v for `count` values from `start` on */
@@ -37,6 +39,39 @@ export interface Vector {
   /** Replaces all values. Throws when the length differs. */
   write(values: Float32Array): void
   dispose(): void
+}
+
+/** What a GPU does with a vector in place of code that reads it. Results differ from that code's by rounding. */
+export interface GpuMath {
+  /** v = v min(1, maxNorm / |v|). A vector whose norm is not finite stays as it is. */
+  clip(maxNorm: number): void
+  /** sum = sum + v min(1, maxNorm / |v|), unless the norm is not finite. */
+  addClippedTo(sum: Vector, maxNorm: number): void
+  /** Scales each matrix to a Frobenius norm, unless it is zero. */
+  normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void
+  /** Replaces each matrix by a multiple of its orthogonal form (algorithms/orthogonal.ts), and all other values by zero. */
+  orthogonalize(matrices: readonly Matrix[], factorOf: (matrix: Matrix) => number, iterations: number): void
+  /** Does `Vector.reaching`, with the magnitude that is the `rank`-th largest (from 1) of a sample, or of all, as the threshold. */
+  reachingRank(rank: number, most: number, among?: Sampling): Promise<Entries | null>
+  /** Does the work of the compressor with this name. */
+  quantize(kind: 'byte' | 'sign'): Promise<Message>
+  /** Returns a new vector of the same size on the same device. */
+  zerosLike(): Vector
+  readPart(start: number, end: number): Promise<Float32Array>
+}
+
+/** As in `Vector.sample`. */
+export interface Sampling {
+  start: number
+  stride: number
+  count: number
+}
+
+/** A part of a flat vector that is a matrix, row by row. */
+export interface Matrix {
+  offset: number
+  rows: number
+  columns: number
 }
 
 /** Values with their positions. */

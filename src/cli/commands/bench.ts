@@ -1,7 +1,7 @@
 import { cpus } from 'node:os'
 import { Command, Option } from 'commander'
 import { type CompiledName, chooseBackend, compiledNames, type ModelName, modelNames, openBackend } from '../../engine/index.ts'
-import { type DeviceSpeed, enginesHere, measureDevice, rateText, speedLine } from '../../engine/speed/index.ts'
+import { type DeviceSpeed, enginesHere, measureDevice, rateText, speedReport } from '../../engine/speed/index.ts'
 import { benchCompressors } from '../bench/compressors.ts'
 import { benchEngines } from '../bench/engine-suite.ts'
 import { type EstimateRow, estimateStep, type StepSettings } from '../bench/gpu-estimate.ts'
@@ -58,7 +58,7 @@ function deviceSuite(): Command {
     if (!speed) throw new Error('nothing was measured')
     if (speed.models.some((model) => model.engines.some(({ problem }) => problem !== null))) process.exitCode = 1
     if (json) return printJson('device', speed)
-    process.stdout.write(`${deviceTable(speed)}\n\n${speedLine(speed, machine())}\n`)
+    process.stdout.write(`${deviceTable(speed)}\n\n${speedReport(speed, machine())}\n`)
   })
 }
 

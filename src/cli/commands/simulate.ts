@@ -4,21 +4,16 @@ import { Command } from 'commander'
 import {
   imagesToEmbed,
   type MachineMemory,
-  maxThreads,
-  memoryLine,
+  placeSimulation,
   type SimulationResult,
-  simulate,
-  simulateInThreads,
-  startBatchHelpers,
   trainedIn,
   workersFrom,
   writeSafetensors,
 } from '../../cluster/index.ts'
 import {
-  type BackendChoice,
+  BackendSelector,
   ConfigError,
   canaryOf,
-  chooseBackend,
   exposedBits,
   exposureOf,
   hasClients,
@@ -26,7 +21,6 @@ import {
   isOnGpu,
   maxPlayers,
   modalityOfModel,
-  openBackend,
   type Prepared,
   type RunConfig,
   type TrainedModel,
@@ -42,6 +36,7 @@ import { readModel } from '../read-files.ts'
 import { MODEL_FILE, makeResultsFolder, type RecordedRun, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
 import { startThread } from '../threads/index.ts'
+import { inNode } from '../tunings.ts'
 import { addUserDataFlags, findUserFiles, prepareFiles, refuseWithoutFiles } from '../user-data.ts'
 import { usualPlace } from '../user-paths.ts'
 
@@ -158,12 +153,8 @@ async function savedSettings({ saved: { config, links } }: InterruptedRun, flags
 
 /** Trains, and writes the results. `findings` are lines about the model. */
 export async function carryOut({ config, links, resumed, trained, user }: PlannedRun, flags: Pick<Flags, 'out' | 'from' | 'threads'>) {
-  const choice = await chooseBackend(config.backend)
-  const threads = threadsFor(choice, config, flags.threads)
   const signal = interruptSignal()
   const progress = new RunProgress(config)
-  // What a run on the GPU needs there is not known here.
-  if (!isOnGpu(choice.name)) progress.tell(await memoryLine(config, threads, machineMemory()))
   const openDataset = (name: string) =>
     ensureDataset(name, {
       signal,
@@ -171,13 +162,24 @@ export async function carryOut({ config, links, resumed, trained, user }: Planne
     })
   const looking = { threads: flags.threads, signal, tell: (line: string) => progress.tell(line) }
   const openEmbedders = looksFor(imagesToEmbed(config), looking)
-  const userExamples = user?.prepared.shards
+  const { choice, memoryNote, simulate } = await placeSimulation(
+    { config, links, onProgress: (stage, fraction) => progress.prepare(`the GPU: ${stage}`, fraction) },
+    {
+      backends: new BackendSelector(inNode),
+      maxThreads: flags.threads ?? availableParallelism(),
+      memory: machineMemory(),
+      startThread,
+      prepareDataset: openDataset,
+      here: { openDataset, openEmbedders },
+    },
+  )
+  progress.tell(memoryNote ?? `backend: ${choice.reason}`)
+  if (isOnGpu(choice.name) && (flags.threads ?? 1) > 1)
+    process.stderr.write(`--threads: got ${flags.threads}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`)
   let averaged: Float32Array | null = null
   const options = {
     run: resumed?.saved.run ?? randomUUID(),
-    config,
-    links,
-    userExamples,
+    userExamples: user?.prepared.shards,
     saved: resumed?.saved.worker ?? (trained ? workersFrom(trained, config) : undefined),
     onProgress: (_: string, fraction: number) => progress.prepare('workers', fraction),
     onInsight: (insight: Insight) => {
@@ -185,34 +187,17 @@ export async function carryOut({ config, links, resumed, trained, user }: Planne
       if (insight.type === 'clients') progress.learning(insight)
     },
   }
-  // Each thread opens the data set itself, so it must be prepared before they start.
-  if (threads > 1 && !userExamples && config.dataset !== 'shapes10') await openDataset(config.dataset)
   const place = { root: flags.out, files: user?.filesOf?.(config), model: flags.from }
   const summary = await recordRun<RecordedRun & SimulationResult>(
     { ...place, from: resumed, dataFlags: flagsOfOwnData(config, flags), links, progress, signal },
     async (recorder) => {
-      const { summary } = await (threads > 1
-        ? simulateInThreads({ ...options, ...recorder, choice, threads, startThread })
-        : simulateHere(
-            { ...options, ...recorder, backend: await openBackend(choice), openDataset, openEmbedders },
-            flags.threads ?? availableParallelism(),
-          ))
+      const { summary } = await simulate({ ...options, ...recorder })
       if (averaged) await tellSecret(config, averaged, (line) => progress.tell(line))
       return { summary, attachments: averaged && { [MODEL_FILE]: writeSafetensors(trainedIn(config, averaged)) } }
     },
   )
   const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged), user.prepared) : []
   return { summary, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
-}
-
-/** Simulates in this thread. Others compute parts of the batches if there is only one worker. */
-async function simulateHere(options: Parameters<typeof simulate>[0], threads: number): Promise<SimulationResult> {
-  const helpers = startBatchHelpers(options.backend, options.config.workers === 1 ? threads - 1 : 0, startThread)
-  try {
-    return await simulate(options)
-  } finally {
-    helpers.end()
-  }
 }
 
 /** Says how much the model gives away of the run's secret, if it has one. */
@@ -224,13 +209,6 @@ async function tellSecret(config: RunConfig, averaged: Float32Array, tell: (line
   tell(
     `secret: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${secret.code} (exposure ${exposedBits(exposure).toFixed(1)} bits)`,
   )
-}
-
-/** How many threads to spread the workers over. A backend on the GPU uses one, because there is one GPU. */
-function threadsFor(choice: BackendChoice, config: RunConfig, asked?: number): number {
-  if (isOnGpu(choice.name) && asked !== undefined && asked > 1)
-    process.stderr.write(`--threads: got ${asked}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`)
-  return Math.min(asked ?? availableParallelism(), maxThreads(choice, config))
 }
 
 /** The network to simulate; undefined when no flag asks for one. */

@@ -1,5 +1,6 @@
 import { computingSeconds } from '../../cluster/index.ts'
 import { measureRunSpeed, type RunSpeed, speedKeyOf } from '../../engine/speed/index.ts'
+import { inNode } from '../tunings.ts'
 import { countRuns, type SweepPlan } from './plan.ts'
 import { settingsText } from './table.ts'
 
@@ -14,7 +15,7 @@ export async function estimateSeconds({ rows }: SweepPlan, threads: number, spee
     const trials = choices.length > 1 ? choices.map(({ trial }) => trial) : []
     for (const { config } of [...trials, ...choices[0].runs]) {
       const key = speedKeyOf(config)
-      const speed = speeds.get(key) ?? (await measureRunSpeed(config))
+      const speed = speeds.get(key) ?? (await measureRunSpeed(config, inNode))
       speeds.set(key, speed)
       seconds += computingSeconds(config, speed)
     }

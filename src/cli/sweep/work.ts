@@ -3,9 +3,9 @@ import { statSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { maxThreads, simulateInThreads, withLast } from '../../cluster/index.ts'
+import { placeSimulation, withLast } from '../../cluster/index.ts'
 import {
-  chooseBackend,
+  BackendSelector,
   countedIn,
   hasClients,
   isOnGpu,
@@ -150,31 +150,29 @@ async function carryOut(
     if (steps > 0) onRestart(`run ${key} begins anew: it ended after ${steps} ${countedIn(job.config)}s, before it was first saved`)
   }
   let sentMs = performance.now()
-  // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it fail one run after another.
-  const choice = await chooseBackend(job.config.backend)
   // The models of more workers would not fit into the CPU's cache. A GPU trains the clients of all workers at once.
-  const workers = hasClients(job.config) && !isOnGpu(choice.name) ? threads : job.config.workers
+  const workers = hasClients(job.config) && !isOnGpu(job.config.backend) ? threads : job.config.workers
   const config = { ...job.config, workers: saved?.config.workers ?? workers }
   const user = userDataOf(config)
-  if (config.dataset !== 'shapes10' && !user) await prepare(config.dataset)
+  // If this machine lacks the data set or a GPU, this throws and stops it, instead of letting it fail one run after another.
+  const placement = await placeSimulation(
+    { config },
+    { backends: new BackendSelector(), maxThreads: threads, startThread, prepareDataset: prepare },
+  )
   if (modalityOf(config).needsBackbone) await prepare(BACKBONE)
   const shards = () => {
     // The queue may still have runs from before a file was changed.
     if (data?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other data than that of the sweep')
     return data.shardsFor(config)
   }
-  progress.threads = Math.min(threads, maxThreads(choice, config))
+  progress.threads = placement.threads
   const outcome = await outcomeOf(signal, () =>
     recordRun({ folder, from: saved && { folder, saved }, progress: quiet, signal }, async (recorder) =>
-      simulateInThreads({
+      placement.simulate({
         ...recorder,
         run: saved?.run ?? randomUUID(),
-        config,
         userExamples: user && (await shards()),
         saved: saved?.worker,
-        choice,
-        threads: progress.threads,
-        startThread,
         onEvent(event) {
           follow(progress, event)
           recorder.onEvent(event)

@@ -4,6 +4,7 @@ import { chooseBackend } from '../../engine/index.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import { startThread } from '../threads/index.ts'
+import { inNode } from '../tunings.ts'
 import { hasGpu } from './gpu.ts'
 import { folderStateStore } from './kept.ts'
 import type { TrainingThreadStart } from './start-training-thread.ts'
@@ -19,7 +20,7 @@ const choose: typeof chooseBackend = async (wish) => {
 // For tabs without a browser, this thread does the work of a page's dedicated worker.
 for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
   const platform: Platform = {
-    name: `Node ${process.versions.node.split('.')[0]}`,
+    ...inNode,
     chooseBackend: choose,
     hasThreads: true,
     memory: null,

@@ -103,7 +103,7 @@ const about = z.object({
       reason: text,
       adapter: text.nullable(),
       hardware: z.boolean(),
-      selfTest: z.object({ loss: measured, gradient: measured, speedup: measured }).nullable(),
+      selfTest: z.object({ loss: measured, gradient: measured, speedup: measured, kernels: text.optional() }).nullable(),
     })
     .nullable(),
   /** The worker has other work and takes part in no run. */

@@ -1,4 +1,4 @@
-export type { Cores, Platform } from './platform.ts'
+export type { Platform } from './platform.ts'
 export type { WorkerAlive, WorkerCommand, WorkerEvent } from './protocol.ts'
 export { MAX_RECORDING_BYTES, shareRecordings } from './relays.ts'
 export { bytesIn, type CheckpointStore } from './stored-simulation.ts'

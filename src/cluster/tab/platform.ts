@@ -1,20 +1,17 @@
-import type { chooseBackend, OpenDataset } from '../../engine/index.ts'
+import type { chooseBackend, OpenDataset, TuningStore } from '../../engine/index.ts'
 import type { MachineMemory } from '../limits/index.ts'
+import type { Cores } from '../placement.ts'
 import type { StartThread } from '../threads/index.ts'
 import type { CheckpointStore } from './stored-simulation.ts'
 import type { StateStore } from './worker-states.ts'
-
-/** CPU cores that a worker computes on. */
-export interface Cores {
-  count: number
-  giveBack(): void
-}
 
 /** What differs between a worker in a browser and one in Node. */
 export interface Platform {
   /** Name and version, for sentences about the worker. */
   name: string
   chooseBackend: typeof chooseBackend
+  /** Where the results of autotuning outlive the worker. */
+  tunings?: TuningStore
   hasThreads: boolean
   /** null if nobody says */
   memory: MachineMemory | null

@@ -6,24 +6,23 @@
 import {
   type Backend,
   type BackendChoice,
+  BackendSelector,
   browserDatasets,
-  isOnGpu,
   LabError,
   type MetricEvent,
-  openBackend,
-  type RunConfig,
-  userDataOf,
+  messageOf,
   type WorkerState,
+  workloadOf,
 } from '../../engine/index.ts'
 import { DirectLinks, Ledger, type PeerId, type Transport } from '../../p2p/index.ts'
 import { type OpenEmbedders, withRows } from '../backbone/embeddings.ts'
 import { fetchBackbone } from '../backbone/fetch-backbone.ts'
 import { lossyTransport, noFaults, stragglingBackend } from '../fault-injection.ts'
-import { memoryLine } from '../limits/index.ts'
+import { type Machine, type Placement, placeSimulation } from '../placement.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training } from '../run-worker.ts'
-import { allSaved, createSimulation, type SimulatedWorkerState } from '../simulation.ts'
+import { allSaved, type SimulatedWorkerState } from '../simulation.ts'
 import { embedInThreads, MAX_EMBEDDING_THREADS } from '../threads/embed-in-threads.ts'
-import { createThreadedSimulation, maxThreads, startBatchHelpers } from '../threads/index.ts'
+import { startBatchHelpers } from '../threads/index.ts'
 import type { Platform } from './platform.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import { StoredSimulation, storedWorkers } from './stored-simulation.ts'
@@ -55,17 +54,34 @@ interface Current {
   restored: Promise<WorkerState>
 }
 
+/** A run whose backend is decided. */
+interface Placed {
+  choice: BackendChoice
+  prepare(): Promise<Training>
+}
+
 type JoinCommand = Extract<WorkerCommand, { type: 'prepare' }>
-type PrepareCommand = JoinCommand | Extract<WorkerCommand, { type: 'simulate' }>
+type SimulateCommand = Extract<WorkerCommand, { type: 'simulate' }>
+type PrepareCommand = JoinCommand | SimulateCommand
 type Post = (event: WorkerEvent, transfer?: Transferable[]) => void
 type SharedOptions = Omit<
   RunWorkerOptions,
-  'userExamples' | 'worker' | 'from' | 'joinsAs' | 'startIsUnknown' | 'self' | 'roster' | 'transport' | 'renewRoster' | 'onStalled'
+  | 'backend'
+  | 'userExamples'
+  | 'worker'
+  | 'from'
+  | 'joinsAs'
+  | 'startIsUnknown'
+  | 'self'
+  | 'roster'
+  | 'transport'
+  | 'renewRoster'
+  | 'onStalled'
 >
 
 export class TrainingWorker {
   private current: Current | null = null
-  private backend: Backend | null = null
+  private readonly backends: BackendSelector
   private faults = noFaults
   private maxCores = 1
   private readonly states: WorkerStates
@@ -86,6 +102,7 @@ export class TrainingWorker {
       if (event.type !== 'frame') this.tellMetrics()
       post(event, transfer)
     }
+    this.backends = new BackendSelector(platform)
     this.states = new WorkerStates(platform.openStateStore)
     setInterval(() => {
       this.tellDirectLinks()
@@ -166,7 +183,7 @@ export class TrainingWorker {
   private async prepare(command: PrepareCommand, place: Current): Promise<void> {
     const { run, config, datasetsUrl } = command
     try {
-      const others: Omit<SharedOptions, 'backend'> = {
+      const shared: SharedOptions = {
         run,
         config,
         openDataset: this.platform.ownFiles?.openDataset ?? browserDatasets(datasetsUrl),
@@ -175,11 +192,17 @@ export class TrainingWorker {
         onPaused: (step) => this.post({ type: 'paused', run, step }),
         onProgress: (stage, fraction) => this.post({ type: 'progress', run, stage, fraction }),
       }
-      // Simulated workers could use this many cores instead of the one GPU.
-      const cores = command.type === 'simulate' ? Math.min(this.maxCores, config.workers) : 1
-      const { training, backend } = await this.prepareFitting(config.backend, cores, (backend) => {
-        const shared = { ...others, backend }
-        return command.type === 'simulate' ? this.prepareSimulation(command, place, shared) : this.prepareWorker(command, place, shared)
+      const placeOn = (backend?: Backend) =>
+        command.type === 'simulate'
+          ? this.placeSimulation(command, place, shared, backend)
+          : this.placeWorker(command, place, shared, backend)
+      let placed = await placeOn()
+      const training = await placed.prepare().catch(async (error) => {
+        // A GPU that has passed its tests can still lack the memory for all workers, or get lost meanwhile.
+        if (config.backend !== 'auto' || placed.choice.name !== 'wgsl' || !(error instanceof LabError && error.kind === 'backend'))
+          throw error
+        placed = await placeOn(await this.backends.onCpu(`the GPU is of no use: ${error.message}`))
+        return placed.prepare()
       })
       // Another run may have been prepared in the meantime.
       if (this.current !== place) return training.dispose()
@@ -189,93 +212,76 @@ export class TrainingWorker {
         type: 'ready',
         run,
         browser: this.platform.name,
-        backend: { ...backend.choice, selfTest },
+        backend: { ...placed.choice, selfTest },
         ...facts,
       })
     } catch (error) {
-      this.fail(run, error)
+      // A run that is stopped during autotuning has not failed.
+      if (command.type === 'simulate' || error !== place.stopping.signal.reason) this.fail(run, error)
     }
   }
 
-  /**
-   * Prepares on the chosen backend. If `auto` has chosen a GPU that is slower than the CPU or computes nonsense, it uses the
-   * CPU.
-   */
-  private async prepareFitting(
-    wish: RunConfig['backend'],
-    cores: number,
-    prepare: (backend: Backend) => Promise<Training>,
-  ): Promise<{ training: Training; backend: Backend }> {
-    const backend = await this.open(await this.platform.chooseBackend(wish))
-    const isFinal = wish !== 'auto' || backend.choice.name !== 'wgsl'
-    let why: string
-    try {
-      const training = await prepare(backend)
-      const speedup = (training.facts.selfTest?.speedup ?? cores) / cores
-      if (isFinal || speedup >= 1) return { training, backend }
-      await training.dispose()
-      why = `it is ${(1 / speedup).toPrecision(2)} times as fast here as the GPU`
-    } catch (error) {
-      if (isFinal || !(error instanceof LabError && error.kind === 'backend')) throw error
-      why = `the GPU is of no use. ${error.message}`
+  private async placeSimulation(command: SimulateCommand, place: Current, shared: SharedOptions, backend?: Backend): Promise<Placed> {
+    const { platform, backends, maxThreads } = this
+    const machine: Machine = {
+      backends,
+      maxThreads,
+      memory: platform.memory,
+      takeCores: platform.takeCores,
+      prepareDataset: platform.ownFiles?.openDataset,
+      startThread: (onBroken) => platform.threadsIn(command.datasetsUrl)(onBroken),
+      here: { openDataset: shared.openDataset, openEmbedders: this.looksFrom(command.datasetsUrl) },
     }
-    const cpu = await this.open({
-      ...(await this.platform.chooseBackend('simd')),
-      reason: `the compiled engine on the CPU, because ${why}`,
-    })
-    return { training: await prepare(cpu), backend: cpu }
+    const placement = await placeSimulation({ ...shared, signal: place.stopping.signal }, machine, backend)
+    const prepare = () =>
+      this.prepareSimulation(command, place, shared, placement).catch((error) => {
+        placement.giveBack()
+        throw error
+      })
+    return { choice: placement.choice, prepare }
+  }
+
+  private async placeWorker(command: JoinCommand, place: Current, shared: SharedOptions, decided?: Backend): Promise<Placed> {
+    const { config, onProgress } = shared
+    const backend = decided ?? (await this.backends.open(config.backend, workloadOf(config), { onProgress, signal: place.stopping.signal }))
+    return { choice: backend.choice, prepare: () => this.prepareWorker(command, place, { ...shared, backend }) }
   }
 
   private async prepareSimulation(
-    { run: id, saved: from, userExamples, config, datasetsUrl, storing }: Extract<WorkerCommand, { type: 'simulate' }>,
+    { run: id, saved: from, userExamples, config, storing }: SimulateCommand,
     place: Current,
     shared: SharedOptions,
+    { create, threads, giveBack }: Placement,
   ): Promise<Training> {
-    const { choice } = shared.backend
     const store = (storing && (await this.platform.openCheckpointStore?.().catch(() => null))) || null
     const saved = typeof from === 'number' ? await storedWorkers(store, id, from) : from
     let stored: StoredSimulation | null = null
     const onPaused = (step: number) => {
       if (!stored || stored.isPaused) shared.onPaused?.(step)
     }
-    const options = { ...shared, onPaused, saved, userExamples, signal: place.stopping.signal }
-    // Each thread opens the files itself, so they must be there before.
-    if (config.dataset !== 'shapes10' && !userDataOf(config)) await this.platform.ownFiles?.openDataset(config.dataset)
-    const cores = await this.platform.takeCores(Math.min(this.maxThreads, maxThreads(choice, config)))
-    const threads = Math.max(1, cores.count)
-    try {
-      if (!isOnGpu(choice.name)) await memoryLine(config, threads, this.platform.memory)
-      const simulation =
-        threads > 1
-          ? await createThreadedSimulation({ ...options, choice, threads, startThread: this.platform.threadsIn(datasetsUrl) })
-          : await createSimulation({ ...options, openEmbedders: this.looksFrom(datasetsUrl) })
-      if (store)
-        stored = new StoredSimulation(simulation, { run: id, config }, store, {
-          onStored: (step) => this.post({ type: 'stored', run: id, step }),
-          onRefused: (message) => this.post({ type: 'unstored', run: id, message }),
-        })
-      const trained = stored ?? simulation
-      place.save = () => allSaved(trained)
-      const run = async () => {
-        this.post({ type: 'cores', count: threads })
-        try {
-          return await trained.run()
-        } finally {
-          cores.giveBack()
-          // The next run needs the cores, so wait until the threads have ended.
-          if (threads > 1) await simulation.dispose()
-        }
+    const simulation = await create({ ...shared, onPaused, saved, userExamples, signal: place.stopping.signal })
+    if (store)
+      stored = new StoredSimulation(simulation, { run: id, config }, store, {
+        onStored: (step) => this.post({ type: 'stored', run: id, step }),
+        onRefused: (message) => this.post({ type: 'unstored', run: id, message }),
+      })
+    const trained = stored ?? simulation
+    place.save = () => allSaved(trained)
+    const run = async () => {
+      this.post({ type: 'cores', count: threads })
+      try {
+        return await trained.run()
+      } finally {
+        giveBack()
+        // The next run needs the cores, so wait until the threads have ended.
+        if (threads > 1) await simulation.dispose()
       }
-      const dispose = () => {
-        cores.giveBack()
-        return simulation.dispose()
-      }
-      const { facts } = simulation
-      return { facts, run, dispose, runUntil: (step) => trained.runUntil(step), stop: () => trained.stop() }
-    } catch (error) {
-      cores.giveBack()
-      throw error
     }
+    const dispose = () => {
+      giveBack()
+      return simulation.dispose()
+    }
+    return { facts: simulation.facts, run, dispose, runUntil: (step) => trained.runUntil(step), stop: () => trained.stop() }
   }
 
   private async saveWorkers({ run, save }: Current): Promise<void> {
@@ -283,7 +289,7 @@ export class TrainingWorker {
     this.post({ type: 'saved', run, workers })
   }
 
-  private async prepareWorker(command: JoinCommand, place: Current, shared: SharedOptions): Promise<RunWorker> {
+  private async prepareWorker(command: JoinCommand, place: Current, shared: SharedOptions & { backend: Backend }): Promise<RunWorker> {
     const { run, self, roster, worker, joins, switchboard } = command
     const receive = (from: PeerId, message: ArrayBuffer) => place.receive?.(from, message)
     place.direct ??= switchboard && new DirectLinks({ switchboard, run, self, ledger: this.directBytes, onMessage: receive })
@@ -383,11 +389,6 @@ export class TrainingWorker {
     return this.platform.hasThreads ? this.maxCores : 1
   }
 
-  private async open(choice: BackendChoice): Promise<Backend> {
-    if (this.backend?.choice.name !== choice.name || !this.backend.usable()) this.backend = await openBackend(choice)
-    return { ...this.backend, choice }
-  }
-
   private async train(run: string, training: Training): Promise<void> {
     try {
       await training.run()
@@ -419,7 +420,7 @@ export class TrainingWorker {
   }
 
   private fail(run: string, error: unknown): void {
-    this.post({ type: 'failed', run, message: error instanceof Error ? error.message : String(error) })
+    this.post({ type: 'failed', run, message: messageOf(error) })
   }
 }
 

@@ -3,7 +3,17 @@
  * workers, or parts of a worker's batches. Each thread has a backend of its own.
  */
 
-import { helpWithBatches, LabError, type MetricEvent, type OpenDataset, openBackend, type ThreadPort } from '../../engine/index.ts'
+import {
+  BackendSelector,
+  chooseBackend,
+  helpWithBatches,
+  LabError,
+  type MetricEvent,
+  type OpenDataset,
+  type SelectorOptions,
+  type ThreadPort,
+  workloadOf,
+} from '../../engine/index.ts'
 import type { OpenEmbedders } from '../backbone/embeddings.ts'
 import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation.ts'
 import { answerPictures } from './embed-in-threads.ts'
@@ -14,8 +24,8 @@ const BATCH_MS = 100
 
 type PrepareCommand = Extract<ThreadCommand, { type: 'prepare' }>
 
-export function serveThread(port: ThreadPort, openDataset: OpenDataset, openEmbedders?: OpenEmbedders): void {
-  const server = new ThreadServer(port, openDataset, openEmbedders)
+export function serveThread(port: ThreadPort, openDataset: OpenDataset, openEmbedders?: OpenEmbedders, selecting?: SelectorOptions): void {
+  const server = new ThreadServer(port, openDataset, openEmbedders, selecting)
   port.onmessage = ({ data }: MessageEvent<ThreadCommand>) => server.take(data)
 }
 
@@ -31,6 +41,7 @@ class ThreadServer {
     private readonly port: ThreadPort,
     private readonly openDataset: OpenDataset,
     private readonly openEmbedders?: OpenEmbedders,
+    private readonly selecting?: SelectorOptions,
   ) {}
 
   /** Reports what fails in the run. A command that makes no sense is a fault of the lab, which ends the thread. */
@@ -66,10 +77,16 @@ class ThreadServer {
   }
 
   private async prepare({ choice, restored, ...options }: PrepareCommand): Promise<void> {
+    const { config, links } = options
+    // The choice has been made, and asking a browser for its adapter again takes time.
+    const backends = new BackendSelector({
+      ...this.selecting,
+      chooseBackend: async (wish) => (wish === choice.name ? choice : chooseBackend(wish)),
+    })
     this.simulation = await createSimulation({
       ...options,
       saved: restored ? (rank) => this.askForWorker(rank) : undefined,
-      backend: await openBackend(choice),
+      backend: await backends.open(choice.name, workloadOf(config, links ? 1 : config.workers)),
       openDataset: this.openDataset,
       openEmbedders: this.openEmbedders,
       onEvent: (event) => {

@@ -1,6 +1,6 @@
 /* A simulation that uses all cores of a CPU: its workers are spread over several threads. */
 
-import { type BackendChoice, isOnGpu, modalityOf, type RunConfig } from '../../engine/index.ts'
+import type { BackendChoice } from '../../engine/index.ts'
 import type { TrainingFacts } from '../run-worker.ts'
 import { type SimulatedWorkerState, type Simulation, type SimulationOptions, savedWorker } from '../simulation.ts'
 import { type SimulatedTime, type SimulationResult, type WholeRunOptions, wholeRun } from '../whole-run.ts'
@@ -15,13 +15,6 @@ export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'back
   threads: number
   startThread: StartThread
 }
-
-/**
- * Returns the largest useful number of threads. A single one keeps a GPU busy. Behind the backbone there is little to train, and
- * each thread would look at all test images.
- */
-export const maxThreads = ({ name }: BackendChoice, { workers, startFrom }: Pick<RunConfig, 'workers' | 'startFrom'>): number =>
-  isOnGpu(name) || modalityOf({ startFrom }).needsBackbone ? 1 : workers
 
 /**
  * Runs a simulation like `simulate`, with the workers spread over threads. Summary, bytes and bits are the same for any number of threads.

@@ -125,19 +125,23 @@ function muon(config: MuonConfig, matrices: readonly Matrix[], weightDecay: numb
   const b = memory.vector('momentum of matrices')
   const ahead = memory.scratch()
   const others = adam(config, weightDecay, memory)
+  const factorOf = ({ rows, columns }: Matrix) => 0.2 * Math.sqrt(Math.max(rows, columns))
   return async (x, g, eta) => {
     b.scale(config.matrixBeta).add(1, g)
     ahead.set(g).add(config.matrixBeta, b)
-    const values = await ahead.read()
-    const steps = new Float32Array(values.length)
-    for (const matrix of matrices) {
-      const { offset, rows, columns } = matrix
-      steps.set(values.subarray(offset, offset + rows * columns), offset)
-      orthogonalize(steps, matrix, 0.2 * Math.sqrt(Math.max(rows, columns)), { products: memory.space.products })
-      // Without a gradient, Adam leaves them alone.
-      g.scalePart(0, offset, rows * columns)
+    if (ahead.gpu) ahead.gpu.orthogonalize(matrices, factorOf, 5)
+    else {
+      const values = await ahead.read()
+      const steps = new Float32Array(values.length)
+      for (const matrix of matrices) {
+        const { offset, rows, columns } = matrix
+        steps.set(values.subarray(offset, offset + rows * columns), offset)
+        orthogonalize(steps, matrix, factorOf(matrix), { iterations: 5, products: memory.space.products })
+      }
+      ahead.write(steps)
     }
-    ahead.write(steps)
+    // Without a gradient, Adam leaves them alone.
+    for (const { offset, rows, columns } of matrices) g.scalePart(0, offset, rows * columns)
     others(x, g, eta)
     x.add(-eta, ahead)
   }
@@ -155,10 +159,16 @@ function muonSgd({ matrixBeta, matrixRate, beta1 }: MuonSgdConfig, matrices: rea
     // Weight decay is taken out of the gradient: made orthogonal, it would count as much as what there is to learn.
     ahead.set(g).add(-weightDecay, x)
     b.scale(matrixBeta).add(1, ahead)
-    const steps = await ahead.add(matrixBeta, b).read()
+    ahead.add(matrixBeta, b)
     for (const { offset, rows, columns } of matrices) g.scalePart(0, offset, rows * columns)
     others(x, g, eta)
-    const weights = await x.read()
+    if (x.gpu && ahead.gpu) {
+      x.gpu.normalize(matrices, ({ columns }) => Math.sqrt(columns))
+      ahead.gpu.orthogonalize(matrices, () => eta * matrixRate, 3)
+      x.add(-1, ahead)
+      return
+    }
+    const [steps, weights] = [await ahead.read(), await x.read()]
     for (const matrix of matrices) {
       const { offset, rows, columns } = matrix
       const end = offset + rows * columns

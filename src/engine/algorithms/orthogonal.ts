@@ -2,20 +2,17 @@
  * The nearest thing to an orthogonal matrix, as Muon needs it (Jordan 2024). With G = U S V' it is about U V': all directions of the gradient count
  * alike, however small they are. Keller Jordan's iteration X = a X + b (X X') X + c (X X')^2 X, begun with G / |G|, brings singular values to between 0.7 and
  * 1.2. It multiplies X by polynomials of X X', so it can be done with that small square matrix alone. Everything is computed in float64, so that
- * every engine gets bitwise equal results.
+ * every engine on the CPU gets bitwise equal results. WebGPU has its own kernels for it.
  */
 
-import type { Products } from '../vector.ts'
+import type { Matrix, Products } from '../vector.ts'
 import { lengthOf } from './vector-algebra.ts'
 
-/** A part of a flat vector that is a matrix, row by row. */
-export interface Matrix {
-  offset: number
-  rows: number
-  columns: number
-}
+export type { Matrix }
 
-const [A, B, C] = [3.4445, -4.775, 2.0315]
+/** The coefficients a, b and c. */
+export const NEWTON_SCHULZ = [3.4445, -4.775, 2.0315] as const
+const [A, B, C] = NEWTON_SCHULZ
 
 /** Replaces the matrix by `length` times its orthogonal form. A matrix of zeros stays as it is. */
 export function orthogonalize(

@@ -20,3 +20,10 @@ export function lengthOf(values: Float32Array): number {
   for (let k = 0; k < values.length; k++) squares += values[k] * values[k]
   return Math.sqrt(squares)
 }
+
+/** |values - expected| / |expected|, and 0 if they are equal. */
+export function relativeError(values: Float32Array, expected: Float32Array): number {
+  let squares = 0
+  for (let k = 0; k < values.length; k++) squares += (values[k] - expected[k]) * (values[k] - expected[k])
+  return squares === 0 ? 0 : Math.sqrt(squares) / lengthOf(expected)
+}

@@ -1,10 +1,14 @@
 import { LabError, messageOf } from '../errors.ts'
 import { inBrowser } from '../runtime.ts'
+import { Deadline } from './deadline.ts'
 
 /** the WebGPU feature for 16-bit floats in shaders */
 export const HALVES = 'shader-f16'
 /** the WebGPU feature for operations among the threads that run in lockstep */
 export const SUBGROUPS = 'subgroups'
+
+/** A driver that does not even name its adapter within this time counts as none. */
+const ADAPTER_PATIENCE_MS = 60_000
 
 let fromPackage: Promise<GPU | null> | null = null
 
@@ -23,7 +27,9 @@ export async function findGpu(): Promise<GPU | null> {
 export async function requestAdapter(): Promise<GPUAdapter | null> {
   const gpu = await findGpu()
   const wish = { powerPreference: 'high-performance' } as const
-  return (await gpu?.requestAdapter(wish)) ?? (await gpu?.requestAdapter({ ...wish, featureLevel: 'compatibility' })) ?? null
+  const ask = async () =>
+    (await gpu?.requestAdapter(wish)) ?? (await gpu?.requestAdapter({ ...wish, featureLevel: 'compatibility' })) ?? null
+  return new Deadline(ADAPTER_PATIENCE_MS).watch('looking for an adapter', ask()).catch(() => null)
 }
 
 /** Whether shaders can use 16-bit floats here. */
@@ -44,7 +50,7 @@ export async function openDevice(halves = false): Promise<GPUDevice> {
   try {
     return await adapter.requestDevice({ requiredFeatures, requiredLimits })
   } catch (cause) {
-    throw new LabError('backend', `backend: the WebGPU adapter gives no device (${messageOf(cause)}); simd, wasm and cpu need none`, {
+    throw new LabError('backend', `backend: the WebGPU adapter gives no device (${messageOf(cause)})`, {
       cause,
     })
   }

@@ -2,6 +2,7 @@ import type { Model } from '../models/types.ts'
 import { isWgsl } from './choose.ts'
 import type { StepProfile } from './step-profile.ts'
 import type { Backend, BackendChoice, BackendName, Batch, ThreadPort } from './types.ts'
+import type { Kernels } from './wgsl/tiles.ts'
 
 /** Starts the chosen backend, and loads its code only then. @throws LabError `backend` */
 export async function openBackend(choice: BackendChoice): Promise<Backend> {
@@ -12,9 +13,15 @@ export async function openBackend(choice: BackendChoice): Promise<Backend> {
 }
 
 /** Measures how long the parts of a training step take on wgsl or simd, whose code is loaded only then. @throws LabError `backend` */
-export async function profileStep(choice: BackendChoice, model: Model, batch: Batch, seconds: number): Promise<StepProfile> {
-  const { profileStep } = await (isWgsl(choice.name) ? import('./wgsl/profile.ts') : import('./simd/profile.ts'))
-  return profileStep(choice, model, batch, seconds)
+export async function profileStep(
+  choice: BackendChoice,
+  model: Model,
+  batch: Batch,
+  seconds: number,
+  kernels?: Kernels,
+): Promise<StepProfile> {
+  if (isWgsl(choice.name)) return (await import('./wgsl/profile.ts')).profileStep(choice, model, batch, seconds, kernels)
+  return (await import('./simd/profile.ts')).profileStep(choice, model, batch, seconds)
 }
 
 /** Loads the code that estimates the time of a training step on hardware that is not here. */
@@ -33,6 +40,7 @@ export async function helpWithBatches(port: ThreadPort, backend: BackendName): P
 }
 
 export { chooseBackend, isOnGpu } from './choose.ts'
+export { findGpu } from './gpu.ts'
 export { plainVectors } from './plain/vector.ts'
 export type { KernelTime, StepProfile } from './step-profile.ts'
 export {

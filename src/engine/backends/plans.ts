@@ -1,6 +1,6 @@
 import type { Mode, Model } from '../models/types.ts'
 import { compilePlan, type NetworkPlan, type Purpose, RESULTS } from '../plan/index.ts'
-import type { Batch, EvaluationResult, SelfTest } from './types.ts'
+import type { Batch, EvaluationResult } from './types.ts'
 
 /** A plan with its memory on a device. */
 interface DevicePlan {
@@ -12,7 +12,6 @@ interface DevicePlan {
 interface PlansOfModel<C> {
   users: number
   plans: Map<string, Promise<C>>
-  selfTest: Promise<SelfTest> | null
 }
 
 /** The compiled plans of the models in use. All workers in a process share them, because their steps run one after the other on the device. */
@@ -31,13 +30,6 @@ export class Plans<C extends DevicePlan> {
     const compiled = plans.get(key) ?? Promise.resolve(this.compile(compilePlan(model, batch, purpose, mode), networks))
     plans.set(key, compiled)
     return compiled
-  }
-
-  /** Returns the result of a model's self-test, which runs only once. */
-  tested(model: Model, test: () => Promise<SelfTest>): Promise<SelfTest> {
-    const own = this.of(model)
-    own.selfTest ??= test()
-    return own.selfTest
   }
 
   /** Adds a user of a model's plans. */
@@ -64,7 +56,7 @@ export class Plans<C extends DevicePlan> {
   }
 
   private of(model: Model): PlansOfModel<C> {
-    const own = this.models.get(model) ?? { users: 0, plans: new Map(), selfTest: null }
+    const own = this.models.get(model) ?? { users: 0, plans: new Map() }
     this.models.set(model, own)
     return own
   }

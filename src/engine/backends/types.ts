@@ -75,9 +75,10 @@ export interface ModelRunner {
   logits(at: Vector, batch: Batch, mode: Mode): Promise<Float32Array>
   /**
    * Prepares for training with such batches: compiles, and tests itself. Resolves with the result of the test, or null if no test is needed.
+   * @param evaluated number of examples that will be evaluated; by default a batch
    * @throws LabError `backend` if the test fails
    */
-  prepare(batch: number, onProgress?: (fraction: number) => void): Promise<SelfTest | null>
+  prepare(batch: number, onProgress?: (fraction: number) => void, evaluated?: number): Promise<SelfTest | null>
   dispose(): void
 }
 
@@ -89,6 +90,8 @@ export interface SelfTest {
   gradient: number
   /** speed relative to one core of the CPU */
   speedup: number
+  /** the variants of the kernels that autotuning has chosen */
+  kernels?: string
 }
 
 /** One end of the way to another thread: a MessagePort, a Worker, or the inside of one. */
@@ -114,6 +117,8 @@ export interface Backend {
   usable(): boolean
   /** Opens the same backend on another device, which all callers share. Absent if devices cannot be lost. @throws LabError `backend` */
   reopen?(): Promise<Backend>
+  /** Whether `reopen` falls back to other kernels and at last to the CPU, so that no number of losses ends a run. */
+  readonly fallsBack?: boolean
   /** Returns the number of device objects that exist, or that were ever created if this only happens at the start. For leak tests. */
   allocations(): number
 }

@@ -46,10 +46,12 @@ interface Stretch {
 function blocksFrom(stretchesAt: (step: number, size: number) => Stretch[]): Compressor {
   return {
     async compress(v, step): Promise<Message> {
-      const all = await v.read()
       const edges = edgesOf(stretchesAt(step, v.size))
-      const values = new Float32Array(edges.reduce((count, edge, e) => count + (e % 2 === 0 ? -edge : edge), 0))
-      for (let e = 0, k = 0; e < edges.length; k += edges[e + 1] - edges[e], e += 2) values.set(all.subarray(edges[e], edges[e + 1]), k)
+      const source = v.gpu ?? (await v.read())
+      const partOf = (start: number, end: number) => ('readPart' in source ? source.readPart(start, end) : source.subarray(start, end))
+      const parts = await Promise.all(Array.from({ length: edges.length / 2 }, (_, b) => partOf(edges[2 * b], edges[2 * b + 1])))
+      const values = new Float32Array(parts.reduce((count, { length }) => count + length, 0))
+      for (let b = 0, k = 0; b < parts.length; k += parts[b++].length) values.set(parts[b], k)
       return { kind: 'blocks', size: v.size, edges, values }
     },
   }

@@ -11,6 +11,7 @@ export const byte: CompressorDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   create: () => ({
     async compress(v) {
+      if (v.gpu) return v.gpu.quantize('byte')
       const values = await v.read()
       let scale = 0
       for (const value of values) scale = Math.max(scale, Math.abs(value))
@@ -29,6 +30,7 @@ export const sign: CompressorDefinition<typeof hyperparameters.shape> = {
   hyperparameters,
   create: () => ({
     async compress(v) {
+      if (v.gpu) return v.gpu.quantize('sign')
       const values = await v.read()
       const bits = new Uint8Array(Math.ceil(v.size / 8))
       let sum = 0

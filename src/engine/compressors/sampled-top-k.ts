@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { randomStream } from '../random.ts'
-import { countOf, kthLargest, largestEntries, ratio } from './select.ts'
+import { candidatesOf, countOf, kthLargest, largestOf, ratio } from './select.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -25,15 +25,20 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
   create({ ratio, sampleShare }, { size, seed, worker }) {
     const k = countOf(ratio, size)
     const sampleSize = Math.min(size, Math.max(MIN_SAMPLE, Math.ceil(1 / ratio), Math.round(sampleShare * size)))
+    const rank = Math.max(1, Math.round((k / size) * sampleSize))
+    const most = Math.floor(CAP * k)
     return {
       async compress(v, step) {
         // The sample is spread evenly over the vector, and so over the layers, from a random start.
         const stride = Math.floor(size / sampleSize)
         const start = randomStream(seed, 'sample', worker, step).integer(size)
-        const sample = (await v.sample(start, stride, sampleSize)).map(Math.abs)
-        const threshold = kthLargest(sample, Math.max(1, Math.round((k / size) * sampleSize)))
-        const entries = (await v.reaching(threshold, Math.floor(CAP * k))) ?? largestEntries(await v.read(), k)
-        return { kind: 'sparse', size, ...entries }
+        // A GPU sends the k largest along, because asking for them afterwards would mean waiting twice.
+        const candidates = candidatesOf(v, k)
+        const reaching = v.gpu
+          ? v.gpu.reachingRank(rank, most, { start, stride, count: sampleSize })
+          : v.reaching(kthLargest((await v.sample(start, stride, sampleSize)).map(Math.abs), rank), most)
+        const [entries] = await Promise.all([reaching, candidates])
+        return { kind: 'sparse', size, ...(entries ?? (await largestOf(v, k, candidates))) }
       },
     }
   },

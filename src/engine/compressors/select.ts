@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Entries } from '../vector.ts'
+import type { Entries, Vector } from '../vector.ts'
 
 export const ratio = z.number().positive().max(1).default(0.01).describe('Share k/d of the entries that are sent')
 
@@ -57,6 +57,20 @@ export function largestMagnitudes(values: Float32Array, k: number): Uint32Array 
 export function largestEntries(values: Float32Array, k: number): Entries {
   const indices = largestMagnitudes(values, k)
   return { indices, values: valuesAt(values, indices) }
+}
+
+/** A GPU hands over this many entries more than k, for those that are as large as the k-th. */
+const MAX_TIES = 256
+
+/** Asks a GPU for the entries among which the k largest are. */
+export const candidatesOf = (v: Vector, k: number) => v.gpu?.reachingRank(k, k + MAX_TIES)
+
+/** Does `largestEntries` with a vector. One on a GPU is read as a whole only if it has more ties, or fewer than k entries that are not zero. */
+export async function largestOf(v: Vector, k: number, candidates = candidatesOf(v, k)): Promise<Entries> {
+  const reaching = await candidates
+  if (!reaching || reaching.values.length < k) return largestEntries(await v.read(), k)
+  const { indices, values } = largestEntries(reaching.values, k)
+  return { indices: indices.map((at) => reaching.indices[at]), values }
 }
 
 /** Returns the values at these positions. */

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { countOf, largestEntries, ratio } from './select.ts'
+import { countOf, largestOf, ratio } from './select.ts'
 import type { Compressor, CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({ ratio })
@@ -14,10 +14,5 @@ export const topK: CompressorDefinition<typeof hyperparameters.shape> = {
 }
 
 export function exactTopK(k: number): Compressor {
-  return {
-    async compress(v) {
-      const values = await v.read()
-      return { kind: 'sparse', size: v.size, ...largestEntries(values, k) }
-    },
-  }
+  return { compress: async (v) => ({ kind: 'sparse', size: v.size, ...(await largestOf(v, k)) }) }
 }

@@ -2,15 +2,16 @@
 
 import { chooseBackend, isWgsl } from '../backends/choose.ts'
 import { hasHalves } from '../backends/gpu.ts'
-import { loadEstimate, openBackend, profileStep } from '../backends/index.ts'
+import { loadEstimate, profileStep } from '../backends/index.ts'
 import type { KernelTime } from '../backends/step-profile.ts'
-import { type Backend, type BackendChoice, type BackendName, type Batch, compiledNames } from '../backends/types.ts'
+import { type Backend, type BackendName, type Batch, compiledNames, type SelfTest } from '../backends/types.ts'
 import { byteTable, nextTokenBatch, PASSAGE_BYTES, type StoredImages, shapes10 } from '../data/index.ts'
 import { buildModel, type Model, type ModelName } from '../models/index.ts'
 import { randomStream } from '../random.ts'
 import { inBrowser } from '../runtime.ts'
+import { BackendSelector, type SelectedBackend } from '../selection/selector.ts'
+import { type LabLoop, labLoop, stepMsOf } from '../selection/training-loop.ts'
 import { medianOf } from '../sums.ts'
-import { type LabLoop, labLoop } from './training-loop.ts'
 import { inTurns, ROUNDS } from './turns.ts'
 
 export interface SpeedOptions {
@@ -32,6 +33,11 @@ export interface EngineSpeed {
   problem: string | null
   /** whether the engine has compared itself with the CPU, as it does on GPUs */
   tested: boolean
+  /** from choosing the engine to the loss of its first step; on WebGPU with compiling, the self-test and autotuning */
+  firstStepSeconds?: number
+  selfTest?: SelfTest | null
+  /** as in `BackendChoice`; it names kernels that were ruled out */
+  reason?: string
 }
 
 /** What limits a training step of a model on the first engine. */
@@ -86,28 +92,32 @@ export async function* measureDevice({ models, engines, batch, seconds }: SpeedO
     peakGflops: null,
     memoryGBs: null,
   }
-  const backends = new Map<BackendName, Promise<Backend>>()
-  const open = (engine: BackendName) => {
-    const opening = backends.get(engine) ?? chooseBackend(engine).then(openBackend)
-    backends.set(engine, opening)
-    return opening
-  }
+  // They have no store, so everything is tuned anew, as on a first visit.
+  const selectors = engines.map(() => new BackendSelector())
+  /** the first engine, for each model with its kernels */
+  const firsts = new Map<ModelSpeed, SelectedBackend>()
   yield result
-  for (const { model, engines: speeds } of result.models)
-    yield* compare(result, buildModel(model, shapes10.manifest), speeds, open, seconds)
-  const first = speedsOf(result, engines[0]).every(({ problem }) => problem === null) ? await open(engines[0]) : null
-  if (!first) return
-  result.memoryGBs = await memorySpeed(first)
-  yield result
-  if (!(compiledNames as readonly BackendName[]).includes(first.choice.name)) return
   for (const one of result.models) {
-    one.limits = await limitsOf(result, one.model, first.choice)
+    const model = buildModel(one.model, shapes10.manifest)
+    const workload = { model, batch, workers: 1, gradients: Number.POSITIVE_INFINITY, evaluated: batch }
+    const open = async (engine: BackendName) => {
+      const backend = await selectors[engines.indexOf(engine)].open(engine, workload)
+      if (engine === engines[0]) firsts.set(one, backend)
+      return backend
+    }
+    yield* compare(result, model, one.engines, open, seconds)
+  }
+  const working = [...firsts].filter(([one]) => one.engines[0].problem === null)
+  const usable = working.find(([, backend]) => backend.usable())
+  if (usable) result.memoryGBs = await memorySpeed(usable[1])
+  for (const selector of selectors) selector.close()
+  yield result
+  if (!(compiledNames as readonly BackendName[]).includes(engines[0])) return
+  for (const [one, backend] of working) {
+    one.limits = await limitsOf(result, one.model, backend)
     yield result
   }
 }
-
-const speedsOf = ({ models }: DeviceSpeed, engine: BackendName) =>
-  models.flatMap(({ engines }) => engines.filter((speed) => speed.engine === engine))
 
 async function* compare(
   result: DeviceSpeed,
@@ -118,16 +128,26 @@ async function* compare(
 ): AsyncGenerator<DeviceSpeed> {
   const batch = await batchOf(result.batch, model)
   const rates = new Map<EngineSpeed, number[]>()
+  let startMs = 0
   const steps = inTurns<EngineSpeed, LabLoop>(speeds, {
-    open: async ({ engine }) => labLoop(await open(engine), model, batch),
+    async open(speed) {
+      startMs = performance.now()
+      const backend = await open(speed.engine)
+      speed.reason = backend.choice.reason
+      return labLoop(backend, model, batch)
+    },
     async prepare(loop, speed) {
-      speed.tested = loop.selfTest !== null
-      // The first steps also compile.
-      await timeSteps(loop, 0)
-      await timeSteps(loop, 0)
+      await loop.step()
+      Object.assign(speed, {
+        firstStepSeconds: (performance.now() - startMs) / 1000,
+        selfTest: loop.selfTest,
+        tested: loop.selfTest !== null,
+      })
+      // Engines that compile while they run are not done after one step.
+      await loop.step()
     },
     async measure(loop, speed) {
-      const own = [...(rates.get(speed) ?? []), result.batch / (await timeSteps(loop, seconds / ROUNDS))]
+      const own = [...(rates.get(speed) ?? []), (1000 * result.batch) / (await stepMsOf([loop], (1000 * seconds) / ROUNDS))]
       rates.set(speed, own)
       speed.imagesPerSecond = medianOf(own)
     },
@@ -137,25 +157,14 @@ async function* compare(
   for await (const _ of steps) yield result
 }
 
-/** Takes steps for this long, and at least one. Returns the seconds per step. */
-async function timeSteps(loop: LabLoop, seconds: number): Promise<number> {
-  const start = performance.now()
-  let steps = 0
-  do {
-    await loop.step()
-    steps++
-  } while (performance.now() - start < seconds * 1000)
-  return (performance.now() - start) / 1000 / steps
-}
-
-async function limitsOf(result: DeviceSpeed, model: ModelName, choice: BackendChoice): Promise<StepLimits> {
+async function limitsOf(result: DeviceSpeed, model: ModelName, { choice, kernels: variants }: SelectedBackend): Promise<StepLimits> {
   const network = buildModel(model, shapes10.manifest)
   const batch = await batchOf(result.batch, network)
-  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(choice, network, batch, KERNEL_SECONDS)
+  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(choice, network, batch, KERNEL_SECONDS, variants)
   result.peakGflops = Math.max(result.peakGflops ?? 0, peakGflops)
   const total = kernels.reduce((sum, { msPerStep }) => sum + msPerStep, 0)
   const moved = isWgsl(choice.name)
-    ? (await loadEstimate()).workOfStep({ backend: choice.name, model: network, batch: result.batch, workers: 1 })
+    ? (await loadEstimate()).workOfStep({ backend: choice.name, model: network, batch: result.batch, workers: 1, kernels: variants })
     : null
   const gigabytes = moved && moved.reduce((sum, { bytes }) => sum + bytes, 0) / 1e9
   return {
@@ -207,25 +216,4 @@ export async function batchOf(count: number, { positions }: Pick<Model, 'positio
   const { manifest } = shapes10
   const images = { bytes: await shapes10.testImages(count), crops: new Int8Array(count * 3), table: byteTable(manifest) }
   return { images, labels: (await shapes10.testLabels()).subarray(0, count), seeds: Uint32Array.from({ length: count }, (_, i) => i) }
-}
-
-/** Rounds a speed to what two measurements have in common. */
-export const rateText = (imagesPerSecond: number) => Number(imagesPerSecond.toPrecision(2)).toLocaleString('en')
-
-/**
- * The results in one line that people can send: `Tabswarm speed, images/s in batches of 32: cnn wgsl 5,300, simd 1,200; ... (nvidia ampere, Chrome 156)`
- * @param place the program that has measured, and its machine
- */
-export function speedLine({ adapter, batch, models, peakGflops, memoryGBs }: DeviceSpeed, place: string): string {
-  const speeds = models.map(({ model, engines }) => {
-    const own = engines.map(({ engine, imagesPerSecond, problem, tested }) => {
-      const measured = imagesPerSecond === null ? 'not measured' : `${rateText(imagesPerSecond)}${tested ? ' (self-test passed)' : ''}`
-      return `${engine} ${problem === null ? measured : `failed (${problem})`}`
-    })
-    return `${model} ${own.join(', ')}`
-  })
-  const peak = peakGflops === null ? [] : [`${rateText(peakGflops)} GFLOP/s`]
-  const memory = memoryGBs === null ? [] : [`${rateText(memoryGBs)} GB/s`]
-  const facts = [...peak, ...memory, adapter ?? 'no GPU', place]
-  return `Tabswarm speed, images/s in batches of ${batch}: ${speeds.join('; ')} (${facts.join(', ')})`.replace(/\s+/g, ' ')
 }

@@ -1,13 +1,14 @@
-/* Measures how fast this device trains the model of a run, within a second or so, so that its duration can be told before it starts. */
+/* Measures how fast this device trains the model of a run, so that its duration can be told before it starts. */
 
 import { Memory, optimizerOf } from '../algorithms/index.ts'
 import { localStep } from '../algorithms/local-step.ts'
-import { type Backend, chooseBackend, isOnGpu, openBackend } from '../backends/index.ts'
-import { byteTable, imageBytes, imagesOf } from '../data/index.ts'
-import { buildModel, commonParameters, innerMatrices, type Model } from '../models/index.ts'
-import { extrasOf, type RunConfig } from '../settings/index.ts'
-import { batchOf } from './device-speed.ts'
-import { labLoop, SEED } from './training-loop.ts'
+import { type Backend, isOnGpu } from '../backends/index.ts'
+import { imagesOf } from '../data/index.ts'
+import { commonParameters, innerMatrices, type Model } from '../models/index.ts'
+import { BackendSelector, type SelectorOptions } from '../selection/selector.ts'
+import { SEED } from '../selection/training-loop.ts'
+import { cpuStepMs, gpuStepMs, workloadOf } from '../selection/workload.ts'
+import type { RunConfig } from '../settings/index.ts'
 
 export interface RunSpeed {
   /** forward and backward pass, on one core or on the GPU */
@@ -17,8 +18,6 @@ export interface RunSpeed {
   isOnGpu: boolean
 }
 
-/** Larger batches are hardly faster on a CPU, and would only make the measurement long. */
-const MAX_CPU_BATCH = 16
 const MEASURE_MS = 200
 
 /** The settings on which the speed depends, so that one measurement can serve several runs. */
@@ -27,21 +26,18 @@ export function speedKeyOf(config: RunConfig): string {
   return JSON.stringify([model, layers, whitening, batchSize, backend, optimizerOf(config).id, imagesOf(config).imageShape])
 }
 
-/** Trains on blank examples, which take as long as any others. @throws LabError `backend` if the run's backend does not work here */
-export async function measureRunSpeed(config: RunConfig): Promise<RunSpeed> {
-  const backend = await openBackend(await chooseBackend(config.backend))
-  const onGpu = isOnGpu(backend.choice.name)
-  const format = imagesOf(config)
-  const model = buildModel(config.model, { ...format, classes: Math.max(2, format.classNames.length) }, extrasOf(config))
-  const count = onGpu ? config.batchSize : Math.min(config.batchSize, MAX_CPU_BATCH)
-  const blank = () => ({
-    images: { bytes: new Uint8Array(count * imageBytes(format.imageShape)), crops: new Int8Array(count * 3), table: byteTable(format) },
-    labels: new Uint8Array(count),
-    seeds: new Uint32Array(count),
-  })
-  const loop = await labLoop(backend, model, model.positions > 1 ? await batchOf(count, model) : blank())
-  const secondsPerImage = (await fastestSeconds(loop.step).finally(loop.dispose)) / count
-  return { secondsPerImage, secondsPerUpdate: await updateSeconds(config, backend, model), isOnGpu: onGpu }
+/** Trains on made-up examples, with the backend that a tab would get. @throws LabError `backend` if the run's backend does not work here */
+export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOptions): Promise<RunSpeed> {
+  const workload = { ...workloadOf(config), batch: config.batchSize }
+  const backends = new BackendSelector(selecting)
+  try {
+    const backend = await backends.open(config.backend, workload)
+    const onGpu = isOnGpu(backend.choice.name)
+    const secondsPerImage = (await (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)) / 1_000 / workload.batch
+    return { secondsPerImage, secondsPerUpdate: await updateSeconds(config, backend, workload.model), isOnGpu: onGpu }
+  } finally {
+    backends.close()
+  }
 }
 
 /** Only Muon's steps take time worth counting: they orthogonalize every matrix. */
@@ -51,9 +47,10 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
   const memory = new Memory(backend.vectors(model.size))
   const [x, gradient] = [memory.scratch(), memory.scratch()]
   const takeStep = localStep({ memory, optimizer, matrices: innerMatrices(model) })
-  return fastestSeconds(() => {
+  return fastestSeconds(async () => {
     gradient.write(commonParameters(model, SEED))
-    return takeStep(x, gradient, config)
+    await takeStep(x, gradient, config)
+    await x.gpu?.readPart(0, 1)
   }).finally(() => memory.dispose())
 }
 

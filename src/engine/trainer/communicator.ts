@@ -98,6 +98,20 @@ export interface Communicator {
   sentBytesByKind(): PayloadByKind
 }
 
+export interface VectorShape {
+  kind: VectorKind
+  size: number
+}
+
+/** Rounds in which workers wait for each other and count bytes as usual, but send no values (shared-device.ts). They reject like `mix`. */
+export interface DryRounds extends Pick<Communicator, 'rank' | 'size'> {
+  /** number of the next round within the roster */
+  readonly round: number
+  /** Resolves with the terms of sum_j W_ij v_j. In place of a neighbor whose message is lost, it names this worker. */
+  dryMix(shapes: readonly VectorShape[]): Promise<{ rank: number; weight: number }[]>
+  dryAverage(shapes: readonly VectorShape[], of?: readonly number[]): Promise<void>
+}
+
 /** The roster changed during a round, whose arrays are untouched. Call settle, then continue. */
 export class RosterChanged extends Error {
   readonly kind = 'roster-changed'

@@ -21,19 +21,23 @@ import type { Vector } from '../vector.ts'
  */
 export const DELTA = 1e-5
 
-/** Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ] for a batch of B images, and resolves with their mean loss. */
+/** Writes (1/B) [ sum_b g_b min(1, clip / ||g_b||) + noise ] for a batch of B images. */
 export async function noisyGradient(
   runner: ModelRunner,
   at: Vector,
   batch: Batch,
   into: Vector,
   { clip, deviation, random }: { clip: number; deviation: number; random: Pick<RandomSource, 'uniform'> },
-): Promise<number> {
+): Promise<void> {
   const count = countOf(runner.model, batch)
   const sum = new Float32Array(into.size)
-  let loss = 0
+  const sumOnGpu = into.gpu?.zerosLike()
   for (let first = 0; first < count; first++) {
     await runner.gradient(at, partOf(runner.model, batch, { first, count: 1 }), into)
+    if (sumOnGpu) {
+      into.gpu?.addClippedTo(sumOnGpu, clip)
+      continue
+    }
     const gradient = await into.read()
     let squares = 0
     // An ordinary loop, because Float32Array.reduce takes ten times as long, more than the gradient itself.
@@ -42,12 +46,12 @@ export async function noisyGradient(
     // A gradient without a finite length would drown the noise, so it is left out.
     const factor = Number.isFinite(length) ? Math.min(1, clip / length) : 0
     if (factor > 0) for (let k = 0; k < sum.length; k++) sum[k] += factor * gradient[k]
-    loss += (await runner.loss()) / count
   }
   const draw = normal(random, deviation)
   for (let k = 0; k < sum.length; k++) sum[k] = (sum[k] + draw()) / count
   into.write(sum)
-  return loss
+  if (sumOnGpu) into.add(1 / count, sumOnGpu)
+  sumOnGpu?.dispose()
 }
 
 /**

@@ -8,6 +8,8 @@ interface UnreportedStep {
   step: number
   startedMs: number
   report(loss: number, stepMs: number): void
+  /** takes what else was read back with the loss */
+  afterwards?(): Promise<void>
 }
 
 interface Source {
@@ -22,7 +24,7 @@ const STEPS_BETWEEN_CHECKS = 100
 
 /**
  * The losses of a worker's steps. Between two rounds, a GPU gets several steps before anybody waits for the first loss, so that it never runs
- * out of work. Before a round all losses are known, so that a diverged model is never sent.
+ * out of work. Before a round through the host all losses are known, so that a diverged model is never sent.
  *
  * A loss does not always show that a model has diverged: on a GPU and in WebAssembly, the larger of 0 and NaN is 0, so what a ReLU passes on is
  * finite again. That is why the model itself is checked too: before it is sent, before it is evaluated, and now and then.
@@ -57,19 +59,20 @@ export class Losses {
   }
 
   /** Adds a finished step; `report` is called when its loss is known, or with NaN if there is none because the worker has rested. */
-  add(step: Pick<UnreportedStep, 'step' | 'startedMs' | 'report'>, loss: Promise<number> | null = this.ofGradient()): void {
+  add(step: Omit<UnreportedStep, 'loss'>, loss: Promise<number> | null = this.ofGradient()): void {
     this.unreported.push({ ...step, loss })
   }
 
   /** Reports losses until at most `left` steps are without one. Throws if training has diverged. */
   async report(left = 0): Promise<true> {
     while (this.unreported.length > left) {
-      const [{ loss, step, startedMs, report }] = this.unreported
+      const [{ loss, step, startedMs, report, afterwards }] = this.unreported
       const value = loss ? await this.finite(loss, step) : Number.NaN
       // A GPU computes steps one after the other, so each takes from the previous loss to its own.
       report(value, performance.now() - Math.max(startedMs, this.reportedMs))
       this.unreported.shift()
       this.reportedMs = performance.now()
+      await afterwards?.()
     }
     return true
   }
@@ -81,9 +84,11 @@ export class Losses {
     this.isLastKnown = true
   }
 
-  /** Whether the model has not been checked for a while. */
+  /** Returns true once whenever the model has not been checked for a while. */
   isCheckDue(step: number): boolean {
-    return step - this.checkedStep >= STEPS_BETWEEN_CHECKS
+    if (step - this.checkedStep < STEPS_BETWEEN_CHECKS) return false
+    this.checkedStep = step
+    return true
   }
 
   /** Throws if the model, or its state, has a value that is not finite. */

@@ -2,8 +2,8 @@ import { LabError } from '../errors.ts'
 import type { Vector } from '../vector.ts'
 import type { OnDevice, Recovery, Snapshot } from './worker-state.ts'
 
-/** If a device is lost again within this time, it is not replaced. */
-const RELAPSE_MS = 60_000
+/** If a device is lost again within this time, another one is not asked to do the same. */
+export const RELAPSE_MS = 60_000
 /** Time between copies of the model to the host when no round brings it there. Steps since the last copy are lost with a device. */
 const SNAPSHOT_MS = 1_000
 
@@ -14,8 +14,6 @@ const SNAPSHOT_MS = 1_000
 export class RecoverableDevice {
   /** the vector that gradients are written to */
   gradient: Vector
-  /** whether the device has a model from a round that the last copy lacks */
-  isAhead = false
   private lostMs = Number.NEGATIVE_INFINITY
   /** the last copy; null: the model is still the initial one */
   private snapshot: Snapshot | null = null
@@ -37,9 +35,11 @@ export class RecoverableDevice {
     return this.recovery !== null && !this.device.usable()
   }
 
-  /** Whether to copy the model now: after a round that did not bring the model to the host, or when SNAPSHOT_MS have passed. */
-  get needsCopy(): boolean {
-    return this.recovery !== null && (this.isAhead || performance.now() - this.snapshotMs >= SNAPSHOT_MS)
+  /** Returns true once whenever SNAPSHOT_MS have passed without a copy of the model. */
+  isCopyDue(): boolean {
+    if (!this.recovery || performance.now() - this.snapshotMs < SNAPSHOT_MS) return false
+    this.snapshotMs = performance.now()
+    return true
   }
 
   /** Copies the model and its state to the host. */
@@ -53,7 +53,6 @@ export class RecoverableDevice {
     if (!this.recovery) return
     this.snapshot = snapshot
     this.snapshotMs = performance.now()
-    this.isAhead = false
   }
 
   /**
@@ -64,7 +63,7 @@ export class RecoverableDevice {
     const reason = cause instanceof Error ? cause.message : String(cause)
     const now = performance.now()
     if (!this.recovery) throw cause
-    if (now - this.lostMs < RELAPSE_MS)
+    if (now - this.lostMs < RELAPSE_MS && !this.recovery.fallsBack)
       throw new LabError(
         'backend',
         `${reason}. Device lost twice within a minute: start again with another backend, such as simd, which uses the CPU`,
@@ -72,7 +71,7 @@ export class RecoverableDevice {
       )
     this.lostMs = now
     const { start, replace } = this.recovery
-    this.moveTo(await replace(this.snapshot ?? start, `${reason}. Training continues on a new one, from the last known model.`))
+    this.moveTo(await replace(this.snapshot ?? start, reason))
   }
 
   moveTo(device: OnDevice): void {

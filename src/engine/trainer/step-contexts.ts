@@ -52,9 +52,12 @@ export class StepContexts {
         await this.clip()
         return this.withDecay(at)
       },
-      mix: (vectors) => this.exchange(step, this.withState(vectors), (arrays) => communicator.mix(arrays)),
+      mix: (exchanged) => {
+        const [vectors, shared] = [this.withState(exchanged), this.sharedNow()]
+        if (shared) return this.timed(() => shared.device.mix(shared.rounds, vectors))
+        return this.exchange(step, vectors, (arrays) => communicator.mix(arrays))
+      },
       beginMix: async (vectors) => {
-        this.device.isAhead = true
         const end = await beginExchange(vectors, async (arrays) => {
           const endRound = await communicate(() => {
             this.check(step, arrays)
@@ -73,31 +76,23 @@ export class StepContexts {
           await this.mixState(step)
         }
       },
-      average: (vectors, numbers) =>
-        this.average(
-          step,
-          vectors,
-          (arrays) => withNumbers(arrays, numbers, (all) => weightedAverage(communicator, all, this.parts.weight, participation?.ranks)),
-          participation?.own ?? true,
-        ),
+      average: (exchanged, numbers) => {
+        const [vectors, shared] = [this.countedAtServer(exchanged, participation?.own), this.sharedNow()]
+        const [{ weight }, of] = [this.parts, participation?.ranks]
+        if (shared && !numbers && config.aggregation !== 'ring')
+          return this.timed(() => shared.device.average(shared.rounds, vectors, weight, of))
+        return this.exchangeWith(step, vectors, numbers, (arrays) => weightedAverage(communicator, arrays, weight, of))
+      },
       averageMessage: async (message) => {
-        this.device.isAhead = true
         const mean = await communicate(() => communicator.averageMessage('residual', message))
         this.tally.countAtServer(scalarCount(message), this.parts.denseDown ? message.size : scalarCount(mean))
         return mean
       },
-      mixMessages: async (messages) => {
-        this.device.isAhead = true
-        return communicate(() => communicator.mixMessages('residual', messages))
-      },
+      mixMessages: (messages) => communicate(() => communicator.mixMessages('residual', messages)),
       neighbors: () => communicator.neighbors(),
       weights: () => communicator.weights(),
-      tradeMessages: async (messages) => {
-        this.device.isAhead = true
-        return communicate(() => communicator.tradeMessages('residual', messages))
-      },
+      tradeMessages: (messages) => communicate(() => communicator.tradeMessages('residual', messages)),
       trade: async (messages) => {
-        this.device.isAhead = true
         const received = await communicate(() => tradeCounted(communicator, messages))
         // Relayed sums do not contain the state, so it is gossiped along the same edges.
         await this.mixState(step)
@@ -112,17 +107,23 @@ export class StepContexts {
     return {
       ...this.at(step),
       average: (vectors, numbers) =>
-        this.average(step, vectors, (arrays) => withNumbers(arrays, numbers, (all) => this.parts.communicator.average(all))),
+        this.exchangeWith(step, this.countedAtServer(vectors), numbers, (arrays) => this.parts.communicator.average(arrays)),
       makeCommon: (vectors) => this.exchange(step, this.withState(vectors), averageOfStayed),
     }
   }
 
-  /** @param uploads whether this worker's part counts. Workers that rest only receive the average. */
-  private average(step: number, exchanged: Exchanged, average: (arrays: RoundArray[]) => Promise<void>, uploads = true): Promise<void> {
+  /** What combines vectors on the GPU, if it can. After a lost device, the way through the host throws what the trainer needs to hear. */
+  private sharedNow(): TrainerParts['shared'] {
+    const { shared, communicator } = this.parts
+    return this.device.gradient.gpu && !this.device.isLost && communicator.settled ? shared : undefined
+  }
+
+  /** Returns the vectors of an average. @param uploads whether this worker's part counts. Workers that rest only receive the average. */
+  private countedAtServer(exchanged: Exchanged, uploads = true): Exchanged {
     const vectors = this.withState(exchanged)
     const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
     this.tally.countAtServer(uploads ? scalars : 0, scalars)
-    return this.exchange(step, vectors, average)
+    return vectors
   }
 
   /** Copies the vectors of an average to the host, for somebody else who averages them. The next call uses the memory again. */
@@ -155,6 +156,7 @@ export class StepContexts {
     const { clipNorm } = this.parts.config
     if (clipNorm === 0) return
     const { gradient } = this.device
+    if (gradient.gpu) return gradient.gpu.clip(clipNorm)
     const length = lengthOf(await gradient.read())
     if (length > clipNorm) gradient.scale(clipNorm / length)
   }
@@ -205,9 +207,13 @@ export class StepContexts {
     if (parameters) this.losses.check(step, parameters, valuesOf(arrays, 'state'))
   }
 
-  /** Does a round and measures its time. Waits for all losses first, so that a diverged model is not sent. */
+  /** Does a round through the host. Waits for all losses first, so that a diverged model is not sent. */
   private async communicate<T>(step: number, round: () => Promise<T>): Promise<T> {
     await this.losses.know(step)
+    return this.timed(round)
+  }
+
+  private async timed<T>(round: () => Promise<T>): Promise<T> {
     const { communicator } = this.parts
     const before = communicator.roundTimes()
     const start = performance.now()

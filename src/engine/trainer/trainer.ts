@@ -16,12 +16,13 @@ import { nextEvaluation } from '../rounds.ts'
 import { countedIn, type RunConfig } from '../settings/index.ts'
 import { yieldToMessages } from '../yield.ts'
 import { ClientRounds, type PlayedClients } from './client-rounds.ts'
-import { type Communicator, RosterChanged, type RoundArray, type SentBytes } from './communicator.ts'
+import { type Communicator, type DryRounds, RosterChanged, type RoundArray, type SentBytes } from './communicator.ts'
 import type { JointEvaluation } from './evaluation.ts'
 import type { Insight } from './insight.ts'
 import { Losses } from './losses.ts'
 import { RecoverableDevice } from './recoverable-device.ts'
 import { Reports } from './reports.ts'
+import type { SharedDevice } from './shared-device.ts'
 import { StepContexts } from './step-contexts.ts'
 import { Tally } from './tally.ts'
 import type { OnDevice, Recovery, Snapshot, WorkerState } from './worker-state.ts'
@@ -53,6 +54,8 @@ export interface TrainerParts {
   /** the clients that the workers play, which `batches` belongs to; absent: every worker is one itself */
   clients?: PlayedClients
   communicator: Communicator
+  /** Present if all workers share this one's device, and nothing needs their vectors on the host. */
+  shared?: { device: SharedDevice; rounds: DryRounds }
   /** what all workers do together before the first step */
   begin?(runner: ModelRunner): Promise<void>
   onEvent(event: MetricEvent): void
@@ -228,20 +231,25 @@ export class Trainer {
       if (error instanceof RosterChanged && !this.clients) this.step++
       throw error
     }
-    losses.add({ step, startedMs, report: this.reports.step(step, contexts.times) }, loss)
+    const isCopyDue = device.isCopyDue() || losses.isCheckDue(step + 1)
+    losses.add(
+      { step, startedMs, report: this.reports.step(step, contexts.times), afterwards: isCopyDue ? this.beginCopy(step + 1) : undefined },
+      loss,
+    )
     this.step++
-    if (device.needsCopy || losses.isCheckDue(this.step)) {
-      await losses.report()
-      device.keep(await this.finiteSnapshot())
-    }
     await losses.report(losses.isKnown ? 0 : device.now.runner.stepsAhead)
   }
 
-  /** Copies the model to the host. Throws if it has diverged. */
-  private async finiteSnapshot(): Promise<Snapshot> {
-    const copy = await this.device.copy()
-    this.losses.check(this.step, copy.parameters, copy.state)
-    return copy
+  /** Begins to copy the model to the host. The returned function waits for the copy and keeps it, or throws if the model has diverged. */
+  private beginCopy(step: number): () => Promise<void> {
+    const copying = this.device.copy()
+    // If the device is lost, nobody may be waiting for it.
+    copying.catch(() => {})
+    return async () => {
+      const copy = await copying
+      this.losses.check(step, copy.parameters, copy.state)
+      this.device.keep(copy)
+    }
   }
 
   /** @param sent as in Evaluator.evaluate */
@@ -250,7 +258,7 @@ export class Trainer {
     await this.losses.report()
     await this.contexts.endMix()
     const start = performance.now()
-    await this.finiteSnapshot()
+    await this.beginCopy(this.step)()
     const evaluation = await evaluator.evaluate(algorithm, this.parts.communicator, sent)
     this.reports.evaluation(this.step, evaluation)
     this.tally.otherMs += performance.now() - start

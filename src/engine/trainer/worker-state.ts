@@ -46,9 +46,11 @@ export interface WorkerState {
 export interface Recovery {
   /** the model with which the run begins */
   start: Snapshot
+  /** as in `Backend` */
+  fallsBack?: boolean
   /**
-   * Creates a worker with this model on another device. Resolves when it is in a roster in which it has to settle. The message is shown to the
+   * Creates a worker with this model on another device. Resolves when it is in a roster in which it has to settle. The reason is shown to the
    * user.
    */
-  replace(model: Snapshot, message: string): Promise<OnDevice>
+  replace(model: Snapshot, reason: string): Promise<OnDevice>
 }

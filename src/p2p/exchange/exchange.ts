@@ -3,14 +3,16 @@
  * is a round.
  */
 
-import type { Communicator, Message, RoundArray, SentBytes, VectorKind, WholeArray } from '../../engine/index.ts'
+import type { Communicator, DryRounds, Message, RoundArray, SentBytes, VectorKind, VectorShape, WholeArray } from '../../engine/index.ts'
 import { asReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { PayloadByKind } from '../wire/ledger.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
 import { type Aggregation, averageArrays } from './average.ts'
 import { combine } from './combine.ts'
+import { dryRound, placeholder, toServerAndBack } from './dry-round.ts'
 import { ExchangeError } from './exchange-errors.ts'
+import { gather } from './gather.ts'
 import { Guard, type RefusalReason, type UsualNorms } from './guard.ts'
 import { mixRobustly, type RobustAggregator } from './robust-aggregation.ts'
 import { denseArray, type ExpectedArray, expectLike, multiplied, type Phase, type Round, toEach, valuesOf } from './round.ts'
@@ -63,7 +65,7 @@ export interface ExchangeOptions extends RoundsOptions {
  * dropped and counted. After a change of roster, every call is rejected with `rosterChanged` until the worker has settled. So each worker settles once
  * in each roster, whatever it was doing when the roster changed. A rejected round leaves the caller's arrays unchanged.
  */
-export class Exchange extends Rounds implements Communicator {
+export class Exchange extends Rounds implements Communicator, DryRounds {
   private readonly guard: Guard
   private readonly masks: SecureAggregation | null
 
@@ -118,6 +120,22 @@ export class Exchange extends Rounds implements Communicator {
   async average(arrays: RoundArray[], of?: readonly number[]): Promise<void> {
     const means = await this.perform('average', (round) => this.averaged(round, this.toSend(arrays), undefined, of))
     replace(arrays, means)
+  }
+
+  dryMix(shapes: readonly VectorShape[]): Promise<{ rank: number; weight: number }[]> {
+    return this.perform('mix', async (round) => {
+      const { weights, sources, targets } = this.neighborhood()
+      await dryRound(round).exchange({ send: toEach(targets, shapes.map(placeholder)), from: sources, expect: null })
+      return weights.flatMap((weight, j) => (weight === 0 ? [] : { rank: this.options.isLost?.(j, round.rank) ? round.rank : j, weight }))
+    })
+  }
+
+  /** Not for ring all-reduce. */
+  dryAverage(shapes: readonly VectorShape[], of?: readonly number[]): Promise<void> {
+    return this.perform('average', async (round) => {
+      const [dry, arrays] = [dryRound(round), shapes.map(placeholder)]
+      await (this.options.aggregation === 'server' ? toServerAndBack(dry, arrays, of) : gather(dry, arrays, undefined, of))
+    })
   }
 
   /** Adds up whole numbers of all ranks (whole-numbers.ts), in shares, and returns their sums as values: v = sum / 2^32. */

@@ -21,6 +21,8 @@ export interface Phase {
   expect: readonly ExpectedArray[] | ((rank: number) => readonly ExpectedArray[]) | { each: ExpectedArray } | null
   /** Called when everything has been sent. The wait for others begins when it resolves. */
   whenSent?(): Promise<void>
+  /** The frames of dense float32 arrays whose bytes are counted in place of those that are sent (dry-round.ts). */
+  countedAs?: readonly FrameArray[][]
 }
 
 /** A communication round as one worker sees it. All workers go through the same number of phases. */

@@ -4,7 +4,7 @@ import type { RoundTimes } from '../../engine/index.ts'
 import { framingBytes } from '../wire/chunks.ts'
 import { encodeFrame, type Frame, type FrameArray, type RoundFrame, runHash, type SettleFrame } from '../wire/frame.ts'
 import { countByKind, countFrame } from '../wire/frame-count.ts'
-import type { RoundOperation } from '../wire/frame-layout.ts'
+import { ENTRY_BYTES, HEADER_BYTES, type RoundOperation } from '../wire/frame-layout.ts'
 import { addBytes, addPayload, zeroBytes, zeroPayload } from '../wire/ledger.ts'
 import type { PeerId, Roster, Transport } from '../wire/types.ts'
 import { type DropReason, ExchangeError, notAMember } from './exchange-errors.ts'
@@ -204,11 +204,18 @@ export class Rounds {
       size,
       roster: roster.number,
       number: round,
-      exchange: async ({ send, from, expect, whenSent }) => {
+      exchange: async ({ send, from, expect, whenSent, countedAs }) => {
         throwIfInterrupted()
         const phase = phases++
         const { members, number } = roster
-        this.outbox.sendEach(members, rank, send, (arrays) => ({ type: 'round', run, roster: number, round, phase, operation, arrays }))
+        this.outbox.sendEach(
+          members,
+          rank,
+          send,
+          (arrays) => ({ type: 'round', run, roster: number, round, phase, operation, arrays }),
+          !countedAs,
+        )
+        for (const arrays of countedAs ?? []) this.outbox.countDense(arrays)
         if (whenSent) {
           await whenSent()
           throwIfInterrupted()
@@ -261,18 +268,26 @@ class Outbox {
   ) {}
 
   /** Sends the same frame to several peers. It is encoded only once. */
-  send(to: readonly PeerId[], frame: Frame): void {
+  send(to: readonly PeerId[], frame: Frame, isCounted = true): void {
     if (to.length === 0) return
     const message = encodeFrame(frame)
     const count = countFrame(message, framingBytes(message.byteLength, this.chunkBytes))
     const byKind = countByKind(message)
-    for (let i = 0; i < to.length; i++) {
+    for (let i = 0; isCounted && i < to.length; i++) {
       addBytes(this.sent, count)
       addPayload(this.sentByKind, byKind)
     }
     const start = performance.now()
     this.handOver(to, message)
     this.sendMs += performance.now() - start
+  }
+
+  /** Counts a frame of dense float32 training vectors without writing it. */
+  countDense(arrays: readonly FrameArray[]): void {
+    const headers = HEADER_BYTES + ENTRY_BYTES * arrays.length
+    const payload = arrays.reduce((sum, { message }) => sum + 4 * message.size, 0)
+    addBytes(this.sent, { payload, framing: headers + framingBytes(headers + payload, this.chunkBytes), control: 0 })
+    for (const { kind, message } of arrays) if (kind !== 'evaluation') this.sentByKind[kind] += 4 * message.size
   }
 
   private handOver(to: readonly PeerId[], message: ArrayBuffer): void {
@@ -295,12 +310,13 @@ class Outbox {
     rank: number,
     arrays: ReadonlyMap<number, FrameArray[]>,
     frameOf: (arrays: FrameArray[]) => Frame,
+    isCounted: boolean,
   ): void {
     const size = members.length
     const ranks = [...arrays.keys()].sort((a, b) => ((a - rank + size) % size) - ((b - rank + size) % size))
     for (const own of new Set(arrays.values())) {
       const to = ranks.filter((j) => arrays.get(j) === own).map((j) => members[j])
-      this.send(to, frameOf(own))
+      this.send(to, frameOf(own), isCounted)
     }
   }
 }

@@ -46,7 +46,13 @@ export const headerTexts = {
     replay: 'Recording',
   } satisfies Record<ShownPhase, string>,
   /** what a tab does before training, by the stage it reports */
-  stages: { data: 'loading data', photos: 'looking at the images', model: 'building the model' } as Record<string, string>,
+  stages: {
+    data: 'loading data',
+    photos: 'looking at the images',
+    model: 'building the model',
+    'self-test': 'testing the GPU',
+    autotuning: 'tuning for this GPU',
+  } as Record<string, string>,
 } as const
 
 export const stageText = (stage: string): string => headerTexts.stages[stage] ?? stage

@@ -12,7 +12,9 @@ interface Props {
 /** What a worker computes with. The reason for the choice appears on hover, touch and focus. */
 export const BackendLine = memo(function BackendLine({ backend, cores }: Props) {
   const { name, reason, selfTest } = backend
-  const why = selfTest ? `${reason}. ${swarmTexts.selfTest(selfTest.gradient)}` : reason
+  const why = selfTest
+    ? `${reason}. ${swarmTexts.selfTest(selfTest.gradient)}${selfTest.kernels ? `. Kernels: ${selfTest.kernels}` : ''}`
+    : reason
   return (
     <Tooltip label={why} w={280} events={{ hover: true, focus: true, touch: true }}>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: focus shows why this backend was taken */}

@@ -5,10 +5,12 @@ import { browserName } from './browser-name.ts'
 import { openCheckpointStore } from './checkpoint-store.ts'
 import { fairShare, takeCores, threadsOf } from './cores.ts'
 import { browserStateStore } from './state-store.ts'
+import { browserTunings } from './tuning-store.ts'
 
 const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.postMessage(event, { transfer }), {
   name: browserName(navigator.userAgent),
   chooseBackend,
+  tunings: browserTunings,
   // In some browsers, a worker cannot start other workers.
   hasThreads: typeof Worker === 'function',
   memory: deviceMemory(),

@@ -24,6 +24,8 @@ import {
 import { type DeviceSpeed, enginesHere, measureDevice, measureRunSpeed, type RunSpeed } from '../../../engine/speed/index.ts'
 import { continueText, exposureOf, type WritingOptions } from '../../../engine/trained/index.ts'
 import { inWords } from '../../base/words.ts'
+import { browserName } from './browser-name.ts'
+import { browserTunings } from './tuning-store.ts'
 
 /** What a model is to write. */
 export interface WritingOrder extends WritingOptions {
@@ -102,7 +104,7 @@ const jobs = {
 
   /** Measures how fast this device would carry out a run. */
   measurePace: async (config: RunConfig, isSimulated: boolean): Promise<DevicePace> => ({
-    speed: await measureRunSpeed(config),
+    speed: await measureRunSpeed(config, { name: browserName(navigator.userAgent), tunings: browserTunings }),
     exchangeSecondsPerStep: isSimulated ? 0 : await exchangeSecondsPerStep(config),
   }),
 

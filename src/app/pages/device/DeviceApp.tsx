@@ -5,7 +5,7 @@ import type { MeasureRequest } from '../../lab/threads/jobs.ts'
 import './device.css'
 import { Button, Group, Progress } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
-import { type DeviceSpeed, type EngineSpeed, rateText, speedLine } from '../../../engine/speed/index.ts'
+import { type DeviceSpeed, type EngineSpeed, rateText, speedReport } from '../../../engine/speed/index.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import { HeadedTable } from '../../base/widgets/HeadedTable.tsx'
@@ -32,21 +32,13 @@ export function DeviceApp() {
           <Button size="sm" onClick={state === 'running' ? stop : start}>
             {state === 'running' ? texts.stop : state === 'idle' ? texts.start : texts.again}
           </Button>
-          {speed && state === 'finished' && (
-            <CopyButton value={speedLine(speed, placeName())}>
-              {({ copied, copy }) => (
-                <Button size="sm" variant="default" onClick={copy} title={texts.copyHelp}>
-                  {copied ? texts.copied : texts.copy}
-                </Button>
-              )}
-            </CopyButton>
-          )}
         </Group>
         {state === 'running' && <Progress value={100 * doneOf(speed).share} aria-label={texts.title} />}
         <p role="status">{statusOf(measurement)}</p>
       </div>
       {speed && <SpeedsCard speed={speed} />}
       {speed?.models.some(({ limits }) => limits) && <LimitsCard speed={speed} />}
+      {speed && state === 'finished' && <ReportCard report={speedReport(speed, placeName())} />}
     </Page>
   )
 }
@@ -142,6 +134,24 @@ function LimitsCard({ speed: { adapter, models, peakGflops, memoryGBs } }: { spe
           </tr>
         ))}
       </HeadedTable>
+    </Card>
+  )
+}
+
+/** Everything that was measured, as one block to copy. */
+function ReportCard({ report }: { report: string }) {
+  return (
+    <Card title={texts.report} help={texts.reportHelp} className="figures">
+      <Group>
+        <CopyButton value={report}>
+          {({ copied, copy }) => (
+            <Button size="sm" variant="default" onClick={copy}>
+              {copied ? texts.copied : texts.copy}
+            </Button>
+          )}
+        </CopyButton>
+      </Group>
+      <pre className="device-report">{report}</pre>
     </Card>
   )
 }

@@ -15,7 +15,7 @@ export const texts = {
   nothing: 'Nothing was measured.',
   speeds: 'Images a second',
   speedsHelp:
-    'The middle of three rounds. The lab chooses the fastest engine by itself, but never the one with 16-bit floats, whose results are less exact. TensorFlow.js is here to compare.',
+    'The median of three rounds, with steps pipelined as in a run. The lab chooses the fastest engine by itself, but never the one with 16-bit floats, whose results are less exact. TensorFlow.js is here to compare.',
   model: 'Model',
   engines: {
     wgsl: 'GPU',
@@ -49,7 +49,9 @@ export const texts = {
   noGpu: 'none that WebGPU can use',
   peakOf: 'Peak',
   memoryOf: 'Memory',
-  copy: 'Copy as a line of text',
+  copy: 'Copy the report',
   copied: 'Copied',
-  copyHelp: 'To compare with others, or for a bug report.',
+  report: 'Report',
+  reportHelp:
+    'To compare with others, or for a bug report. On a GPU, the time to the first step includes compiling, the self-test and autotuning, which picks the fastest variant of each kernel.',
 } as const

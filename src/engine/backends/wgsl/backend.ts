@@ -1,49 +1,126 @@
-import type { NetworkPlan } from '../../plan/index.ts'
+/* The compiled engine on WebGPU. One device serves backends with different variants of the kernels, which share its shaders and self-tests. */
+
+import { LabError } from '../../errors.ts'
+import type { Model } from '../../models/types.ts'
+import { compilePlan, type NetworkPlan } from '../../plan/index.ts'
+import { Deadline } from '../deadline.ts'
 import { openDevice } from '../gpu.ts'
 import { Plans } from '../plans.ts'
-import type { Backend, BackendChoice } from '../types.ts'
+import type { Backend, BackendChoice, SelfTest, WgslName } from '../types.ts'
 import { Commands } from './commands.ts'
 import { compileForDevice } from './compiled.ts'
+import { shaderOf } from './kernel.ts'
+import { kernelsOf } from './kernels/index.ts'
 import { Pipelines } from './pipelines.ts'
 import { type WgslParts, wgslRunner } from './runner.ts'
+import { selfTest, type TestedPlan } from './self-test.ts'
 import { storeAsHalves } from './storage.ts'
-import { abilitiesOf, isLikeHardware, largeKernels, tilesOf } from './tiles.ts'
+import { abilitiesOf, defaultKernels, type Kernels, tilesOf } from './tiles.ts'
 import { TrainingSteps } from './training-steps.ts'
-import { GpuVector, VectorKernels } from './vector.ts'
+import { VectorKernels } from './vectors/kernels.ts'
+import { faultOfVectors } from './vectors/self-test.ts'
+import { GpuVector } from './vectors/vector.ts'
 
-/** Starts the compiled engine on a WebGPU device, as `wgsl` or `wgsl-f16`. @throws LabError `backend` if there is none */
+/** Starts the engine with untuned kernels, as `wgsl` or `wgsl-f16`. @throws LabError `backend` if there is no device */
 export async function openWgsl(choice: BackendChoice): Promise<Backend> {
-  const parts = await openParts(choice)
-  const { commands, vectors } = parts
+  const gpu = await Gpu.open(choice)
   let next: Promise<Backend> | null = null
   return {
-    choice,
-    vectors: (size) => ({ size, zeros: () => new GpuVector(size, vectors) }),
-    runner: (model, together) => wgslRunner(model, parts, together),
-    usable: () => commands.usable,
+    ...gpu.backend(choice, defaultKernels(choice)),
     reopen() {
-      // After an error, unlike after a loss, the device would keep its memory.
-      commands.device.destroy()
+      gpu.close()
       next ??= openWgsl(choice)
       return next
     },
-    allocations: () => commands.buffers,
   }
 }
 
-/** Creates the parts of the engine on a device of their own. @throws LabError `backend` if there is none */
-export async function openParts(choice: BackendChoice): Promise<WgslParts & { pipelines: Pipelines }> {
-  const name = choice.name === 'wgsl-f16' ? 'wgsl-f16' : 'wgsl'
-  const halves = name === 'wgsl-f16'
-  const device = await openDevice(halves)
-  const commands = new Commands(device)
-  const vectors = await VectorKernels.compile(commands)
-  const pipelines = new Pipelines(device)
-  const tiles = tilesOf(isLikeHardware(choice) ? largeKernels : 'plain', abilitiesOf(device))
-  const plans = new Plans(async (plan: NetworkPlan, networks) => {
-    const lossScale = halves ? storeAsHalves(plan.operations) : 1
-    const compiled = await compileForDevice(plan, commands, pipelines, { tiles, lossScale, networks })
-    return { ...compiled, steps: new TrainingSteps(commands, compiled) }
-  })
-  return { name, commands, vectors, pipelines, plans, evaluationBatch: tiles.evaluationBatch }
+export class Gpu {
+  private vectorTest: Promise<string | null> | null = null
+  /** Self-tests by the shaders that they ran. Plans for other batch sizes often have the same ones. */
+  private readonly tests = new WeakMap<Model, Map<string, Promise<SelfTest | string>>>()
+  private readonly numbers = new Map<GPUComputePipeline, number>()
+
+  private constructor(
+    readonly name: WgslName,
+    readonly commands: Commands,
+    readonly pipelines: Pipelines,
+    readonly vectors: VectorKernels,
+  ) {}
+
+  /** @param patienceMs as in `Deadline` @throws LabError `backend` */
+  static async open({ name }: Pick<BackendChoice, 'name'>, patienceMs?: number): Promise<Gpu> {
+    const halves = name === 'wgsl-f16'
+    const deadline = new Deadline(patienceMs)
+    const device = await deadline.watch('opening the device', openDevice(halves))
+    try {
+      const [commands, pipelines] = [new Commands(device), new Pipelines(device, deadline)]
+      return new Gpu(halves ? name : 'wgsl', commands, pipelines, await VectorKernels.compile(commands, pipelines))
+    } catch (error) {
+      device.destroy()
+      throw error
+    }
+  }
+
+  /** @param tuned what autotuning adds to the result of the self-test */
+  backend(choice: BackendChoice, kernels: Kernels, tuned?: Partial<SelfTest>): Backend {
+    const { commands, vectors } = this
+    const parts = this.partsFor(kernels, tuned)
+    return {
+      choice,
+      vectors: (size) => ({ size, zeros: () => new GpuVector(size, vectors) }),
+      runner: (model, together) => wgslRunner(model, parts, together),
+      usable: () => commands.usable,
+      allocations: () => commands.buffers,
+    }
+  }
+
+  partsFor(kernels: Kernels, tuned?: Partial<SelfTest>): WgslParts {
+    const { commands, pipelines, vectors } = this
+    const tiles = tilesOf(kernels, abilitiesOf(commands.device))
+    const plans = new Plans(async (plan: NetworkPlan, networks) => {
+      const lossScale = this.name === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
+      const compiled = await compileForDevice(plan, commands, pipelines, { tiles, lossScale, networks })
+      return { ...compiled, steps: new TrainingSteps(commands, compiled) }
+    })
+    const verify = async (tested: TestedPlan) => ({ ...(await this.verify(tested)), ...tuned })
+    return { commands, vectors, plans, verify, evaluationBatch: tiles.evaluationBatch }
+  }
+
+  /** All code of a training step, which tells whether a variant makes a difference for a model on this device. */
+  codeOf(model: Model, batch: number, kernels: Kernels): string {
+    const { work } = kernelsOf(compilePlan(model, batch, 'gradient').operations, tilesOf(kernels, abilitiesOf(this.commands.device)))
+    return work.map(({ kernel }) => shaderOf(kernel)).join()
+  }
+
+  /** After an error, unlike after a loss, the device would keep its memory. */
+  close(): void {
+    this.commands.fail('the GPU was closed')
+    this.commands.device.destroy()
+  }
+
+  /** @throws LabError `backend` if a kernel for vectors is wrong, which no variant of the others can mend */
+  async verifyVectors(): Promise<void> {
+    this.vectorTest ??= faultOfVectors(this.vectors)
+    const fault = await this.vectorTest
+    if (fault) throw this.failed('vectors', fault)
+  }
+
+  private async verify(tested: TestedPlan): Promise<SelfTest> {
+    await this.verifyVectors()
+    const { plan, networks, dispatches } = tested.compiled
+    for (const { pipeline } of dispatches) if (!this.numbers.has(pipeline)) this.numbers.set(pipeline, this.numbers.size)
+    const key = `${networks} ${dispatches.map(({ pipeline }) => this.numbers.get(pipeline))}`
+    const tests = this.tests.get(plan.model) ?? new Map<string, Promise<SelfTest | string>>()
+    const test = tests.get(key) ?? selfTest(this.name, this.vectors, tested)
+    this.tests.set(plan.model, tests.set(key, test))
+    const result = await test
+    if (typeof result === 'string')
+      throw this.failed(`${tested.purpose === 'gradient' ? '' : 'the evaluation of '}${plan.model.name}`, result)
+    return result
+  }
+
+  private failed(what: string, fault: string): LabError {
+    return new LabError('backend', `backend: this device fails the self-test of ${this.name} on ${what}: ${fault}`)
+  }
 }

@@ -1,6 +1,7 @@
 /*
  * Talking to a GPU costs more time than many of its computations. So dispatches, copies and uploads are recorded here, and submitted
- * together when a result is read: a training step is one submission. Buffers for uploads and results are created once and reused.
+ * together when a result is read: a training step is one submission, and all results of a submission are one read-back. Buffers for
+ * uploads and results are created once and reused.
  */
 
 import { LabError } from '../../errors.ts'
@@ -8,6 +9,9 @@ import { sleep, yieldToMessages } from '../../yield.ts'
 
 /** The largest number of uploaded bytes in one submission. */
 const ARENA_BYTES = 8 << 20
+/** Results share a read-back up to this size, which is that of the model and the tracker of a ViT several times over. */
+const RESULTS_BYTES = 16 << 20
+const MIN_STAGING_BYTES = 4_096
 /** alignment of uniform blocks at changing offsets */
 const ALIGNMENT = 256
 export const mostUploadBytes = ARENA_BYTES / 4
@@ -40,6 +44,18 @@ export interface Reading {
   drop(): void
 }
 
+/** Results that travel to the host together. */
+interface ReadBack {
+  bytes: number
+  /** those that were not dropped; they get their values when the first of them is read */
+  wanted: Set<{ offset: number; bytes: number; values: ArrayBuffer }>
+  /** the mappable buffer with all of them; null while more can be added */
+  staging: GPUBuffer | null
+  arrived: Promise<void> | null
+}
+
+const emptyReadBack = (): ReadBack => ({ bytes: 0, wanted: new Set(), staging: null, arrived: null })
+
 export class Commands {
   /** number of submissions so far */
   submits = 0
@@ -50,27 +66,40 @@ export class Commands {
   readonly uploads: GPUBuffer
   private readonly mirror = new Uint8Array(ARENA_BYTES)
   private used = 0
+  /** where results are collected, because their size is not known before the submission */
+  private readonly results: GPUBuffer
+  private readBack = emptyReadBack()
   private retired: GPUBuffer[] = []
   private readonly idle = new Map<number, GPUBuffer[]>()
   /** results that are still to come */
   private readonly expected = new Set<Promise<void>>()
 
   /** what is wrong with the device; null if nothing is */
-  private failure: string | null = null
+  failure: string | null = null
+  /** whether the failure came from the kernels, so that it would happen again on a new device */
+  areKernelsToBlame = false
 
   constructor(readonly device: GPUDevice) {
     device.addEventListener('uncapturederror', ({ error }) => {
       this.failure ??= `the GPU reports: ${error.message.split('\n')[0]}`
     })
     void device.lost.then(({ message }) => {
-      this.failure = `the GPU was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
+      if (!this.areKernelsToBlame) this.failure = `the GPU was lost (${message.split('\n')[0] || 'the browser gives no reason'})`
     })
     this.uploads = this.buffer(ARENA_BYTES, GPUBufferUsage.COPY_SRC | GPUBufferUsage.STORAGE | GPUBufferUsage.UNIFORM, 'uploads')
+    this.results = this.buffer(RESULTS_BYTES, GPUBufferUsage.COPY_SRC, 'results')
   }
 
   /** Is false after a validation error or a loss. Open another device then. */
   get usable(): boolean {
     return this.failure === null
+  }
+
+  /** Gives the device up, so that all its workers continue on another one. */
+  fail(reason: string, areKernelsToBlame = false): void {
+    if (!this.usable) return
+    this.failure = reason
+    this.areKernelsToBlame = areKernelsToBlame
   }
 
   /** Creates a buffer of at least this size, filled with zeros. By default, it is for storage. */
@@ -131,33 +160,26 @@ export class Commands {
   /** Records the reading of a buffer in its current state. */
   readLater(from: Place, bytes: number): Reading {
     const size = Math.ceil(bytes / 4) * 4
-    const staging = this.idle.get(size)?.pop() ?? this.buffer(size, GPUBufferUsage.MAP_READ, 'readback')
-    this.copy(from, { buffer: staging }, size)
-    const submission = this.submits
-    const giveBack = () => this.idle.set(size, [...(this.idle.get(size) ?? []), staging])
+    if (this.readBack.bytes + size > RESULTS_BYTES) this.endReadBack()
+    const { readBack, submits } = this
+    const own = { offset: readBack.bytes, bytes, values: new ArrayBuffer(0) }
+    readBack.wanted.add(own)
+    readBack.bytes += size
+    if (size > RESULTS_BYTES) this.endReadBack(from)
+    else this.copy(from, { buffer: this.results, offset: own.offset }, size)
     return {
       read: async () => {
         // Other workers of this thread may be about to read, too.
-        if (this.submits === submission) await yieldToMessages()
-        if (this.submits === submission) this.submit()
-        const nudging = wantsNudges ? setInterval(() => this.device.queue.submit([]), NUDGE_MS) : undefined
-        try {
-          await this.arrivalOf(staging.mapAsync(GPUMapMode.READ))
-        } catch (cause) {
-          // The reason for a loss can arrive later than the errors that it causes.
-          if (this.usable) await Promise.race([this.device.lost, sleep(REASON_MS)])
-          this.failure ??= `the GPU gives no result: ${(cause as Error).message}`
-          throw new LabError('backend', this.failure, { cause })
-        } finally {
-          clearInterval(nudging)
-        }
-        if (this.failure) throw new LabError('backend', this.failure)
-        const values = staging.getMappedRange().slice(0, bytes)
-        staging.unmap()
-        giveBack()
-        return values
+        if (this.submits === submits) await yieldToMessages()
+        if (this.submits === submits) this.submit()
+        readBack.arrived ??= this.fetch(readBack)
+        await readBack.arrived
+        return own.values
       },
-      drop: giveBack,
+      drop: () => {
+        readBack.wanted.delete(own)
+        if (readBack.wanted.size === 0 && readBack.staging) this.giveBack(readBack.staging)
+      },
     }
   }
 
@@ -168,6 +190,7 @@ export class Commands {
 
   submit(): void {
     if (!this.encoder) return
+    this.endReadBack()
     this.endPass()
     if (this.used > 0) this.device.queue.writeBuffer(this.uploads, 0, this.mirror, 0, this.used)
     this.device.queue.submit([this.encoder.finish()])
@@ -177,13 +200,42 @@ export class Commands {
     for (const buffer of this.retired.splice(0)) buffer.destroy()
   }
 
-  private async arrivalOf(result: Promise<void>): Promise<void> {
-    this.expected.add(result)
+  private endReadBack(from: Place = { buffer: this.results }): void {
+    const { readBack } = this
+    this.readBack = emptyReadBack()
+    if (readBack.wanted.size === 0) return
+    // Powers of two, so that there are few sizes to keep.
+    const size =
+      readBack.bytes > RESULTS_BYTES
+        ? Math.ceil(readBack.bytes / 16) * 16
+        : 2 << (31 - Math.clz32(Math.max(MIN_STAGING_BYTES, readBack.bytes) - 1))
+    readBack.staging = this.idle.get(size)?.pop() ?? this.buffer(size, GPUBufferUsage.MAP_READ, 'readback')
+    this.copy(from, { buffer: readBack.staging }, readBack.bytes)
+  }
+
+  private async fetch({ staging, wanted, bytes }: ReadBack): Promise<void> {
+    if (!staging) throw new Error('a result was read before its submission')
+    const nudging = wantsNudges ? setInterval(() => this.device.queue.submit([]), NUDGE_MS) : undefined
+    const mapped = staging.mapAsync(GPUMapMode.READ, 0, bytes)
+    this.expected.add(mapped)
     try {
-      await result
+      await mapped.finally(() => this.expected.delete(mapped))
+    } catch (cause) {
+      // The reason for a loss can arrive later than the errors that it causes.
+      if (this.usable) await Promise.race([this.device.lost, sleep(REASON_MS)])
+      this.failure ??= `the GPU gives no result: ${(cause as Error).message}`
     } finally {
-      this.expected.delete(result)
+      clearInterval(nudging)
     }
+    if (this.failure) throw new LabError('backend', this.failure)
+    const all = staging.getMappedRange(0, bytes)
+    for (const part of wanted) part.values = all.slice(part.offset, part.offset + part.bytes)
+    staging.unmap()
+    this.giveBack(staging)
+  }
+
+  private giveBack(staging: GPUBuffer): void {
+    this.idle.set(staging.size, [...(this.idle.get(staging.size) ?? []), staging])
   }
 
   private between(): GPUCommandEncoder {

@@ -81,8 +81,8 @@ export async function compileForDevice(
     }
   })
   const destroy = () => {
-    memory.destroy()
-    integers.buffer.destroy()
+    memory.destroy(commands)
+    commands.destroy(integers.buffer)
   }
   const bytes = memory.bytes + integers.buffer.size
   const errors = await Promise.all([device.popErrorScope(), device.popErrorScope()])

@@ -87,8 +87,8 @@ export class BufferMemory {
     return [...this.buffers.values()].reduce((sum, { size }) => sum + size, 0)
   }
 
-  destroy(): void {
-    for (const buffer of this.buffers.values()) buffer.destroy()
+  destroy(commands: Commands): void {
+    for (const buffer of this.buffers.values()) commands.destroy(buffer)
   }
 
   private distanceOf = (key: Key): number => (isCommon(key) ? 0 : (this.sizes.get(key) as number))

@@ -1,4 +1,5 @@
-import { LabError } from '../../errors.ts'
+import { LabError, messageOf } from '../../errors.ts'
+import { Deadline } from '../deadline.ts'
 import { type Kernel, shaderOf } from './kernel.ts'
 
 /** A compiled shader with the layout of its bind group. */
@@ -7,56 +8,71 @@ export interface Pipeline {
   layout: GPUBindGroupLayout
 }
 
+/** A shader whose first binding is a uniform block, followed by storage buffers. */
+export interface Shader {
+  name: string
+  code: string
+  /** whether it writes each of the storage buffers */
+  writes: boolean[]
+  hasDynamicOffset?: boolean
+}
+
 /** Compute pipelines by their shader. Each shader is compiled once. */
 export class Pipelines {
   private readonly byCode = new Map<string, Promise<Pipeline>>()
-  /** layouts by which of their buffers are writable */
   private readonly layouts = new Map<string, GPUBindGroupLayout>()
 
-  constructor(private readonly device: GPUDevice) {}
+  constructor(
+    private readonly device: GPUDevice,
+    private readonly deadline = new Deadline(),
+  ) {}
 
-  /** @throws LabError `backend` with the compiler's messages */
   get(kernel: Kernel): Promise<Pipeline> {
-    const code = shaderOf(kernel)
-    let pipeline = this.byCode.get(code)
-    if (!pipeline) {
-      pipeline = this.compile(code, kernel)
-      this.byCode.set(code, pipeline)
-    }
+    return this.of({
+      name: kernel.name,
+      code: shaderOf(kernel),
+      writes: Object.values(kernel.buffers).map(({ writes }) => writes ?? false),
+    })
+  }
+
+  /** @throws LabError `backend` with the compiler's messages, or if the compiler hangs */
+  of(shader: Shader): Promise<Pipeline> {
+    const pipeline = this.byCode.get(shader.code) ?? this.deadline.watch(`compiling the kernel "${shader.name}"`, this.compile(shader))
+    this.byCode.set(shader.code, pipeline)
     return pipeline
   }
 
-  private async compile(code: string, kernel: Kernel): Promise<Pipeline> {
+  private async compile(shader: Shader): Promise<Pipeline> {
     const { device } = this
-    const label = kernel.name
-    const layout = this.layoutOf(kernel)
+    const { name: label, code } = shader
+    // An uncaptured error would make the device count as broken, although other kernels may work.
+    device.pushErrorScope('validation')
+    const layout = this.layoutOf(shader)
     const module = device.createShaderModule({ code, label })
+    const description = {
+      label,
+      layout: device.createPipelineLayout({ bindGroupLayouts: [layout] }),
+      compute: { module, entryPoint: 'main' },
+    }
+    device.popErrorScope().catch(() => {})
     try {
-      const pipeline = await device.createComputePipelineAsync({
-        label,
-        layout: device.createPipelineLayout({ bindGroupLayouts: [layout] }),
-        compute: { module, entryPoint: 'main' },
-      })
-      return { pipeline, layout }
+      return { pipeline: await device.createComputePipelineAsync(description), layout }
     } catch (cause) {
-      const { messages } = await module.getCompilationInfo()
-      const details = messages.map(({ lineNum, message }) => `line ${lineNum}: ${message}`).join('; ')
-      throw new LabError(
-        'backend',
-        `backend: the kernel "${label}" does not compile on this device: ${details || (cause as Error).message}`,
-        { cause },
-      )
+      const [first] = (await module.getCompilationInfo()).messages.filter(({ type }) => type === 'error')
+      const [details] = (first ? `line ${first.lineNum}: ${first.message}` : messageOf(cause)).split('\n')
+      throw new LabError('backend', `backend: the kernel "${label}" does not compile on this device: ${details}`, { cause })
     }
   }
 
-  private layoutOf({ buffers }: Kernel): GPUBindGroupLayout {
-    const types = Object.values(buffers).map(({ writes }): GPUBufferBindingType => (writes ? 'storage' : 'read-only-storage'))
-    const key = types.join(' ')
+  private layoutOf({ writes, hasDynamicOffset = false }: Shader): GPUBindGroupLayout {
+    const key = `${hasDynamicOffset} ${writes}`
     let layout = this.layouts.get(key)
     if (!layout) {
-      const all: GPUBufferBindingType[] = ['uniform', ...types]
-      const entries = all.map((type, binding) => ({ binding, visibility: GPUShaderStage.COMPUTE, buffer: { type } }))
-      layout = this.device.createBindGroupLayout({ entries })
+      const storage = writes.map((is): GPUBufferBindingLayout => ({ type: is ? 'storage' : 'read-only-storage' }))
+      const buffers: GPUBufferBindingLayout[] = [{ type: 'uniform', hasDynamicOffset }, ...storage]
+      layout = this.device.createBindGroupLayout({
+        entries: buffers.map((buffer, binding) => ({ binding, visibility: GPUShaderStage.COMPUTE, buffer })),
+      })
       this.layouts.set(key, layout)
     }
     return layout

@@ -3,26 +3,34 @@ import type { Model } from '../../models/types.ts'
 import { countOf } from '../plans.ts'
 import { groupBy, type KernelTime, type StepProfile } from '../step-profile.ts'
 import type { BackendChoice, Batch } from '../types.ts'
-import { openParts } from './backend.ts'
+import { Gpu } from './backend.ts'
 import type { Dispatch } from './compiled.ts'
 import { measurePeak } from './peak.ts'
 import { wgslRunner } from './runner.ts'
 import { Stopwatch } from './stopwatch.ts'
+import { defaultKernels } from './tiles.ts'
 
 /**
  * Measures each kind of dispatch in the gradient of a training step, back to back and each for about this many seconds. Before that, one step
  * fills the memory with real values. The sum differs from the time of a whole step because of caches and the cost of starting each dispatch.
  * @throws LabError `backend` if there is no adapter
  */
-export async function profileStep(choice: BackendChoice, model: Model, batch: Batch, seconds: number): Promise<StepProfile> {
-  const parts = await openParts(choice)
-  const { commands, pipelines, plans } = parts
+export async function profileStep(
+  choice: BackendChoice,
+  model: Model,
+  batch: Batch,
+  seconds: number,
+  variants = defaultKernels(choice),
+): Promise<StepProfile> {
+  const gpu = await Gpu.open(choice)
+  const parts = gpu.partsFor(variants)
+  const { commands, pipelines } = gpu
   const runner = wgslRunner(model, parts)
   const [x, gradient] = [runner.space.zeros(), runner.space.zeros()]
   x.write(initialParameters(model, 0))
   await runner.gradient(x, batch, gradient)
   await runner.loss()
-  const compiled = await plans.get(model, countOf(model, batch), 'gradient')
+  const compiled = await parts.plans.get(model, countOf(model, batch), 'gradient')
   const record = ({ pipeline, group, grid }: Dispatch) => commands.dispatch(pipeline, group, grid)
   const stopwatch = await Stopwatch.start(commands)
   const stepMs = await stopwatch.time(() => compiled.dispatches.forEach(record), seconds)
@@ -49,7 +57,7 @@ export async function profileStep(choice: BackendChoice, model: Model, batch: Ba
   // On a busy machine, one of the two measurements can be far too low.
   const peakGflops = Math.max(peakBefore, await peak())
   const stepGflops = flopsOf(compiled.dispatches) / stepMs / 1e6
-  commands.device.destroy()
+  gpu.close()
   return { peakGflops, stepMs, stepGflops, kernels: kernels.sort((a, b) => b.msPerStep - a.msPerStep) }
 }
 

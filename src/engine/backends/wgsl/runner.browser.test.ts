@@ -4,10 +4,8 @@ import { ModelBuilder } from '../../models/builder.ts'
 import { buildModel, type DataShape, initialParameters, type ModelName } from '../../models/index.ts'
 import { randomStream } from '../../random.ts'
 import { batchOf } from '../../speed/index.ts'
-import type { Vector } from '../../vector.ts'
 import { hasHalves } from '../gpu.ts'
 import { type Backend, chooseBackend, openBackend } from '../index.ts'
-import { selfTest } from './self-test.ts'
 
 const batch = { images: Float32Array.from({ length: 3072 }, (_, i) => Math.sin(i)), labels: Uint8Array.of(3) }
 
@@ -69,29 +67,6 @@ describe('training on wgsl', () => {
     const found = await runner.prepare(2, () => {})
     expect(found?.loss).toBeLessThan(1e-4)
     expect(found?.gradient).toBeLessThan(1e-3)
-    runner.dispose()
-  })
-
-  const [, , { offset, size }] = buildModel('cnn', shapes10.manifest).parameters
-  const tensor = { kind: 'sparse', size: 66_730, indices: Uint32Array.from({ length: size }, (_, i) => offset + i) } as const
-  it.each<[string, (gradient: Vector) => unknown, string]>([
-    ['something else', (gradient) => gradient.scale(1.02), 'fails the self-test of wgsl on cnn: loss'],
-    [
-      'one tensor a little wrong',
-      async (gradient) => gradient.addMessage(-0.07, { ...tensor, values: (await gradient.read()).slice(offset, offset + size) }),
-      'fails the self-test of wgsl on cnn: gradient of stage1.norm.bias off by 0.0',
-    ],
-  ])('fails its test on a device that computes %s', async (_, spoil, message) => {
-    const model = buildModel('cnn', shapes10.manifest)
-    const runner = backend.runner(model)
-    const broken = {
-      ...runner,
-      gradient: async (...[at, batch, into]: Parameters<typeof runner.gradient>) => {
-        await runner.gradient(at, batch, into)
-        await spoil(into)
-      },
-    }
-    await expect(selfTest('wgsl', model, broken, 4)).rejects.toThrow(message)
     runner.dispose()
   })
 

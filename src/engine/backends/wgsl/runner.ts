@@ -1,24 +1,28 @@
 /* Trains and evaluates a model on the GPU. */
 
+import { messageOf } from '../../errors.ts'
 import { initialState } from '../../models/index.ts'
 import type { Mode, Model } from '../../models/types.ts'
+import type { Purpose } from '../../plan/index.ts'
 import type { Vector } from '../../vector.ts'
 import { InParts } from '../in-parts.ts'
 import { normalizedTogether } from '../parts.ts'
 import type { Plans } from '../plans.ts'
 import { countOf, modeOf, resultsOf } from '../plans.ts'
-import type { Batch, ModelRunner, WgslName } from '../types.ts'
+import type { Batch, ModelRunner, SelfTest } from '../types.ts'
 import type { Commands, Reading } from './commands.ts'
 import type { PlanOnDevice } from './compiled.ts'
-import { selfTest } from './self-test.ts'
+import type { TestedPlan } from './self-test.ts'
 import { recordNetworks, resultsLater, type TrainingSteps } from './training-steps.ts'
-import { GpuVector, type VectorKernels } from './vector.ts'
+import type { VectorKernels } from './vectors/kernels.ts'
+import { GpuVector } from './vectors/vector.ts'
 
 export interface WgslParts {
-  name: WgslName
   commands: Commands
   plans: Plans<PlanOnDevice & { steps: TrainingSteps }>
   vectors: VectorKernels
+  /** Runs the self-test of a plan, unless its shaders have had it. @throws LabError `backend` if it fails */
+  verify(plan: TestedPlan): Promise<SelfTest>
   /** as in `ModelRunner` */
   evaluationBatch: number
 }
@@ -33,7 +37,7 @@ const MAX_PREDICTIONS = 8_192
  * Computes loss and gradient of a model with compiled plans, one for each purpose and batch size.
  * @param together as in `Backend`
  */
-export function wgslRunner(model: Model, { name, commands, plans, vectors, ...parts }: WgslParts, together = 1): ModelRunner {
+export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...parts }: WgslParts, together = 1): ModelRunner {
   const evaluationBatch = Math.min(parts.evaluationBatch, MAX_PREDICTIONS / model.positions)
   plans.use(model)
   const state = model.stateSize > 0 ? new GpuVector(model.stateSize, vectors) : null
@@ -43,14 +47,30 @@ export function wgslRunner(model: Model, { name, commands, plans, vectors, ...pa
   let isOver = false
   let lastLoss = Promise.resolve(Number.NaN)
 
-  const forTraining = (batch: number, mode?: Mode) => plans.get(model, batch, 'gradient', { mode, networks: together })
+  /** The plans that have passed the self-test; null before `prepare`, when none is tested. */
+  let verified: Set<PlanOnDevice> | null = null
+
+  const compile = (batch: number, purpose: Purpose, mode?: Mode) =>
+    plans.get(model, batch, purpose, { mode, networks: purpose === 'gradient' ? together : 1 })
+  /** A run can come to need further plans, such as one with frozen BatchNorm. If that fails, the run goes on as after a lost device. */
+  async function planFor(batch: number, purpose: Purpose, mode?: Mode) {
+    try {
+      const compiled = await compile(batch, purpose, mode)
+      if (verified && !verified.has(compiled)) await verify({ compiled, purpose, mode })
+      verified?.add(compiled)
+      return compiled
+    } catch (error) {
+      if (verified) commands.fail(messageOf(error), true)
+      throw error
+    }
+  }
   const record = (compiled: PlanOnDevice, at: Vector, batch: Batch) =>
     recordNetworks(commands, compiled, [{ at: at as GpuVector, state, batch }])
 
   const space = { size: model.size, zeros: () => new GpuVector(model.size, vectors) }
   const inParts = new InParts({ model, space, state }, () => new GpuVector(model.stateSize, vectors))
 
-  const runner: ModelRunner = {
+  return {
     model,
     space,
     state,
@@ -59,7 +79,7 @@ export function wgslRunner(model: Model, { name, commands, plans, vectors, ...pa
       for (const reading of unread) reading.drop()
       unread = []
       await inParts.learn(batch, into, async (part, to) => {
-        const { steps } = await forTraining(countOf(model, part), modeOf(part))
+        const { steps } = await planFor(countOf(model, part), 'gradient', modeOf(part))
         unread.push(await steps.record({ at: at as GpuVector, into: to as GpuVector, state, batch: part, isOver: () => isOver }))
       })
     },
@@ -75,38 +95,45 @@ export function wgslRunner(model: Model, { name, commands, plans, vectors, ...pa
     evaluationBatch,
 
     async evaluate(at, batch) {
-      const count = countOf(model, batch)
-      // In evaluation, images do not affect each other, so a plan for more images can be used.
-      const compiled = await plans.get(model, 1 << (32 - Math.clz32(count - 1)), 'evaluation')
+      const compiled = await planFor(evaluatedAtOnce(countOf(model, batch)), 'evaluation')
       record(compiled, at, batch)
       return resultsOf(new Float32Array(await resultsLater(commands, compiled, batch).read()))
     },
 
     async logits(at, batch, mode) {
-      const compiled = await plans.get(model, countOf(model, batch), 'logits', { mode })
+      const compiled = await planFor(countOf(model, batch), 'logits', mode)
       record(compiled, at, batch)
       const { logits } = compiled.plan
       return new Float32Array(await commands.read(compiled.placeOf(logits), logits.size * 4))
     },
 
-    async prepare(batch, onProgress) {
-      // The order matters: the self-test trains while the evaluation is still being compiled.
-      const wanted = [forTraining(normalizedTogether(model, batch)), plans.get(model, evaluationBatch, 'evaluation')]
-      const tested = plans.tested(model, () => selfTest(name, model, runner, batch))
+    async prepare(batch, onProgress, evaluated = batch) {
+      const sizes: [Purpose, number][] = [['gradient', normalizedTogether(model, batch)]]
+      if (evaluated > 0) sizes.push(['evaluation', evaluatedAtOnce(Math.min(evaluated, evaluationBatch))])
       let done = 0
-      await Promise.all([...wanted, tested].map((part) => part.then(() => onProgress?.(++done / (wanted.length + 1)))))
-      return tested
+      const advance = () => onProgress?.(++done / (2 * sizes.length))
+      const tests = sizes.map(async ([purpose, size]) =>
+        verify({ purpose, compiled: await compile(size, purpose).finally(advance) }).finally(advance),
+      )
+      // After a failure the caller frees the plans, which no test may be using then.
+      await Promise.allSettled(tests)
+      const [ofTraining] = await Promise.all(tests)
+      verified ??= new Set()
+      return ofTraining
     },
 
     dispose() {
       isOver = true
+      for (const reading of unread.splice(0)) reading.drop()
       inParts.dispose()
       state?.dispose()
       plans.leave(model)
     },
   }
-  return runner
 }
+
+/** In evaluation, examples do not affect each other, so the plan for the next power of two will do. */
+const evaluatedAtOnce = (count: number) => 1 << (32 - Math.clz32(count - 1))
 
 async function meanLoss(readings: Promise<ArrayBuffer>[]): Promise<number> {
   const parts = (await Promise.all(readings)).map((results) => resultsOf(new Float32Array(results)))

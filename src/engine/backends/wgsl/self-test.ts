@@ -1,22 +1,28 @@
-/* Finds out whether this GPU can be trusted, and is worth using. */
+/*
+ * Some drivers compute nonsense without reporting an error. So a compiled plan is compared with the engine on the CPU before a run uses it: with the
+ * run's own shaders and batch size, and with other weights and examples for each network of a dispatch. A batch repeats a few examples, and the CPU
+ * computes only these, which gives the same mean loss and batch statistics.
+ */
 
-import { byteTable, imageBytes, textFormat } from '../../data/index.ts'
-import { LabError } from '../../errors.ts'
-import { initialParameters } from '../../models/index.ts'
-import type { Model } from '../../models/types.ts'
-import { randomStream } from '../../random.ts'
+import { lengthOf, relativeError } from '../../algorithms/vector-algebra.ts'
+import type { Mode, Model } from '../../models/types.ts'
+import type { Purpose } from '../../plan/index.ts'
 import { hasSimd } from '../choose.ts'
-import { divisorUpTo, normalizedTogether } from '../parts.ts'
-import type { Backend, BackendChoice, Batch, ModelRunner, SelfTest, WgslName } from '../types.ts'
+import { divisorUpTo } from '../parts.ts'
+import { countOf, resultsOf } from '../plans.ts'
+import { batchStatistics, trialBatch, trialParameters, trialState } from '../trial-data.ts'
+import type { Backend, Batch, EvaluationResult, ModelRunner, SelfTest, WgslName } from '../types.ts'
+import type { PlanOnDevice } from './compiled.ts'
+import type { KernelMemory } from './kernel.ts'
+import { recordNetworks, resultsLater } from './training-steps.ts'
+import type { VectorKernels } from './vectors/kernels.ts'
+import { GpuVector } from './vectors/vector.ts'
 
 /** What rounding can change in the results of a backend. */
 interface Rounding {
-  /** relative error allowed in the loss, and at least in the whole gradient */
+  /** relative error allowed in the loss, and at least in everything else */
   tolerance: number
-  /**
-   * Deep networks amplify rounding errors. So the error of the gradient may be `times` the effect that relative changes of this size in all
-   * parameters have on the CPU.
-   */
+  /** Deep networks amplify rounding errors. So an error may be `times` the effect that relative changes of this size in all parameters have on the CPU. */
   nudge: number
   times: number
   /** the same for the gradient of a single tensor; 0 if that is exact enough without */
@@ -31,120 +37,185 @@ const roundings: Record<WgslName, Rounding> = {
 }
 /** relative error allowed in the gradient of each tensor */
 const TENSOR_TOLERANCE = 5e-2
-const MAX_IMAGES = 16
+/** Where the two largest logits are nearly equal, rounding decides the prediction. */
+const MAX_OTHER_PREDICTIONS = 0.05
+/** The most different examples of the first network, and of each other one. */
+const [MAX_EXAMPLES, MAX_OTHER_EXAMPLES] = [16, 4]
+/** An input of a ReLU can be zero within rounding errors by chance, and among many networks that is likely. Such a network gets other data. */
+const TRIES = 8
+/** Chance does not explain an error of the loss or the gradient that is this many times the tolerance. */
+const GROSS = { loss: 5, gradient: 200 }
 
-/** An input of a ReLU can be zero within rounding errors by chance, so the test is repeated with other images. */
-const TRIES = 3
+export interface TestedPlan {
+  compiled: PlanOnDevice
+  purpose: Purpose
+  mode?: Mode
+}
 
-/**
- * Compares loss, gradient and speed of a batch with the engine on the CPU, because some drivers compute nonsense without reporting an error. The
- * batch repeats a few different images, and the CPU computes only these: mean loss and batch statistics are the same. The test uses the batch
- * size and the stored images of real training.
- * @throws LabError `backend` if the results differ
- */
-export async function selfTest(backend: WgslName, model: Model, runner: ModelRunner, batch: number): Promise<SelfTest> {
+/** What one network gets. `batch` repeats the examples of `few`. */
+interface Trial {
+  parameters: Float32Array
+  state: Float32Array
+  few: Batch
+  batch: Batch
+}
+
+/** What a plan has computed; each purpose has only some of it. */
+interface Outcome extends Partial<Pick<EvaluationResult, 'predictions' | 'probabilities'>> {
+  loss?: number
+  gradient?: Float32Array
+  logits?: Float32Array
+  statistics?: Float32Array
+}
+
+/** Resolves with the largest errors of any network, or with a sentence about what is wrong. */
+export async function selfTest(backend: WgslName, vectors: VectorKernels, tested: TestedPlan): Promise<SelfTest | string> {
+  const { plan, networks } = tested.compiled
   const rounding = roundings[backend]
-  const different = divisorUpTo(normalizedTogether(model, batch), MAX_IMAGES)
-  const oracle = (await openOracle()).runner(model)
+  const oracle = (await openOracle()).runner(plan.model)
+  const unproven = new Set(Array(networks).keys())
+  const result = { loss: 0, gradient: 0, speedup: 0 }
+  const trials: Trial[] = []
   try {
-    for (let attempt = 0; ; attempt++) {
-      const few = trialBatch(model, attempt, different, different)
-      const [its, nudged] = [await tryOut(model, oracle, few), await tryOut(model, oracle, few, rounding.nudge)]
-      const full = trialBatch(model, attempt, different, batch)
-      const mine = await tryOut(model, runner, full)
-      const { errors, wrong } = compare(model, mine, its, nudged, rounding)
-      // Both are measured the second time, when they are faster.
-      if (!wrong) return { ...errors, speedup: ((nudged.ms / different) * batch) / (await tryOut(model, runner, full)).ms }
-      if (attempt + 1 === TRIES)
-        throw new LabError(
-          'backend',
-          `backend: this device fails the self-test of ${backend} on ${model.name}: ${wrong}. Choose simd or wasm`,
-        )
+    for (let attempt = 0; unproven.size > 0; attempt++) {
+      for (const network of unproven) trials[network] = await trialFor(tested, oracle, network, attempt * networks + network)
+      const [found, gpuMs] = await timed(() => onGpu(vectors, tested, trials))
+      for (const network of unproven) {
+        const [trial, mine] = [trials[network], found[network]]
+        const [its, cpuMs] = await timed(() => onCpu(oracle, tested, trial))
+        const faultBeside = (nudged: Outcome) => faultOf(plan.model, mine, its, nudged, rounding)
+        const fault = faultBeside(its) && faultBeside(await onCpu(oracle, tested, trial, rounding.nudge))
+        const loss = lossError(mine, its)
+        const gradient = mine.gradient && its.gradient ? relativeError(mine.gradient, its.gradient) : 0
+        const mayBeChance = loss < GROSS.loss * rounding.tolerance && gradient < GROSS.gradient * rounding.tolerance
+        if (fault && (!mayBeChance || attempt + 1 === TRIES)) return networks > 1 ? `in worker ${network} of ${networks}, ${fault}` : fault
+        if (fault) continue
+        unproven.delete(network)
+        result.loss = Math.max(result.loss, loss)
+        result.gradient = Math.max(result.gradient, gradient)
+        result.speedup = ((cpuMs / countOf(plan.model, trial.few)) * plan.batch * networks) / gpuMs
+      }
     }
+    return result
   } finally {
     oracle.dispose()
   }
 }
 
-/**
- * Returns how far the first outcome is from the second, and what is wrong with it, if anything.
- * @param nudged the second outcome after small changes of the parameters
- */
-function compare(
-  { parameters }: Model,
-  mine: Outcome,
-  its: Outcome,
-  nudged: Outcome,
-  { tolerance, times, timesInTensor, nothing }: Rounding,
-): { errors: Omit<SelfTest, 'speedup'>; wrong: string } {
-  const errors = { loss: Math.abs(mine.loss - its.loss) / its.loss, gradient: distance(mine.gradient, its.gradient) }
-  const amplified = times * distance(nudged.gradient, its.gradient)
-  const allowed = Math.max(tolerance, amplified)
-  // The condition is negated so that NaN counts as wrong.
-  if (!(errors.loss <= tolerance && errors.gradient <= allowed))
-    return { errors, wrong: `loss ${mine.loss} instead of ${its.loss}, gradient off by ${errors.gradient}; allowed: up to ${allowed}` }
-  for (const { name, offset, size } of parameters) {
-    const [own, expected, moved] = [mine, its, nudged].map(({ gradient }) => gradient.subarray(offset, offset + size))
-    const error = distance(own, expected)
-    const allowed = Math.max(TENSOR_TOLERANCE, amplified, timesInTensor && timesInTensor * distance(moved, expected))
-    if (error > allowed && error * norm(expected) > nothing * norm(its.gradient))
-      return { errors, wrong: `gradient of ${name} off by ${error}; allowed: up to ${allowed}` }
-  }
-  return { errors, wrong: '' }
+async function trialFor(tested: TestedPlan, oracle: ModelRunner, network: number, seed: number): Promise<Trial> {
+  const { model, batch: count } = tested.compiled.plan
+  const divisor = divisorUpTo(count, network === 0 ? MAX_EXAMPLES : MAX_OTHER_EXAMPLES)
+  // The statistics of a single example can be degenerate.
+  const different = divisor === 1 && model.normalizes ? count : divisor
+  const [few, batch] = [different, count].map((size) => ({
+    ...trialBatch(model, size, seed, different),
+    isFrozen: tested.mode === 'frozen',
+  }))
+  const trial = { parameters: trialParameters(model, seed), state: trialState(model, seed), few, batch }
+  if (!model.normalizes || learnsStatistics(tested)) return trial
+  // With running statistics that do not fit the weights, activations would grow from layer to layer.
+  const { statistics } = await onCpu(oracle, { purpose: 'gradient' }, { ...trial, few: trialBatch(model, MAX_EXAMPLES, seed) })
+  return { ...trial, state: statistics ?? trial.state }
 }
 
-interface Outcome {
-  ms: number
-  loss: number
-  gradient: Float32Array
+const learnsStatistics = ({ purpose, mode }: Omit<TestedPlan, 'compiled'>) => purpose === 'gradient' && mode !== 'frozen'
+
+async function onGpu(vectors: VectorKernels, tested: TestedPlan, trials: readonly Trial[]): Promise<Outcome[]> {
+  const { compiled, purpose } = tested
+  const { commands } = vectors
+  const { model, logits, batch: count } = compiled.plan
+  const uploaded = (values: Float32Array) => {
+    const vector = new GpuVector(values.length, vectors)
+    vector.write(values)
+    return vector
+  }
+  const inputs = trials.map(({ parameters, state, batch }) => ({
+    at: uploaded(parameters),
+    state: state.length > 0 ? uploaded(state) : null,
+    batch,
+  }))
+  recordNetworks(commands, compiled, inputs)
+  for (const vector of inputs.flatMap(({ at, state }) => [at, state])) vector?.dispose()
+  const outcomes = trials.map(async ({ batch, state }, network): Promise<Outcome> => {
+    const read = async (at: KernelMemory, size: number) => new Float32Array(await commands.read(compiled.placeOf(at, network), size * 4))
+    const [results, values, after] = await Promise.all([
+      purpose === 'logits' ? null : resultsLater(commands, compiled, batch, network).read(),
+      purpose === 'gradient' ? read('gradient', model.size) : logits.half ? undefined : read(logits, logits.size),
+      model.normalizes && learnsStatistics(tested) ? read('state', model.stateSize) : undefined,
+    ])
+    if (!results) return { logits: values }
+    const { lossSum, ...predicted } = resultsOf(new Float32Array(results))
+    const loss = lossSum / batch.labels.length
+    if (purpose !== 'gradient') return { loss, logits: values, ...predicted }
+    return { loss, gradient: values, statistics: after && batchStatistics(model, state, after, count) }
+  })
+  return Promise.all(outcomes)
+}
+
+/** @param nudge relative change of each parameter, to see the effect of rounding */
+async function onCpu(runner: ModelRunner, { purpose, mode }: Omit<TestedPlan, 'compiled'>, trial: Trial, nudge = 0): Promise<Outcome> {
+  const { parameters, state, few } = trial
+  const [x, g] = [runner.space.zeros(), runner.space.zeros()]
+  x.write(nudge ? parameters.map((value, i) => value * (1 + (i % 2 === 0 ? nudge : -nudge))) : parameters)
+  runner.state?.write(state)
+  try {
+    if (purpose === 'gradient') {
+      await runner.gradient(x, few, g)
+      const after = await runner.state?.read()
+      const statistics = after && batchStatistics(runner.model, state, after, countOf(runner.model, few))
+      return { loss: await runner.loss(), gradient: await g.read(), statistics }
+    }
+    const logits = await runner.logits(x, few, mode ?? 'evaluation')
+    if (purpose === 'logits') return { logits }
+    const { lossSum, ...predicted } = await runner.evaluate(x, few)
+    return { loss: lossSum / few.labels.length, logits, ...predicted }
+  } finally {
+    x.dispose()
+    g.dispose()
+  }
+}
+
+const lossError = ({ loss = 1 }: Outcome, { loss: expected = 1 }: Outcome) => Math.abs(loss - expected) / expected
+
+/**
+ * Says what is wrong with the first outcome, if anything. Conditions are negated so that NaN counts as wrong.
+ * @param nudged the second outcome after small changes of the parameters
+ */
+function faultOf(model: Model, mine: Outcome, its: Outcome, nudged: Outcome, rounding: Rounding): string | null {
+  const { tolerance, times, timesInTensor, nothing } = rounding
+  const off = (what: string, error: number, allowed: number) =>
+    `${what} off by ${error.toPrecision(2)}; allowed: up to ${allowed.toPrecision(2)}`
+  if (!(lossError(mine, its) <= tolerance)) return off('loss', lossError(mine, its), tolerance)
+  for (const name of ['gradient', 'statistics', 'logits', 'probabilities'] as const) {
+    const [own, expected, moved] = [mine[name], its[name], nudged[name]]
+    if (!own || !expected || !moved) continue
+    const error = relativeError(own, own.length === expected.length ? expected : own.map((_, k) => expected[k % expected.length]))
+    const amplified = times * relativeError(moved, expected)
+    if (!(error <= Math.max(tolerance, amplified))) return off(name, error, Math.max(tolerance, amplified))
+    if (name !== 'gradient') continue
+    const negligible = nothing * lengthOf(expected)
+    for (const { name, offset, size } of model.parameters) {
+      const [ownPart, expectedPart, movedPart] = [own, expected, moved].map((values) => values.subarray(offset, offset + size))
+      const error = relativeError(ownPart, expectedPart)
+      const allowed = Math.max(TENSOR_TOLERANCE, amplified, timesInTensor && timesInTensor * relativeError(movedPart, expectedPart))
+      if (error > allowed && error * lengthOf(expectedPart) > negligible) return off(`gradient of ${name}`, error, allowed)
+    }
+  }
+  const [own, expected] = [mine.predictions, its.predictions]
+  if (!own || !expected) return null
+  const others = own.filter((value, k) => value !== expected[k % expected.length]).length
+  return others > MAX_OTHER_PREDICTIONS * own.length ? `${others} of ${own.length} predictions differ` : null
+}
+
+/** Browsers round their clocks, so a time may seem to be zero. */
+async function timed<T>(work: () => Promise<T>): Promise<[result: T, ms: number]> {
+  const start = performance.now()
+  return [await work(), Math.max(0.01, performance.now() - start)]
 }
 
 /** Opens the backend to compare with. Its code is loaded only for this. */
 async function openOracle(): Promise<Backend> {
-  const choice = { reason: 'self-test', adapter: null, hardware: false, selfTest: null } satisfies Omit<BackendChoice, 'name'>
+  const choice = { reason: 'self-test', adapter: null, hardware: false, selfTest: null }
   if (hasSimd()) return (await import('../simd/backend.ts')).openSimd({ ...choice, name: 'simd' })
   return (await import('../tfjs/backend.ts')).openTfjs({ ...choice, name: 'wasm' })
-}
-
-/** @param nudge relative change of each parameter, to see the effect of rounding */
-async function tryOut(model: Model, runner: ModelRunner, batch: Batch, nudge = 0): Promise<Outcome> {
-  const before = await runner.state?.read()
-  const [x, g] = [runner.space.zeros(), runner.space.zeros()]
-  x.write(initialParameters(model, 0).map((value, i) => value * (1 + (i % 2 === 0 ? nudge : -nudge))))
-  const start = performance.now()
-  await runner.gradient(x, batch, g)
-  const loss = await runner.loss()
-  const ms = performance.now() - start
-  const gradient = await g.read()
-  if (before) runner.state?.write(before)
-  x.dispose()
-  g.dispose()
-  return { ms, loss, gradient }
-}
-
-/** @param batch number of images, a multiple of `different` */
-function trialBatch({ imageShape, classes, positions }: Model, attempt: number, different: number, batch: number): Batch {
-  const random = randomStream(attempt, 'self-test')
-  const size = imageBytes(imageShape)
-  const images = Uint8Array.from({ length: different * size }, () => random.integer(256))
-  const isText = positions > 1
-  const crop = (i: number) => (i % 3 === 2 ? random.integer(4) : random.integer(9) - 4)
-  const crops = Int8Array.from({ length: different * 3 }, (_, i) => (isText ? 0 : crop(i)))
-  const colors = { mean: new Array(imageShape[2]).fill(0.5), std: new Array(imageShape[2]).fill(0.29) }
-  return {
-    images: {
-      bytes: Uint8Array.from({ length: batch * size }, (_, i) => images[i % images.length]),
-      crops: Int8Array.from({ length: batch * 3 }, (_, i) => crops[i % crops.length]),
-      table: byteTable(isText ? textFormat : colors),
-    },
-    labels: Uint8Array.from({ length: batch * positions }, (_, i) => (i % (different * positions)) % classes),
-    seeds: Uint32Array.from({ length: batch }, (_, i) => i % different),
-  }
-}
-
-/** relative distance of the first vector from the second */
-const distance = (values: Float32Array, expected: Float32Array) => norm(values.map((value, i) => value - expected[i])) / norm(expected)
-
-function norm(values: Float32Array): number {
-  return Math.sqrt(values.reduce((sum, value) => sum + value * value, 0))
 }

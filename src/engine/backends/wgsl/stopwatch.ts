@@ -8,21 +8,14 @@ const MAX_REPETITIONS = 10_000
 
 /** Measures the time of recorded commands by repeating them in one submission. */
 export class Stopwatch {
-  private constructor(
-    private readonly commands: Commands,
-    private readonly emptyMs: number,
-  ) {}
+  private emptyMs = Number.POSITIVE_INFINITY
+
+  private constructor(private readonly commands: Commands) {}
 
   static async start(commands: Commands): Promise<Stopwatch> {
-    const { device } = commands
-    let emptyMs = Number.POSITIVE_INFINITY
-    for (let i = 0; i < BATCHES; i++) {
-      const start = performance.now()
-      device.queue.submit([device.createCommandEncoder().finish()])
-      await device.queue.onSubmittedWorkDone()
-      emptyMs = Math.min(emptyMs, performance.now() - start)
-    }
-    return new Stopwatch(commands, emptyMs)
+    const stopwatch = new Stopwatch(commands)
+    for (let i = 0; i < BATCHES; i++) stopwatch.emptyMs = Math.min(stopwatch.emptyMs, await stopwatch.run(() => {}, 0))
+    return stopwatch
   }
 
   /**
@@ -44,9 +37,11 @@ export class Stopwatch {
 
   private async run(record: () => void, count: number): Promise<number> {
     for (let i = 0; i < count; i++) record()
+    // Firefox reports a read-back sooner than the end of a submission (commands.ts).
+    const end = this.commands.readLater({ buffer: this.commands.uploads }, 4)
     const start = performance.now()
     this.commands.submit()
-    await this.commands.device.queue.onSubmittedWorkDone()
+    await end.read()
     return performance.now() - start
   }
 }

@@ -130,6 +130,13 @@ export function tilesOf(kernels: Kernels, device: Abilities = { lanes: 256, subg
   return Object.assign({ ...hardwareTiles, lanes: device.lanes }, ...changes)
 }
 
-/** Whether an adapter gets kernels with workgroup memory. llvmpipe is software too, but stands in for hardware in `npm run test:gpu-drivers`. */
-export const isLikeHardware = ({ adapter, hardware }: Pick<BackendChoice, 'adapter' | 'hardware'>): boolean =>
-  hardware || Boolean(adapter?.includes('llvmpipe'))
+/**
+ * The kernels before autotuning. Those with workgroup memory are 4 to 8 times slower on SwiftShader. llvmpipe is software too, but stands in for
+ * hardware in `npm run test:gpu-drivers`.
+ */
+export const defaultKernels = ({ adapter, hardware }: Pick<BackendChoice, 'adapter' | 'hardware'>): Kernels =>
+  hardware || adapter?.includes('llvmpipe') ? largeKernels : 'plain'
+
+/** For reports, such as `filterGradient small, convolution large, attention large, reduction shared`. */
+export const kernelsText = (kernels: Kernels): string =>
+  kernels === 'plain' ? kernels : families.map((family) => `${family} ${kernels[family]}`).join(', ')

@@ -162,6 +162,8 @@ export function groupNormGradient(
     // Without a residual, the input of the ReLU follows from x, which is already loaded.
     return `${residual ? `load_y(${at(k)})` : `x${k} * inverse * scale + bias`} > ${as}()`
   }
+  // Without fusion, registers are scarce: the lanes keep only the gradient, and load x again. `g.zero` hides from compilers that it is the same.
+  const reloads = !tiles.fusesNormalization
   const given = (k: number) => (source ? `d${k}${addend ? ` + load_addend(${at(k)})` : ''}` : `load_dy(${at(k)})`)
   return [
     {
@@ -182,6 +184,7 @@ export function groupNormGradient(
         scales: ofScale.at / width,
         biases: ofBias.at / width,
         stride: ofScale.stride / width,
+        ...(reloads && { zero: 0 }),
         ...(note !== null && { note: note / 4 }),
       },
       threads,
@@ -192,12 +195,12 @@ ${source ? source.body : lines(held, (k) => `var d${k} = ${as}();`)}
 ${lines(held, (k) => `var x${k} = ${as}();`)}
 let mean = load_statistics(group * 2);
 let inverse = load_statistics(group * 2 + 1);
-${each((k) => `x${k} = load_x(${at(k)}) - mean;`)}
+${reloads ? '' : each((k) => `x${k} = load_x(${at(k)}) - mean;`)}
 ${note === null ? '' : `let bits = vec4u(load_slices(g.note + group * ${lanes} + lane));`}
 var dBias = ${as}();
 var dScale = ${as}();
 ${each(
-  (k) => `d${k} = ${relu ? `select(${as}(), ${given(k)}, ${passed(k)})` : given(k)};
+  (k) => `${reloads ? `x${k} = load_x(${at(k)}) - mean;\n` : ''}d${k} = ${relu ? `select(${as}(), ${given(k)}, ${passed(k)})` : given(k)};
 ${relu && residual ? `store_dz(${at(k)}, d${k});` : ''}
 dBias += d${k};
 dScale += d${k} * ${numerator(k)};`,
@@ -220,7 +223,7 @@ if (lane < ${ROWS}) {
 workgroupBarrier();
 let means = (${Array.from({ length: ROWS }, (_, r) => `weighted[${r}]`).join(' + ')}) / ${count};
 let slope = means.y * inverse;
-${each((k) => `store_dx(${at(k)}, inverse * (scale * d${k} ${operation.evo ? `* ${hardswishSlope(`(x${k} + mean)`, as)}` : '- means.x'} - x${k} * slope));`)}
+${each((k) => `${reloads ? `x${k} = load_x(${at(k)} + g.zero) - mean;\n` : ''}store_dx(${at(k)}, inverse * (scale * d${k} ${operation.evo ? `* ${hardswishSlope(`(x${k} + mean)`, as)}` : '- means.x'} - x${k} * slope));`)}
 if (lane < ${vectors}) {
   let to = n * g.stride + vector;
   store_slices(g.biases + to, ${Array.from({ length: ROWS / vectors }, (_, r) => `kept[lane + ${r * vectors}]`).join(' + ')});

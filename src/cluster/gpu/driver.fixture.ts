@@ -1,0 +1,59 @@
+/* Stands between the engine and the real WebGPU driver, to count what is asked of it and to inject faults. */
+
+import { onTestFinished } from 'vitest'
+import { findGpu } from '../../engine/index.ts'
+
+export interface Faults {
+  /** Whether the device with this number, from 0, is refused. */
+  refuses?(device: number): boolean
+  miscompile?(code: string, label: string): string
+  /** The shader whose compilation never ends. */
+  hangs?: string
+  /** Whether the adapter has only the limits of compatibility mode. */
+  isCompatibility?: boolean
+}
+
+/** Lasts until the test ends. */
+export async function watchDriver(faults: Faults = {}) {
+  const seen = { devices: [] as GPUDevice[], readBacks: 0, readBytes: 0, hangs: false }
+  const gpu = (await findGpu()) as GPU
+  const { requestAdapter } = gpu
+  onTestFinished(() => {
+    gpu.requestAdapter = requestAdapter
+    for (const device of seen.devices) device.destroy()
+  })
+  gpu.requestAdapter = async (options) => {
+    if (faults.isCompatibility && options?.featureLevel !== 'compatibility') return null
+    const adapter = (await requestAdapter.call(gpu, options)) as GPUAdapter
+    const requestDevice = adapter.requestDevice.bind(adapter)
+    adapter.requestDevice = async (wanted) => {
+      if (faults.refuses?.(seen.devices.length)) throw new DOMException('the device could not be created', 'OperationError')
+      return watched(await requestDevice(faults.isCompatibility ? {} : wanted))
+    }
+    return adapter
+  }
+  return seen
+
+  function watched(device: GPUDevice): GPUDevice {
+    const { createShaderModule, createComputePipelineAsync, createBuffer } = device
+    seen.devices.push(device)
+    device.createShaderModule = ({ code, label = '' }) =>
+      createShaderModule.call(device, { label, code: faults.miscompile?.(code, label) ?? code })
+    device.createComputePipelineAsync = (wanted) => {
+      if (wanted.label !== faults.hangs) return createComputePipelineAsync.call(device, wanted)
+      seen.hangs = true
+      return new Promise(() => {})
+    }
+    device.createBuffer = (wanted) => {
+      const buffer = createBuffer.call(device, wanted)
+      const mapAsync = buffer.mapAsync.bind(buffer)
+      buffer.mapAsync = (mode, offset = 0, size = buffer.size) => {
+        seen.readBacks++
+        seen.readBytes += size
+        return mapAsync(mode, offset, size)
+      }
+      return buffer
+    }
+    return device
+  }
+}

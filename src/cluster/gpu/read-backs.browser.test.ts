@@ -1,0 +1,122 @@
+/* Counts how often a training step waits for the GPU, and checks that rounds on the GPU give the models and the bytes of rounds through the host. */
+
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { chooseBackend, type MetricEvent, openBackend, type RunConfigInput } from '../../engine/index.ts'
+import { createMemoryNetwork } from '../../p2p/index.ts'
+import { createRunWorker, type Training } from '../run-worker.ts'
+import { createSimulation } from '../simulation.ts'
+import { watchDriver } from './driver.fixture.ts'
+import { expectAsOnCpu, openDataset, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
+
+// The model is copied to the host once a second, so counts would depend on the machine's speed.
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
+afterEach(() => void vi.useRealTimers())
+
+const STEPS = 4
+const open = async (name: 'wgsl' | 'simd') => openBackend(await chooseBackend(name))
+const everyStep = { id: 'd-sum', localSteps: 1 } as const
+
+const dense: Record<string, RunConfigInput> = {
+  'D-SUM with clipping, as in the recipes': { algorithm: everyStep, clipNorm: 0.5 },
+  'GT-DSUM': { algorithm: { id: 'gt-dsum', localSteps: 1 } },
+  'GT-Muon': { algorithm: { id: 'gt-muon' } },
+  'PR-SGD-Momentum': { algorithm: { id: 'pr-sgd-m', localSteps: 1 } },
+  'FedAvg with Muon': { algorithm: { id: 'fedavg', localSteps: 1 }, optimizer: { id: 'muon-sgd' }, aggregation: 'server' },
+  'DP-SGD': { model: 'cnn-tiny', algorithm: everyStep, privacy: { id: 'noise', noise: 0.1, clip: 1 } },
+}
+const compressed = Object.fromEntries(
+  (['top-k', 'block', 'byte', 'sign'] as const).map((id): [string, RunConfigInput] => [
+    `GMC with ${id}`,
+    { model: 'logistic', algorithm: { id: 'gmc' }, compressor: { id } },
+  ]),
+)
+compressed['GMC+ with sampled top-k'] = { model: 'logistic', algorithm: { id: 'gmc-plus' }, compressor: { id: 'sampled-top-k' } }
+
+const configOf = (settings: RunConfigInput) => smallRun({ ...(!settings.model && withBatchNorm), workers: 6, ...settings })
+
+/** Returns what a step reads back, after the first two. @param create prepares workers that tell when the counted ones pause */
+async function perStep(create: (onPaused: () => void) => Promise<Training[]>) {
+  const driver = await watchDriver()
+  const counts: (typeof driver)[] = []
+  const workers = await create(() => {
+    counts.push({ ...driver })
+    workers[0].runUntil(counts.length === 1 ? 2 + STEPS : null)
+  })
+  workers[0].runUntil(2)
+  await Promise.all(workers.map((worker) => worker.run()))
+  const [before, after] = counts
+  const bytes = (after.readBytes - before.readBytes) / STEPS
+  return { readBacks: (after.readBacks - before.readBacks) / STEPS, bytes, models: bytes / 4 / workers[0].facts.parameters }
+}
+
+describe('six simulated workers', () => {
+  const simulated = (settings: RunConfigInput) =>
+    perStep(async (onPaused) => [
+      await createSimulation({
+        run: 'counted',
+        config: configOf({ ...settings, steps: STEPS + 3 }),
+        backend: await open('wgsl'),
+        openDataset,
+        onPaused,
+      }),
+    ])
+
+  it.each(Object.keys(dense))('read back only their losses, together: %s', async (name) => {
+    const { readBacks, bytes } = await simulated(dense[name])
+    expect(readBacks).toBeLessThanOrEqual(1)
+    // Loss, prediction and probability of two examples each.
+    expect(bytes).toBeLessThanOrEqual(6 * 2 * 3 * 4)
+  })
+
+  it.each(Object.keys(compressed))('read back their messages with the losses, and no whole vector: %s', async (name) => {
+    const { readBacks, models } = await simulated(compressed[name])
+    expect(readBacks).toBe(1)
+    expect(models / 6).toBeLessThan(0.26)
+  })
+})
+
+it.each([...Object.keys(dense), 'GMC with top-k'])('a tab reads back once in a round: %s', async (name) => {
+  const config = configOf({ ...(dense[name] ?? compressed[name]), workers: 2, steps: STEPS + 3 })
+  const members = ['wgsl', 'simd'] as const
+  const network = createMemoryNetwork(members)
+  const common = { run: 'counted', config, roster: { number: 1, members: [...members] }, openDataset, onEvent() {}, renewRoster() {} }
+  const { readBacks } = await perStep((onPaused) =>
+    Promise.all(
+      members.map(async (self) =>
+        createRunWorker({ ...common, self, transport: network.transport(self), backend: await open(self), onPaused }),
+      ),
+    ),
+  )
+  expect(readBacks).toBe(1)
+})
+
+const fedavg = { model: 'logistic', algorithm: { id: 'fedavg', localSteps: 2 } } as const
+const compared: Record<string, RunConfigInput> = {
+  ...dense,
+  'lost messages on a time-varying graph': { model: 'logistic', algorithm: everyStep, dropRate: 0.3, topology: 'one-peer-exponential' },
+  'an all-gather that forwards': { ...fedavg, workers: 11, aggregation: 'all-gather', participation: 0.5 },
+  'weighted workers of which some rest': {
+    ...fedavg,
+    aggregation: 'server',
+    partition: 'dirichlet-uneven',
+    trainImages: 600,
+    participation: 0.5,
+  },
+  'float16, which takes the way through the host': { ...fedavg, float16: true },
+}
+
+it.each(Object.keys(compared))('a simulation on the GPU gives the model and the bytes of the CPU: %s', async (name) => {
+  await watchDriver()
+  const config = configOf(compared[name])
+  const found = await trained(config, await open('wgsl'))
+  const expected = await expectAsOnCpu(config, found)
+  const bytesIn = (events: MetricEvent[]) =>
+    Object.fromEntries(events.flatMap((one) => (one.type === 'finished' ? [[one.rank, [one.sentBytes, one.serverScalars]]] : [])))
+  expect(bytesIn(found.events)).toEqual(bytesIn(expected.events))
+})
+
+it('a simulation on the GPU still ends when it diverges', async () => {
+  await watchDriver()
+  const config = { ...configOf({ algorithm: everyStep, steps: 30 }), learningRate: 1e38 }
+  await expect(trained(config, await open('wgsl'))).rejects.toThrow('training diverged')
+})

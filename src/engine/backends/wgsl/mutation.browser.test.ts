@@ -1,0 +1,107 @@
+/* Mutation tests of the self-test: each shader is corrupted in turn, as a wrong driver might, and the self-test must notice. */
+
+import { beforeAll, describe, expect, it } from 'vitest'
+import { shapes10 } from '../../data/index.ts'
+import { buildModel, type ModelName } from '../../models/index.ts'
+import type { Mode } from '../../models/types.ts'
+import { compilePlan, type Purpose } from '../../plan/index.ts'
+import { Gpu } from './backend.ts'
+import { compileForDevice } from './compiled.ts'
+import { Pipelines, type Shader } from './pipelines.ts'
+import { selfTest } from './self-test.ts'
+import { type Kernels, largeKernels, smallKernels, tilesOf } from './tiles.ts'
+import { VectorKernels } from './vectors/kernels.ts'
+import { faultOfVectors } from './vectors/self-test.ts'
+import { vectorShaders } from './vectors/shaders.ts'
+
+let gpu: Gpu
+beforeAll(async () => {
+  gpu = await Gpu.open({ name: 'wgsl' })
+})
+
+/** Compiles what `change` makes of each shader. */
+class Miscompiling extends Pipelines {
+  constructor(private readonly change: (shader: Shader) => string) {
+    super(gpu.commands.device)
+  }
+
+  override of(shader: Shader) {
+    return gpu.pipelines.of({ ...shader, code: this.change(shader) })
+  }
+}
+
+interface Case {
+  model: ModelName
+  kernels: Kernels
+  purpose: Purpose
+  mode?: Mode
+  networks?: number
+}
+
+async function tested({ model, kernels, purpose, mode, networks }: Case, change: (shader: Shader) => string) {
+  const plan = compilePlan(buildModel(model, shapes10.manifest), 2, purpose, mode)
+  const compiled = await compileForDevice(plan, gpu.commands, new Miscompiling(change), { tiles: tilesOf(kernels), networks })
+  return selfTest('wgsl', gpu.vectors, { compiled, purpose, mode }).finally(compiled.destroy)
+}
+
+/** Every third value that the shader stores is a quarter too small. A factor for all would be undone by a normalization. */
+const wrongStores = (code: string) => code.replaceAll(/(fn store_.* = \w+\()value/g, '$1select(1.0, 0.75, at % 3 == 0) * value')
+const wrongWorker = (code: string) => code.replace('network = i32(id.z);', 'network = 0;')
+
+async function survivorsOf(given: Case, mutate: (code: string) => string): Promise<{ mutants: number; survivors: string[] }> {
+  const shaders = new Map<string, string>()
+  const unchanged = await tested(given, ({ name, code }) => {
+    shaders.set(code, name)
+    return code
+  })
+  expect(unchanged).toMatchObject({ loss: expect.any(Number) })
+  const survivors: string[] = []
+  for (const [victim, name] of shaders) {
+    expect(mutate(victim), name).not.toBe(victim)
+    if (typeof (await tested(given, ({ code }) => (code === victim ? mutate(code) : code))) !== 'string') survivors.push(name)
+  }
+  return { mutants: shaders.size, survivors }
+}
+
+const variants = { plain: 'plain', large: largeKernels, small: smallKernels } as const
+/** Others take minutes on a software adapter: VITE_MUTATE=resnet20-gn:large,vit:small */
+const chosen = String(import.meta.env.VITE_MUTATE ?? 'cnn-tiny:large').split(',')
+
+describe.each(chosen)('the self-test of %s', (name) => {
+  const [model, variant] = name.split(':') as [ModelName, keyof typeof variants]
+  const plans: [Purpose, Mode?][] = [['gradient'], ['evaluation']]
+  if (buildModel(model, shapes10.manifest).normalizes) plans.push(['gradient', 'frozen'])
+
+  it.for(plans)('notices wrong values from each shader: %s', async ([purpose, mode], { annotate }) => {
+    const { mutants, survivors } = await survivorsOf({ model, kernels: variants[variant], purpose, mode }, wrongStores)
+    await annotate(`${mutants - survivors.length} of ${mutants} mutants noticed`)
+    expect(survivors).toEqual([])
+  })
+})
+
+describe('the self-test', () => {
+  it('notices each shader that computes in the memory of worker 0', async ({ annotate }) => {
+    const { mutants, survivors } = await survivorsOf({ model: 'cnn-tiny', kernels: 'plain', purpose: 'gradient', networks: 2 }, wrongWorker)
+    await annotate(`${mutants - survivors.length} of ${mutants} mutants noticed`)
+    expect(survivors).toEqual([])
+  })
+
+  it.each([
+    ['several tensors', '1.02', /^gradient off by 0.0/],
+    ['one small tensor', 'select(1.0, 0.93, at >= FROM && at < TO)', /^gradient of stage1.norm.bias off by 0.0/],
+  ])('notices an error of a few percent in %s', async (_, factor, message) => {
+    const [, , { offset, size }] = buildModel('cnn', shapes10.manifest).parameters
+    const wrong = factor.replace('FROM', `${offset}`).replace('TO', `${offset + size}`)
+    const change = ({ code }: Shader) => code.replace(/(fn store_gradient.* = \w+\()value/, `$1${wrong} * value`)
+    expect(await tested({ model: 'cnn', kernels: 'plain', purpose: 'gradient' }, change)).toMatch(message)
+  })
+
+  it('passes the shaders for vectors', async () => {
+    expect(await faultOfVectors(gpu.vectors)).toBeNull()
+  })
+
+  it.each(Object.keys(vectorShaders))('notices if every third thread of the vector shader %s does nothing', async (victim) => {
+    const idle = ({ name, code }: Shader) => (name === victim ? code.replace('if (i >= ', 'if (i % 3u == 0u || i >= ') : code)
+    expect(await faultOfVectors(await VectorKernels.compile(gpu.commands, new Miscompiling(idle)))).toContain('is off by')
+  })
+})

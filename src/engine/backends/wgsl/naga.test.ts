@@ -1,0 +1,59 @@
+/* Firefox compiles WGSL with naga, which is stricter than Chromium's compiler in places. `cargo install naga-cli` installs it. */
+
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { shapes10 } from '../../data/index.ts'
+import { buildModel, type ModelName, modelNames } from '../../models/index.ts'
+import { compilePlan } from '../../plan/index.ts'
+import { shaderOf } from './kernel.ts'
+import { kernelsOf } from './kernels/index.ts'
+import { BufferMemory } from './memory.ts'
+import { storeAsHalves } from './storage.ts'
+import { largeKernels, smallKernels, tilesOf } from './tiles.ts'
+import { vectorShaders } from './vectors/shaders.ts'
+
+const allTiles = [
+  tilesOf('plain'),
+  tilesOf(largeKernels),
+  tilesOf({ ...smallKernels, reduction: 'subgroups' }, { lanes: 128, subgroupSize: 16 }),
+]
+
+/** Training with several workers, with frozen BatchNorm and in float16, and evaluation, each with every variant. */
+function shadersOf(name: ModelName): string[] {
+  const model = buildModel(name, shapes10.manifest)
+  const [several, halves] = [0, 1].map(() => compilePlan(model, 16, 'gradient'))
+  storeAsHalves(halves.operations)
+  return [several, halves, compilePlan(model, 16, 'gradient', 'frozen'), compilePlan(model, 16, 'evaluation')].flatMap((plan) =>
+    allTiles.flatMap((tiles) => {
+      const { work, slices } = kernelsOf(plan.operations, tiles)
+      const memory = new BufferMemory(plan, [], slices, 2, { maxStorageBufferBindingSize: 2 ** 30 })
+      return work.map(({ kernel }) => shaderOf(plan === several ? memory.forAll(kernel) : kernel))
+    }),
+  )
+}
+
+/** Returns naga's complaints. */
+function validate(shaders: string[]): string {
+  const cwd = mkdtempSync(path.join(tmpdir(), 'naga-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const files = shaders.map((_, k) => `${k}.wgsl`)
+  // naga 30 has the subgroup functions, but not yet their directive.
+  for (const [k, code] of shaders.entries()) writeFileSync(path.join(cwd, files[k]), code.replace('enable subgroups;', ''))
+  const { status, stderr } = spawnSync('naga', ['--bulk-validate', ...files], { cwd, encoding: 'utf8', maxBuffer: 2 ** 28 })
+  return status === 0 ? '' : `exit code ${status}: ${stderr.slice(0, 2_000)}`
+}
+
+describe.runIf(spawnSync('naga', ['--version']).status === 0)('naga', () => {
+  it('accepts every shader of every model, and those for vectors', async ({ annotate }) => {
+    const shaders = new Set([...Object.values(vectorShaders).map(({ code }) => code), ...modelNames.flatMap(shadersOf)])
+    expect(validate([...shaders])).toBe('')
+    await annotate(`${shaders.size} shaders`)
+  })
+
+  it('refuses a shader with a wrong type', () => {
+    expect(validate([vectorShaders.add.code.replace('g.a', 'g.size')])).toContain('0.wgsl')
+  })
+})

@@ -1,0 +1,76 @@
+/* Compares every shader for vectors with plain arrays, through the functions that training calls. */
+
+import { orthogonalize } from '../../../algorithms/orthogonal.ts'
+import { lengthOf, relativeError } from '../../../algorithms/vector-algebra.ts'
+import { createCompressor } from '../../../compressors/index.ts'
+import { largestEntries } from '../../../compressors/select.ts'
+import { decode, type Message } from '../../../message.ts'
+import { randomStream } from '../../../random.ts'
+import type { Matrix, Vector } from '../../../vector.ts'
+import { plainVectors } from '../../plain/vector.ts'
+import type { VectorKernels } from './kernels.ts'
+import { GpuVector } from './vector.ts'
+
+/** Several workgroups, and no multiple of four. */
+const SIZE = 2_051
+/** A few values may be rounded to another 8-bit code. */
+const TOLERANCE = 1e-3
+const matrices: Matrix[] = [
+  { offset: 3, rows: 70, columns: 18 },
+  { offset: 1_300, rows: 9, columns: 75 },
+]
+
+type Check = (v: Vector, w: Vector, zeros: Vector) => Promise<Float32Array>
+
+const sparse = (values: Float32Array): Message => ({ kind: 'sparse', size: SIZE, ...largestEntries(values, 300) })
+const quantized = async (id: 'byte' | 'sign', v: Vector) =>
+  decode(await createCompressor({ id }, { size: SIZE, seed: 0, worker: 0 }).compress(v, 0))
+
+const checks: Record<string, Check> = {
+  scale: (v) => v.scale(0.7).scalePart(-2, 5, 1_001).read(),
+  add: (v, w) => v.add(0.7, w).read(),
+  'Adam’s step': (v, w, zeros) => v.addRatio(0.7, w, zeros.addSquare(0.6, w), 0.1).read(),
+  'a dense message': async (v, w) => v.addMessage(0.7, { kind: 'dense', size: SIZE, values: await w.read() }).read(),
+  'a sparse message': async (v, w) => v.addMessage(0.7, sparse(await w.read())).read(),
+  'zeroing a message': async (v, w) => v.zeroAt(sparse(await w.read())).read(),
+  sample: (v) => v.sample(1_500, 7, 200),
+  '8-bit quantization': (v) => quantized('byte', v),
+  '1-bit quantization': (v) => quantized('sign', v),
+  async 'top-k'(v, _, zeros) {
+    const entries = v.gpu ? await v.gpu.reachingRank(300, 300) : largestEntries(await v.read(), 300)
+    return entries ? decode({ kind: 'sparse', size: SIZE, ...entries }) : zeros.read()
+  },
+  async clipping(v, w) {
+    if (!v.gpu || !w.gpu)
+      return v
+        .scale(3 / lengthOf(await v.read()))
+        .add(2 / lengthOf(await w.read()), w)
+        .read()
+    v.gpu.clip(3)
+    w.gpu.addClippedTo(v, 2)
+    return v.read()
+  },
+  async 'Muon’s step'(v) {
+    v.gpu?.orthogonalize(matrices, () => 2, 2)
+    const values = await v.read()
+    if (v.gpu) return values
+    for (const matrix of matrices) orthogonalize(values, matrix, 2, { iterations: 2 })
+    return values.map((value, k) => (matrices.some(({ offset, rows, columns }) => k >= offset && k < offset + rows * columns) ? value : 0))
+  },
+}
+
+/** Resolves with what is wrong, or with null. */
+export async function faultOfVectors(kernels: VectorKernels): Promise<string | null> {
+  const random = randomStream(0, 'self-test')
+  const inputs = [0, 1].map(() => Float32Array.from({ length: SIZE }, () => random.uniform() - 0.5))
+  const resultOf = (check: Check, zeros: () => Vector) => {
+    const vectors = [zeros(), zeros(), zeros()] as const
+    for (const [k, values] of inputs.entries()) vectors[k].write(values)
+    return check(...vectors).finally(() => vectors.forEach((vector) => vector.dispose()))
+  }
+  const faults = Object.entries(checks).map(async ([name, check]) => {
+    const error = relativeError(await resultOf(check, () => new GpuVector(SIZE, kernels)), await resultOf(check, plainVectors(SIZE).zeros))
+    return error <= TOLERANCE ? null : `${name} is off by ${error.toPrecision(2)}; allowed: up to ${TOLERANCE}`
+  })
+  return (await Promise.all(faults)).find(Boolean) ?? null
+}

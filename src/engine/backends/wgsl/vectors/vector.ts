@@ -1,0 +1,118 @@
+/* Flat vectors that stay on the GPU, such as all weights of a model, and the arithmetic that algorithms do with them. */
+
+import { decode, type Message, positionsIn } from '../../../message.ts'
+import type { Entries, Vector } from '../../../vector.ts'
+import { MAX_UPLOADED, type VectorKernels } from './kernels.ts'
+import { BufferMath } from './math.ts'
+import type { VectorShader } from './shaders.ts'
+
+/** A vector in a GPU buffer. Operations are recorded, and run when something is read. */
+export class GpuVector implements Vector {
+  readonly buffer: GPUBuffer
+  readonly gpu: BufferMath
+
+  constructor(
+    readonly size: number,
+    private readonly kernels: VectorKernels,
+  ) {
+    this.buffer = kernels.commands.buffer(size * 4, undefined, 'vector')
+    this.gpu = new BufferMath(this.buffer, size, kernels, () => new GpuVector(size, kernels))
+  }
+
+  scale(a: number): this {
+    return this.pointwise('scale', [], a)
+  }
+
+  scalePart(a: number, start: number, count: number): this {
+    this.kernels.run('scalePart', [this.buffer], count, { a, start })
+    return this
+  }
+
+  add(a: number, w: Vector): this {
+    return w === this ? this.scale(1 + a) : this.pointwise('add', [w], a)
+  }
+
+  addSquare(a: number, w: Vector): this {
+    return this.pointwise('addSquare', [w], a)
+  }
+
+  addRatio(a: number, u: Vector, w: Vector, epsilon: number): this {
+    return this.pointwise('addRatio', [u, w], a, epsilon)
+  }
+
+  addMessage(a: number, m: Message): this {
+    const words = this.positionsOf(m)
+    const values = 'values' in m ? m.values : decode(m)
+    return this.withUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, { a, words, values })
+  }
+
+  zeroAt(m: Message): this {
+    const words = this.positionsOf(m)
+    return words ? this.withUploads('zeroUploaded', words.length, { words }) : this.zero()
+  }
+
+  set(w: Vector): this {
+    const buffer = this.other(w)
+    if (buffer !== this.buffer) this.kernels.commands.copy({ buffer }, this, this.size * 4)
+    return this
+  }
+
+  zero(): this {
+    this.kernels.commands.clear(this.buffer)
+    return this
+  }
+
+  async sample(start: number, stride: number, count: number): Promise<Float32Array> {
+    const out = this.kernels.scratch('result', count)
+    this.kernels.run('sample', [out, this.buffer], count, { start, stride, size: this.size })
+    return new Float32Array(await this.kernels.commands.read({ buffer: out }, count * 4))
+  }
+
+  reaching(threshold: number, most: number): Promise<Entries | null> {
+    const buffer = this.kernels.scratch('threshold', 1)
+    this.kernels.commands.write(Float32Array.of(Math.max(0, threshold)), { buffer })
+    return this.gpu.reaching(buffer, most)
+  }
+
+  read(): Promise<Float32Array> {
+    return this.gpu.readPart(0, this.size)
+  }
+
+  write(values: Float32Array): void {
+    if (values.length !== this.size) throw new RangeError(`a vector of ${this.size} cannot take ${values.length} values`)
+    this.kernels.commands.write(values, this)
+  }
+
+  dispose(): void {
+    this.kernels.commands.destroy(this.buffer)
+  }
+
+  private pointwise(shader: VectorShader, others: Vector[], a: number, b?: number): this {
+    this.kernels.run(shader, [this.buffer, ...others.map((w) => this.other(w))], Math.ceil(this.size / 4), { a, b })
+    return this
+  }
+
+  private withUploads(
+    shader: VectorShader,
+    count: number,
+    { a, words, values }: { a?: number; words?: Uint32Array; values?: Float32Array },
+  ): this {
+    for (let start = 0; start < count; start += MAX_UPLOADED) {
+      const end = Math.min(count, start + MAX_UPLOADED)
+      const part = { a, start, words: words?.subarray(start, end), values: values?.subarray(start, end) }
+      this.kernels.run(shader, [this.buffer, this.kernels.commands.uploads], end - start, part)
+    }
+    return this
+  }
+
+  /** Returns undefined for a message that has a value at every position. */
+  private positionsOf(m: Message): Uint32Array | undefined {
+    if (m.size !== this.size) throw new RangeError(`a vector of ${this.size} and a message of ${m.size} do not fit`)
+    return m.kind === 'sparse' ? m.indices : m.kind === 'blocks' ? positionsIn(m.edges) : undefined
+  }
+
+  private other(w: Vector): GPUBuffer {
+    if (w.size !== this.size) throw new RangeError(`vectors of ${this.size} and ${w.size} do not fit`)
+    return (w as GpuVector).buffer
+  }
+}

@@ -1,0 +1,75 @@
+import type { Backend, Batch, SelfTest } from '../backends/types.ts'
+import { commonParameters } from '../models/index.ts'
+import type { Model } from '../models/types.ts'
+import { yieldToMessages } from '../yield.ts'
+
+/** Every engine computes m = MOMENTUM m + g; x = x - LEARNING_RATE m. */
+export const MOMENTUM = 0.9
+export const LEARNING_RATE = 0.01
+/** Seed of the initial parameters. */
+export const SEED = 1
+
+/** Trains one model on the same batch again and again. */
+export interface TrainingLoop {
+  /** Takes one step. Resolves with the mean cross-entropy before the step, in nats. */
+  step(): Promise<number>
+}
+
+export interface LabLoop extends TrainingLoop {
+  /** null for engines that need no test */
+  selfTest: SelfTest | null
+  /** Takes steps as a run does, which gives a GPU the next ones before it waits for a loss. */
+  steps(count: number): Promise<void>
+  dispose(): void
+}
+
+/**
+ * Trains on one of the lab's backends, in the same way as a run does.
+ * @param together as in `Backend`
+ * @throws LabError `backend` if its self-test fails
+ */
+export async function labLoop(backend: Backend, model: Model, batch: Batch, together = 1): Promise<LabLoop> {
+  const runner = backend.runner(model, together)
+  const selfTest = await runner.prepare(batch.labels.length / model.positions, undefined, 0).catch((error) => {
+    runner.dispose()
+    throw error
+  })
+  const [x, m, gradient] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
+  x.write(commonParameters(model, SEED))
+  const begin = async () => {
+    await runner.gradient(x, batch, gradient)
+    m.scale(MOMENTUM).add(1, gradient)
+    x.add(-LEARNING_RATE, m)
+  }
+  return {
+    selfTest,
+    step: () => begin().then(() => runner.loss()),
+    async steps(count) {
+      const losses: Promise<number>[] = []
+      for (let step = 0; step < count; step++) {
+        await begin()
+        losses.push(runner.loss())
+        // If the device is lost, only the first of them is awaited.
+        losses[step].catch(() => {})
+        if (runner.stepsAhead > 0) await yieldToMessages()
+        await losses[step - runner.stepsAhead]
+      }
+      await Promise.all(losses)
+    },
+    dispose() {
+      for (const vector of [x, m, gradient]) vector.dispose()
+      runner.dispose()
+    },
+  }
+}
+
+/** Returns the time in which all loops take a step, from a stretch of about `forMs`, and of one step at least. */
+export async function stepMsOf(loops: readonly LabLoop[], forMs: number): Promise<number> {
+  for (let count = 1; ; ) {
+    const start = performance.now()
+    await Promise.all(loops.map((loop) => loop.steps(count)))
+    const ms = performance.now() - start
+    if (ms >= 0.7 * forMs) return ms / count
+    count = Math.ceil(count * Math.min(100, forMs / ms))
+  }
+}

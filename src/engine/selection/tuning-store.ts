@@ -1,0 +1,37 @@
+/* Remembers what autotuning has found. It is a cache: whatever is missing, old or unreadable is measured again. */
+
+import { z } from 'zod'
+import { families, type Kernels, variants } from '../backends/wgsl/tiles.ts'
+
+const DAY_MS = 86_400_000
+/** Drivers are updated without a page noticing. */
+const KEPT_MS = 30 * DAY_MS
+/** A failure may have had a passing cause, such as another program that filled the GPU's memory. */
+const KEPT_WITH_PROBLEM_MS = DAY_MS
+
+const chosenVariants = z.object(Object.fromEntries(families.map((family) => [family, z.enum(Object.keys(variants[family]))])))
+
+const tuning = z.object({
+  /** Raise it when the variants change. */
+  version: z.literal(1),
+  kernels: z.literal('plain').or(chosenVariants) as z.ZodType<Kernels>,
+  /** a step of all workers on the GPU, and on one core */
+  gpuMs: z.number().positive(),
+  cpuMs: z.number().positive(),
+  /** why other kernels were ruled out */
+  problem: z.string().max(1_000).nullable(),
+  measuredAtMs: z.number(),
+})
+export type Tuning = z.output<typeof tuning>
+
+export interface TuningStore {
+  get(key: string): Promise<unknown>
+  put(key: string, tuning: Tuning): Promise<unknown>
+  /** Waits until nobody else on this machine is tuning, because they would spoil each other's times. Resolves with what ends the turn. */
+  takeTurn?(): Promise<() => void>
+}
+
+export function validTuning(stored: unknown): Tuning | null {
+  const { data } = tuning.safeParse(stored)
+  return data && Math.abs(Date.now() - data.measuredAtMs) < (data.problem ? KEPT_WITH_PROBLEM_MS : KEPT_MS) ? data : null
+}

@@ -1,0 +1,100 @@
+/*
+ * Rounds of simulated workers that share one GPU. Each posts copies of its vectors here, a dry round tells it when its neighbors have done so, and it
+ * adds them up where they are. A GPU carries out commands in the order of their recording, so nobody waits for it, and nothing is read back.
+ */
+
+import type { Exchanged } from '../algorithms/types.ts'
+import type { VectorKind } from '../events.ts'
+import type { Vector } from '../vector.ts'
+import type { DryRounds, VectorShape } from './communicator.ts'
+
+interface Post {
+  copies: Vector[]
+  weight: number
+}
+
+/** What has been posted in a round. */
+interface Posts {
+  byRank: Map<number, Post>
+  /** of an average, computed by the first worker that gets there */
+  means?: Vector[]
+  /** number of workers that have not ended the round yet */
+  remaining: number
+}
+
+export class SharedDevice {
+  private readonly rounds = new Map<number, Posts>()
+  private idle: Vector[] = []
+
+  /** Does `Communicator.mix` with vectors on the GPU. */
+  mix(rounds: DryRounds, exchanged: Exchanged): Promise<void> {
+    return this.inRound(rounds, exchanged, 1, async (vectors, posts) => {
+      const terms = await rounds.dryMix(shapesOf(exchanged))
+      addUp(
+        vectors,
+        terms.map(({ rank, weight }) => ({ ...postOf(posts, rank), weight })),
+      )
+    })
+  }
+
+  /** Does `weightedAverage` with vectors on the GPU. */
+  average(rounds: DryRounds, exchanged: Exchanged, weight?: number, of?: readonly number[]): Promise<void> {
+    return this.inRound(rounds, exchanged, weight ?? 1, async (vectors, posts) => {
+      await rounds.dryAverage(shapesOf(exchanged).concat(weight === undefined ? [] : { kind: 'state', size: 1 }), of)
+      if (posts.means) return posts.means.forEach((mean, k) => void vectors[k].set(mean))
+      const parts = (of ?? [...Array(rounds.size).keys()]).map((rank) => postOf(posts, rank))
+      const total = parts.reduce((sum, part) => sum + part.weight, 0)
+      addUp(
+        vectors,
+        parts.map((part) => ({ ...part, weight: part.weight / total })),
+      )
+      posts.means = vectors.map((vector) => this.copyOf(vector))
+    })
+  }
+
+  /** Frees all copies. To be called when the run ends, and with a new roster, whose rounds count from 0 on another device. */
+  clear(): void {
+    for (const vector of [...this.idle, ...[...this.rounds.values()].flatMap(vectorsIn)]) vector.dispose()
+    this.idle = []
+    this.rounds.clear()
+  }
+
+  private async inRound(
+    { round, rank, size }: DryRounds,
+    exchanged: Exchanged,
+    weight: number,
+    work: (vectors: Vector[], posts: Posts) => Promise<void>,
+  ): Promise<void> {
+    const vectors = Object.values(exchanged)
+    const posts = this.rounds.get(round) ?? { byRank: new Map(), remaining: size }
+    this.rounds.set(round, posts)
+    posts.byRank.set(rank, { copies: vectors.map((vector) => this.copyOf(vector)), weight })
+    await work(vectors, posts)
+    if (--posts.remaining > 0 || this.rounds.get(round) !== posts) return
+    this.rounds.delete(round)
+    this.idle.push(...vectorsIn(posts))
+  }
+
+  private copyOf(vector: Vector): Vector {
+    const at = this.idle.findLastIndex(({ size }) => size === vector.size)
+    const copy = at < 0 ? vector.gpu?.zerosLike() : this.idle.splice(at, 1)[0]
+    if (!copy) throw new TypeError('expected a vector on a GPU')
+    return copy.set(vector)
+  }
+}
+
+const shapesOf = (exchanged: Exchanged): VectorShape[] =>
+  Object.entries(exchanged).map(([kind, { size }]) => ({ kind: kind as VectorKind, size }))
+
+const vectorsIn = ({ byRank, means = [] }: Posts) => [...byRank.values()].flatMap(({ copies }) => copies).concat(means)
+
+function postOf({ byRank }: Posts, rank: number): Post {
+  const post = byRank.get(rank)
+  if (!post) throw new RangeError(`worker ${rank} has posted no vectors in this round`)
+  return post
+}
+
+function addUp(sums: readonly Vector[], terms: readonly Post[]): void {
+  for (const sum of sums) sum.zero()
+  for (const [k, sum] of sums.entries()) for (const { copies, weight } of terms) sum.add(weight, copies[k])
+}
