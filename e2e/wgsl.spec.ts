@@ -61,7 +61,7 @@ for (const { device, broken, reason } of [
       Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false })
       GPUAdapter.prototype.requestDevice = () => Promise.reject(new Error('not again'))
     })
-    await expect.poll(() => tab.page.evaluate(() => window.lab?.state().members.length)).toBe(1)
+    await expect.poll(() => tab.memberCount()).toBe(1)
     await tab.start({ ...short, steps: 500_000, backend: 'auto' })
     await tab.waitForPhase('running')
     expect((await tab.state()).run?.backends[0]?.reason).toContain(reason)

@@ -8,6 +8,11 @@ import type { Batch } from './types.ts'
 
 /** How far values that begin as constants are spread. A kernel that forgets a bias of 0 or a scale of 1 would pass otherwise. */
 const SPREAD = 0.4
+/**
+ * Behind BatchNorm, so many inputs of ReLUs are near zero that rounding flips some, which changes the gradient of a ResNet by about 1 %. With biases
+ * this far from zero, it changes by less than 0.01 %, and each channel still has values on both sides.
+ */
+const BIAS_SHIFT = 2
 
 /** Random examples as they are stored. @param different after this many, they repeat */
 export function trialBatch({ imageShape, classes, positions, extras }: Model, count: number, seed = 0, different = count): Batch {
@@ -41,6 +46,9 @@ export function trialParameters(model: Model, seed: number): Float32Array {
     const fanIn = size / shape[shape.length - 1]
     for (let k = offset; k < offset + size; k++) values[k] += (SPREAD / Math.sqrt(fanIn)) * (random.uniform() - 0.5)
   }
+  for (const { layer } of model.nodes)
+    if (layer.op === 'batch-norm')
+      for (let k = 0; k < layer.bias.size; k++) values[layer.bias.offset + k] += (k + seed) % 5 === 0 ? -BIAS_SHIFT : BIAS_SHIFT
   return values
 }
 

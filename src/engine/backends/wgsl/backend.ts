@@ -80,6 +80,8 @@ export class Gpu {
     const tiles = tilesOf(kernels, abilitiesOf(commands.device))
     const plans = new Plans(async (plan: NetworkPlan, networks) => {
       const lossScale = this.name === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
+      // The host reads them, and a plan for logits has no loss that would keep them in float32.
+      plan.logits.half = false
       const compiled = await compileForDevice(plan, commands, pipelines, { tiles, lossScale, networks })
       return { ...compiled, steps: new TrainingSteps(commands, compiled) }
     })

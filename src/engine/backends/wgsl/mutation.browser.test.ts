@@ -64,7 +64,7 @@ async function survivorsOf(given: Case, mutate: (code: string) => string): Promi
 }
 
 const variants = { plain: 'plain', large: largeKernels, small: smallKernels } as const
-/** Others take minutes on a software adapter: VITE_MUTATE=resnet20-gn:large,vit:small */
+/** Others take minutes on a software adapter: VITE_MUTATE=resnet20-gn:plain,vit:plain */
 const chosen = String(import.meta.env.VITE_MUTATE ?? 'cnn-tiny:large').split(',')
 
 describe.each(chosen)('the self-test of %s', (name) => {

@@ -211,6 +211,16 @@ describe.runIf(await hasHalves())('training on wgsl-f16', () => {
     runner.dispose()
   })
 
+  it('gives logits in float32, which test-time augmentation reads', async () => {
+    const logitsOn = (on: Backend) => {
+      const runner = on.runner(smallModel())
+      const x = runner.space.zeros()
+      x.write(initialParameters(runner.model, 1))
+      return runner.logits(x, { ...batch, images: batch.images.map(Math.abs) }, 'evaluation')
+    }
+    expect([...(await logitsOn(halves))]).toEqual([...(await logitsOn(backend))].map((logit) => expect.closeTo(logit, 2)))
+  })
+
   /** Trains on a few images, and returns the loss of each step. */
   async function learn(on: Backend, name: ModelName): Promise<number[]> {
     const runner = on.runner(buildModel(name, shapes10.manifest))

@@ -42,7 +42,7 @@ const MAX_OTHER_PREDICTIONS = 0.05
 /** The most different examples of the first network, and of each other one. */
 const [MAX_EXAMPLES, MAX_OTHER_EXAMPLES] = [16, 4]
 /** An input of a ReLU can be zero within rounding errors by chance, and among many networks that is likely. Such a network gets other data. */
-const TRIES = 8
+const TRIES = 6
 /** Chance does not explain an error of the loss or the gradient that is this many times the tolerance. */
 const GROSS = { loss: 5, gradient: 200 }
 
@@ -78,7 +78,9 @@ export async function selfTest(backend: WgslName, vectors: VectorKernels, tested
   const trials: Trial[] = []
   try {
     for (let attempt = 0; unproven.size > 0; attempt++) {
-      for (const network of unproven) trials[network] = await trialFor(tested, oracle, network, attempt * networks + network)
+      // A network keeps its labels, so that another try cannot avoid a class whose gradient is wrong.
+      const firstSeed = attempt * networks * plan.model.classes
+      for (const network of unproven) trials[network] = await trialFor(tested, oracle, network, firstSeed + network)
       const [found, gpuMs] = await timed(() => onGpu(vectors, tested, trials))
       for (const network of unproven) {
         const [trial, mine] = [trials[network], found[network]]
@@ -140,7 +142,7 @@ async function onGpu(vectors: VectorKernels, tested: TestedPlan, trials: readonl
     const read = async (at: KernelMemory, size: number) => new Float32Array(await commands.read(compiled.placeOf(at, network), size * 4))
     const [results, values, after] = await Promise.all([
       purpose === 'logits' ? null : resultsLater(commands, compiled, batch, network).read(),
-      purpose === 'gradient' ? read('gradient', model.size) : logits.half ? undefined : read(logits, logits.size),
+      purpose === 'gradient' ? read('gradient', model.size) : read(logits, logits.size),
       model.normalizes && learnsStatistics(tested) ? read('state', model.stateSize) : undefined,
     ])
     if (!results) return { logits: values }
