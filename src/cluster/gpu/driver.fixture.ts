@@ -9,6 +9,8 @@ export interface Faults {
   miscompile?(code: string, label: string): string
   /** The shader whose compilation never ends. */
   hangs?: string
+  /** Whether no result ever arrives. */
+  isSilent?: boolean
   /** Whether the adapter has only the limits of compatibility mode. */
   isCompatibility?: boolean
 }
@@ -50,7 +52,8 @@ export async function watchDriver(faults: Faults = {}) {
       buffer.mapAsync = (mode, offset = 0, size = buffer.size) => {
         seen.readBacks++
         seen.readBytes += size
-        return mapAsync(mode, offset, size)
+        seen.hangs ||= faults.isSilent ?? false
+        return faults.isSilent ? new Promise(() => {}) : mapAsync(mode, offset, size)
       }
       return buffer
     }

@@ -64,16 +64,23 @@ describe('auto', () => {
     await expectAsOnCpu(config, await trained(config, backend))
   })
 
-  it('takes the plain kernels if a compilation never ends', async () => {
+  it.each<[string, Faults, RegExp]>([
+    [
+      'takes the plain kernels if a compilation never ends',
+      { hangs: 'sum of slices' },
+      /plain kernels .* "sum of slices" has made no progress/,
+    ],
+    ['takes the CPU if no result ever arrives', { isSilent: true }, /on the CPU, .* the self-test has made no progress/],
+  ])('%s', async (_, faults, reason) => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     onTestFinished(() => void vi.useRealTimers())
-    const driver = await watchDriver({ hangs: 'sum of slices' })
+    const driver = await watchDriver(faults)
     const selecting = select(linear)
-    // Each shader has a timer until it is compiled.
+    // Each compilation and each self-test has a timer until it ends.
     while (!driver.hangs || vi.getTimerCount() > 1) await new Promise((resolve) => setTimeout(resolve, 10))
-    vi.advanceTimersByTime(700_000)
+    vi.advanceTimersByTime(2_000_000)
     const backend = await selecting
-    expect(backend.choice.reason).toMatch(/plain kernels .* "sum of slices" has made no progress/)
+    expect(backend.choice.reason).toMatch(reason)
     await expectAsOnCpu(linear, await trained(linear, backend))
   })
 

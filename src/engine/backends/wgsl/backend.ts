@@ -1,6 +1,6 @@
 /* The compiled engine on WebGPU. One device serves backends with different variants of the kernels, which share its shaders and self-tests. */
 
-import { LabError } from '../../errors.ts'
+import { LabError, messageOf } from '../../errors.ts'
 import type { Model } from '../../models/types.ts'
 import { compilePlan, type NetworkPlan } from '../../plan/index.ts'
 import { Deadline } from '../deadline.ts'
@@ -35,6 +35,9 @@ export async function openWgsl(choice: BackendChoice): Promise<Backend> {
   }
 }
 
+/** A self-test may take this many times as long as the compilation of one shader. */
+const TEST_PATIENCE = 3
+
 export class Gpu {
   private vectorTest: Promise<string | null> | null = null
   /** Self-tests by the shaders that they ran. Plans for other batch sizes often have the same ones. */
@@ -46,6 +49,8 @@ export class Gpu {
     readonly commands: Commands,
     readonly pipelines: Pipelines,
     readonly vectors: VectorKernels,
+    /** Some drivers compile a shader only when it first runs, which is in a self-test. */
+    private readonly testDeadline: Deadline,
   ) {}
 
   /** @param patienceMs as in `Deadline` @throws LabError `backend` */
@@ -55,7 +60,13 @@ export class Gpu {
     const device = await deadline.watch('opening the device', openDevice(halves))
     try {
       const [commands, pipelines] = [new Commands(device), new Pipelines(device, deadline)]
-      return new Gpu(halves ? name : 'wgsl', commands, pipelines, await VectorKernels.compile(commands, pipelines))
+      return new Gpu(
+        halves ? name : 'wgsl',
+        commands,
+        pipelines,
+        await VectorKernels.compile(commands, pipelines),
+        new Deadline(patienceMs && TEST_PATIENCE * patienceMs),
+      )
     } catch (error) {
       device.destroy()
       throw error
@@ -103,7 +114,7 @@ export class Gpu {
 
   /** @throws LabError `backend` if a kernel for vectors is wrong, which no variant of the others can mend */
   async verifyVectors(): Promise<void> {
-    this.vectorTest ??= faultOfVectors(this.vectors)
+    this.vectorTest ??= this.inTime(faultOfVectors(this.vectors))
     const fault = await this.vectorTest
     if (fault) throw this.failed('vectors', fault)
   }
@@ -114,12 +125,20 @@ export class Gpu {
     for (const { pipeline } of dispatches) if (!this.numbers.has(pipeline)) this.numbers.set(pipeline, this.numbers.size)
     const key = `${networks} ${dispatches.map(({ pipeline }) => this.numbers.get(pipeline))}`
     const tests = this.tests.get(plan.model) ?? new Map<string, Promise<SelfTest | string>>()
-    const test = tests.get(key) ?? selfTest(this.name, this.vectors, tested)
+    const test = tests.get(key) ?? this.inTime(selfTest(this.name, this.vectors, tested))
     this.tests.set(plan.model, tests.set(key, test))
     const result = await test
     if (typeof result === 'string')
       throw this.failed(`${tested.purpose === 'gradient' ? '' : 'the evaluation of '}${plan.model.name}`, result)
     return result
+  }
+
+  /** Other kernels would wait behind those that hang, so the device is given up. */
+  private inTime<T>(test: Promise<T>): Promise<T> {
+    return this.testDeadline.watch('the self-test', test).catch((error) => {
+      this.commands.fail(messageOf(error), true)
+      throw error
+    })
   }
 
   private failed(what: string, fault: string): LabError {
