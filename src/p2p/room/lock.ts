@@ -43,7 +43,7 @@ export class KeptDecisions {
     return { ...document, locked: true, claim: kept.claim, plan: isSame(plan, document.plan) ? document.plan : plan }
   }
 
-  /** Called when this page is a host with all rights. */
+  /** Called when this page is a host with all rights, or the owner has called it back. */
   forget(): void {
     this.kept = null
   }

@@ -7,6 +7,7 @@ import { LeaderElection } from './leader-election.ts'
 import type { Links } from './links.ts'
 import { type HostClaim, KeptDecisions } from './lock.ts'
 import type { RoomMessage } from './messages.ts'
+import { Pass, type Recall } from './recall.ts'
 import { Rendezvous } from './rendezvous.ts'
 import type { PeerSession } from './session.ts'
 import type { Signaling } from './signaling.ts'
@@ -23,6 +24,7 @@ export interface MembershipOptions {
   rendezvous: PeerId
   links: Links
   claim: HostClaim
+  recall: Recall
   maxTabs: number
   /** Sentences for the user, by topic. */
   errors: Map<string, string>
@@ -41,6 +43,9 @@ export class Membership {
   readonly kept = new KeptDecisions()
   /** True if this page has ever been host. Tabs then send to it until they have heard of the next one. */
   private hasHosted = false
+  private readonly pass = new Pass()
+  /** True if this page has called its tabs back from a stand-in, which may still hold the rendezvous id. */
+  private hasRecalled = false
   private desk: Rendezvous
   private readonly election: LeaderElection
   /** Set until a host has received it. */
@@ -111,9 +116,12 @@ export class Membership {
 
   /** Must be called every second. */
   tick(): void {
-    const { links, signaling, errors, onChange } = this.options
+    const { links, signaling, recall, errors, onChange } = this.options
     this.desk.tick()
     this.kept.tick((id) => links.has(id))
+    this.pass.tick(this.document.host)
+    recall.tick(this.host && !this.host.standsIn && this.document.locked ? this.document : null)
+    links.want(recall.called)
     for (const id of this.election.tick()) links.ban(id, 'it has tried to speak for the host')
     if (this.phase !== 'joined') return
     links.closeStrangers((id) => this.document.tabs[id] !== undefined)
@@ -216,6 +224,7 @@ export class Membership {
     const { self, links, claim, errors, onChange } = this.options
     if (!heard.tabs[self]) return this.comeAnew('The host has dropped this tab from the room. Joining again.')
     const document = this.kept.believe(heard, from)
+    this.pass.onDocument(heard, from)
     const before = this.phase === 'joined' ? this.document.host : null
     errors.delete('desk')
     errors.delete('removed')
@@ -294,6 +303,8 @@ export class Membership {
     const { peer } = session
     if (message.type === 'bye') this.onBye(peer)
     else if (message.type === 'join') this.onJoin(session, message)
+    else if (message.type === 'recall') this.onRecall(session, message.proof)
+    else if (message.type === 'recalled') this.onRecalled(peer)
     else if (this.isHost(session)) this.obey(session, message)
     else if (this.phase !== 'joined') return
     else if (message.type === 'tab' || (this.hasHosted && message.type === 'app')) {
@@ -306,7 +317,7 @@ export class Membership {
 
   /** Returns whether this page obeys messages from this channel. If its host is lost, it obeys the tab that it has asked instead. */
   private isHost(session: PeerSession): boolean {
-    if (session === this.desk.asked) return true
+    if (session === this.desk.asked) return !(this.host && this.hasRecalled)
     if (this.phase !== 'joined' || this.host) return false
     return session.peer === this.documentCopy.host || (this.election.hostIsLost && session === this.joinedThrough)
   }
@@ -333,6 +344,9 @@ export class Membership {
         if (this.host) this.moveTo(message.to)
         else void this.goTo(message.to)
         break
+      case 'pass':
+        if (follows) this.pass.take(message.pass, session.peer)
+        break
       case 'app':
         if (follows) this.options.onMessage(session.peer, message.body)
         break
@@ -342,7 +356,10 @@ export class Membership {
   private onJoin(session: PeerSession, message: Extract<RoomMessage, { type: 'join' }>): void {
     const { host, tabs, term } = this.document
     if (session === this.desk.asked) this.desk.settle()
-    if (this.host) return this.host.admit(session, message)
+    if (this.host) {
+      this.options.recall.onJoin(session)
+      return this.host.admit(session, message)
+    }
     if (this.phase !== 'joined') {
       // This page has just given up its room. A newcomer that was on its way here comes along.
       const { asked } = this.desk
@@ -353,6 +370,26 @@ export class Membership {
     this.election.addFollower(session.peer, message.report)
     // The tab has missed a change of host.
     if (message.term < term) session.send({ type: 'document', document: this.document })
+  }
+
+  private onRecall(session: PeerSession, proof: string): void {
+    if (!this.pass.heeds(proof, session.peer, this.document.host)) return
+    this.kept.forget()
+    session.send({ type: 'recalled' })
+    if (this.host) this.moveTo(session.peer)
+    else void this.goTo(session.peer)
+  }
+
+  /** Becomes host of the room that this tab owned before its reload, unless it has been handed back. */
+  private onRecalled(peer: PeerId): void {
+    const { self, recall } = this.options
+    const { before } = recall
+    if (!before || !recall.called.includes(peer)) return
+    this.hasRecalled = true
+    if (this.host && this.document.term > 0) return
+    const room = withTab(withoutTab(before, before.host), self, this.tab, before.tabs[before.host].name)
+    this.desk.settle()
+    this.beHost({ ...withHost(room, self), plan: this.kept.keepPlan(before.plan, this.document.plan) })
   }
 
   private onRemoved({ reason, final }: Extract<RoomMessage, { type: 'removed' }>): void {

@@ -53,12 +53,17 @@ const roomMessage = z.discriminatedUnion('type', [
   z.object({ type: z.literal('removed'), reason: sentence, final: z.boolean() }),
   /** The sender is not, or is no longer, the host of the room. The host is `to`. */
   z.object({ type: z.literal('moved'), to: peerId }),
+  /** What the owner of a locked room will prove to know if it has to call this tab back (recall.ts). */
+  z.object({ type: z.literal('pass'), pass: mac }),
 
   // Between a tab and its host, either way.
   /** Messages of the layers above, which check `body`. */
   z.object({ type: z.literal('app'), body: z.unknown() }),
 
   // Between any two.
+  /** The owner of a locked room is back, and its stand-in keeps the role. A tab that comes along answers `recalled`, and joins it. */
+  z.object({ type: z.literal('recall'), proof: mac }),
+  z.object({ type: z.literal('recalled') }),
   z.object({ type: z.literal('bye') }),
 ])
 

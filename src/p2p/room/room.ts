@@ -29,6 +29,7 @@ import { Membership } from './membership.ts'
 import { encodeMessage } from './messages.ts'
 import { type Admit, type Channel, NamedChannels, type Schema } from './named-channels.ts'
 import { Failures, reasons, SIGNALING_LOST, STRANGERS, type Unreached } from './reach.ts'
+import { Recall } from './recall.ts'
 import type { RoomState } from './room-state.ts'
 import { type PeerSession, type RoomKey, roomKey } from './session.ts'
 import type { Measurement, Signaling, SignalingState } from './signaling.ts'
@@ -137,6 +138,7 @@ export class Room {
       rendezvous,
       links: this.channels,
       claim: new HostClaim(rendezvous, storage),
+      recall: new Recall(id, this.channels, rendezvous, storage),
       maxTabs,
       errors: this.errors,
       onChange: () => {

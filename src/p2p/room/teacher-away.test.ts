@@ -2,7 +2,8 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { RoomDocument } from './document.ts'
-import type { TabStorage } from './identity.ts'
+import type { Host } from './host.ts'
+import { hashOf, type TabStorage } from './identity.ts'
 import type { Membership } from './membership.ts'
 import type { Room } from './room.ts'
 import { expectTogether, RoomWorld, run, storageOf } from './room-world.fixture.ts'
@@ -130,6 +131,67 @@ describe.each(SEEDS)('a changed page (seed %i)', (seed) => {
     await run(12_000)
     expectTogether([...others, again], again)
     expectKept([...others, again])
+  })
+})
+
+describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (seed) => {
+  const refusals: Record<string, (host: Host) => void> = {
+    'keeps the role': (host) => void vi.spyOn(host, 'handOver').mockImplementation(() => {}),
+    'lets nobody in': (host) => void vi.spyOn(host, 'admit').mockImplementation(() => {}),
+    'uses the teacher’s secret itself': (host) => {
+      const admit = host.admit.bind(host)
+      vi.spyOn(host, 'admit').mockImplementation((session, join) => {
+        admit(session, { ...join, claim: null })
+        if (join.claim) host.change({ claim: 'f'.repeat(64), givenUp: [join.claim], plan: { lesson: 'Mischief' } })
+      })
+    },
+  }
+
+  it.each(Object.keys(refusals))('from a stand-in that %s', async (how) => {
+    const [changed, ...others] = await pupilsOf(4, seed)
+    await run(2_000)
+    world.rooms[0].leave()
+    await run(8_000)
+    Reflect.set(insideOf(changed), 'onRecall', () => {})
+    refusals[how](insideOf(changed).host ?? expect.fail('the next in line stands in'))
+    for (const session of Reflect.get(changed, 'channels').open) session.send({ type: 'pass', pass: 'a'.repeat(64) })
+    const again = world.join({ storage })
+    for (const waitMs of [45_000, 400_000]) {
+      await run(waitMs)
+      for (const room of [again, ...others]) expect(room.getState()).toMatchObject({ hostId: again.selfId, standsIn: false })
+      expectKept([again, ...others])
+    }
+    again.decide({ lesson: 'Tracking' })
+    await run(1_000)
+    for (const room of others) expect(room.getState().plan).toEqual({ lesson: 'Tracking' })
+  })
+
+  it('and no pupil can call them with its own pass', async () => {
+    const [standIn, other, changed] = await pupilsOf(3, seed)
+    await run(2_000)
+    world.rooms[0].leave()
+    changed.reachOut(true)
+    await run(8_000)
+    const proof = hashOf(`${Reflect.get(insideOf(changed), 'pass').held.pass} ${changed.selfId}`)
+    for (let i = 0; i < 40; i++) {
+      for (const session of Reflect.get(changed, 'channels').open) session.send({ type: 'recall', proof })
+      await run(1_000)
+      for (const room of [standIn, other]) expect(room.getState().hostId).toBe(standIn.selfId)
+    }
+  })
+
+  it('but not with a copy of its tab, nor after handing the room over', async () => {
+    const pupils = await pupilsOf(3, seed)
+    await run(2_000)
+    const [teacher] = world.rooms
+    const copy = world.join({ storage: { ...storage, setItem: () => {} } })
+    await run(40_000)
+    expectTogether([teacher, ...pupils, copy], teacher)
+    teacher.handOver(pupils[1].selfId)
+    await run(2_000)
+    teacher.leave()
+    await run(60_000)
+    expectTogether([...pupils, copy], pupils[1])
   })
 })
 

@@ -1,0 +1,117 @@
+/*
+ * How the owner of a locked room gets its tabs back from a stand-in that keeps the role of host.
+ *
+ * The claim of lock.ts cannot do that: it goes through the stand-in, which may ignore it, and then knows its secret. So the owner gives each tab a
+ * pass of its own, and remembers the room. After a reload, it dials the tabs that do not come back, and proves to each that it knows its pass.
+ */
+
+import { z } from 'zod'
+import type { PeerId } from '../wire/types.ts'
+import { documentSchema, type RoomDocument } from './document.ts'
+import { hashOf, type TabStorage } from './identity.ts'
+import type { Links } from './links.ts'
+import { ABSENCE_S } from './lock.ts'
+import { type PeerSession, randomHex } from './session.ts'
+
+/** The seconds after a reload in which the owner calls its tabs, once a second. */
+const CALLING_S = { from: 10, to: 120 }
+/** A tab lets this many calls pass, because an honest stand-in hands the room back without interrupting its run. */
+const IGNORED_CALLS = 15
+
+const storedSchema = z.object({ secret: z.string(), document: documentSchema })
+
+/** It names the caller, so it is of no use to whoever overhears it. */
+const proofOf = (pass: string, caller: PeerId) => hashOf(`${pass} ${caller}`)
+
+/** The owner's side. */
+export class Recall {
+  /** The locked room that this tab owned before its reload. */
+  readonly before: RoomDocument | null
+  private readonly key: string
+  private readonly secret: string
+  private readonly missing: Set<PeerId>
+  private served = new WeakSet<PeerSession>()
+  private stored: RoomDocument | null = null
+  private awakeS = 0
+
+  constructor(
+    private readonly self: PeerId,
+    private readonly links: Links,
+    room: string,
+    private readonly storage?: TabStorage,
+  ) {
+    this.key = `tabswarm-owned ${room}`
+    const stored = readStored(storage?.getItem(this.key))
+    this.secret = stored?.secret ?? randomHex(16)
+    this.before = stored?.document ?? null
+    this.missing = new Set(Object.keys(this.before?.tabs ?? {}).filter((id) => id !== this.before?.host))
+  }
+
+  /** The tabs that this page calls now. A copy of the owner's tab has its storage too, and calls nobody. */
+  get called(): PeerId[] {
+    return this.before && this.awakeS >= CALLING_S.from && !this.links.has(this.before.host) ? [...this.missing] : []
+  }
+
+  /** Called when a tab has joined this page as its host. */
+  onJoin(session: PeerSession): void {
+    this.missing.delete(session.peer)
+    this.served.delete(session)
+  }
+
+  /** Must be called every second, with the document of the locked room that this page owns, if there is one. */
+  tick(owned: RoomDocument | null): void {
+    if (++this.awakeS > CALLING_S.to) this.missing.clear()
+    for (const id of this.called) this.links.get(id)?.send({ type: 'recall', proof: proofOf(this.passOf(id), this.self) })
+    if (!owned) this.served = new WeakSet()
+    for (const session of this.links.open) {
+      if (!owned?.tabs[session.peer] || this.served.has(session)) continue
+      this.served.add(session)
+      session.send({ type: 'pass', pass: this.passOf(session.peer) })
+    }
+    if (owned === this.stored) return
+    this.stored = owned
+    this.storage?.setItem(this.key, owned ? JSON.stringify({ secret: this.secret, document: owned }) : '')
+  }
+
+  private passOf(id: PeerId): string {
+    return hashOf(`${this.secret} ${id}`)
+  }
+}
+
+function readStored(text: string | null | undefined): z.output<typeof storedSchema> | undefined {
+  try {
+    return storedSchema.parse(JSON.parse(text ?? ''))
+  } catch {
+    return undefined
+  }
+}
+
+/** The side of every other tab. */
+export class Pass {
+  private held: { pass: string; owner: PeerId; absentS: number; calls: number } | null = null
+
+  /** Takes a pass from this page's host. A stand-in cannot replace that of the owner. */
+  take(pass: string, host: PeerId): void {
+    if (!this.held || this.held.pass === pass) this.held = { pass, owner: host, absentS: 0, calls: 0 }
+  }
+
+  /** A pass ends when its owner unlocks the room or hands it over. */
+  onDocument({ locked, host }: RoomDocument, from: PeerId): void {
+    if (from === this.held?.owner && (!locked || host !== from)) this.held = null
+  }
+
+  /** Counts a call, and returns whether this page must now leave its host for the caller. */
+  heeds(proof: string, caller: PeerId, host: PeerId): boolean {
+    const { held } = this
+    if (!held || host === held.owner || host === caller || proof !== proofOf(held.pass, caller)) return false
+    held.absentS = 0
+    if (++held.calls <= IGNORED_CALLS) return false
+    held.calls = 0
+    return true
+  }
+
+  /** Must be called every second. A pass ends just before a stand-in gets all rights, and hands out its own. */
+  tick(host: PeerId): void {
+    if (this.held && host !== this.held.owner && ++this.held.absentS > ABSENCE_S - 30) this.held = null
+  }
+}
