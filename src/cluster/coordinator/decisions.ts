@@ -11,7 +11,7 @@ import type { RunStatus, WorkerReport } from './plan.ts'
 import { silentMembers } from './silent.ts'
 import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf } from './workers.ts'
 
-/** A worker that shows no progress in preparing for this long is given up. More than eight workers may share a CPU, so they get more time. */
+/** A worker that shows no progress in preparing or pausing for this long is given up. More than eight workers may share a CPU, so they get more time. */
 const silenceLimitMs = (workers: number) => 60_000 + 5_000 * Math.max(0, workers - 8)
 
 /** A worker is overdue after 10 s at the earliest. If it has shown progress within this time, it cannot be. */
@@ -78,7 +78,8 @@ export function nextDecision(known: HostKnowledge): Decision | null {
     withoutTheSilent(known) ??
     inAnotherRoster(known, reports) ??
     withNewcomers(known) ??
-    atTheEnd(known, reports)
+    atTheEnd(known, reports) ??
+    withoutTheUnpaused(known, reports)
   )
 }
 
@@ -184,8 +185,23 @@ function atTheEnd({ status }: HostKnowledge, reports: WorkerReports): Decision |
   if (until === null) return null
   const beyond = Math.max(...reports.map(({ report }) => report?.beyond ?? 0))
   if (beyond >= until) return { until: roundUp(config, beyond + 1) }
-  const paused = reports.every(({ report }) => report?.finished || (report?.pausedAt ?? -1) >= until)
+  const paused = reports.every(({ report }) => hasPaused(report, until))
   return phase === 'running' && paused ? { phase: 'paused' } : null
+}
+
+export const hasPaused = (report: WorkerReport | null, until: number): boolean => report?.finished || (report?.pausedAt ?? -1) >= until
+
+/** Removes workers that never confirm a pause. Nobody waits for their messages, so nobody else reports them. They may return. */
+function withoutTheUnpaused(known: HostKnowledge, reports: WorkerReports): Decision | null {
+  const { status, self, silenceOf } = known
+  const { phase, until, roster } = status
+  if (phase !== 'running' || until === null) return null
+  const late = reports.filter(({ report }) => !hasPaused(report, until)).map(({ id }) => id)
+  // A step or an evaluation may take long for everybody. The host's own worker shows that it is over, or else most of the others.
+  const isDue = roster.members.includes(self) ? !late.includes(self) : 2 * late.length <= reports.length
+  const limitMs = silenceLimitMs(reports.length)
+  if (!isDue || roster.members.some((id) => silenceOf(id) < limitMs)) return null
+  return without(known, late, `${late.map((id) => nameOf(status, id)).join(', ')} did not pause within ${limitMs / 1000} s.`)
 }
 
 /** Returns the numbers of images that a worker reports. */

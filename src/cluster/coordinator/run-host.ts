@@ -1,6 +1,6 @@
 import { type DataChoice, fitsLayout, MIN_EXAMPLES, modalityOf, readLayout, sum, type UserData, userDataOf } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
-import { type Decision, firstStatus, type HostKnowledge, nextDecision, steer } from './decisions.ts'
+import { type Decision, firstStatus, type HostKnowledge, hasPaused, nextDecision, steer } from './decisions.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
 import { isActive, keepsOut, planOf, type RunAsk, type RunStatus, readAbout, readReport } from './plan.ts'
 import { withClass } from './taught-classes.ts'
@@ -141,11 +141,12 @@ export class RunHost {
       },
       stepOf: (id) => this.metrics.stepOf(workerOf(status, id)),
       silenceOf: (id) => {
-        // After a pause, the time begins anew.
+        // When a worker pauses, and after a pause, the time begins anew.
+        const rests = status.until !== null && hasPaused(readReport(this.room.reports.get(id)), status.until)
         const what =
           status.phase === 'preparing'
             ? readAbout(tabs.find((member) => member.id === id)?.about)
-            : `${status.phase} ${this.metrics.stepOf(workerOf(status, id))}`
+            : `${status.phase} ${rests} ${this.metrics.stepOf(workerOf(status, id))}`
         const heard = this.heard.get(id)
         if (heard?.what === what) return nowMs - heard.atMs
         this.heard.set(id, { what, atMs: nowMs })

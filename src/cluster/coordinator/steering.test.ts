@@ -207,3 +207,20 @@ describe('metrics', () => {
     for (const page of pages) expect(page.heard.filter((event) => event.startsWith('finished'))).toHaveLength(12)
   })
 })
+
+it('a worker that never confirms a pause is left out a minute after the others have paused', async () => {
+  const pages = await world.running(3)
+  const [host, second, mute] = pages
+  void host.coordinator.pause()
+  await world.settle()
+  for (const page of [host, second]) page.train(3)
+  // A step that takes long for all is nobody's fault.
+  await world.settle(120_000)
+  for (const page of [host, second]) page.trainToLimit()
+  await world.settle(55_000)
+  expect(phases(pages)).toEqual(['running', 'running', 'running'])
+  await world.settle(10_000)
+  expect(phases(pages)).toEqual(['paused', 'paused', 'paused'])
+  expect(host.state.message).toBe('Tab 3 did not pause within 60 s. The run goes on with 2 workers.')
+  expect(mute.types()).toContain('stop')
+})
