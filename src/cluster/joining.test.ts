@@ -95,6 +95,22 @@ it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
   if (['dmsgd', 'gmc', 'ef21-sgdm'].includes(algorithm.id)) expect(last.consensusDistance).toBe(0)
 })
 
+it.each(['qg-gutm', 'qgt-dsum', 'dpa', 'dpa-1g'])(
+  '%s keeps the models together when workers leave, return and arrive, and messages are lost',
+  async (id) => {
+    for (const returns of ['with its state', 'with nothing'] as const) {
+      const { finished, events } = await runWithArrivals(
+        { algorithm: { id }, model: 'cnn-tiny', steps: 40, evaluateEvery: 4, dropRate: 0.1 },
+        returns,
+      )
+      expect(finished).toEqual([true, true, true, true])
+      const ends = events.filter((event) => event.type === 'finished')
+      expect(new Set(ends.map(({ parametersSha256 }) => parametersSha256)).size).toBe(1)
+      expect(events.findLast((event) => event.type === 'evaluation')?.consensusDistance).toBeLessThan(1)
+    }
+  },
+)
+
 it.each<[AlgorithmConfig]>([[{ id: 'fedavg' }], [{ id: 'fedprox' }], [{ id: 'fedadam' }], [{ id: 'fednova' }]])(
   'clients of %j end with the same model to the last bit, whoever of the workers comes and goes',
   async (algorithm) => {

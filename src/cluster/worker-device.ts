@@ -11,6 +11,7 @@ import {
   Memory,
   type Model,
   type OnDevice,
+  pullOf,
   type RunConfig,
   resetCompressorOf,
   type SelfTest,
@@ -77,6 +78,8 @@ export class WorkerDevice {
         weightDecay: config.weightDecay,
         matrices: innerMatrices(model),
         isGraphChanging: isChanging(config.topology) || config.participation < 1,
+        pull: pullOf(config),
+        steps: config.steps,
       },
     )
     const evaluator = new Evaluator({

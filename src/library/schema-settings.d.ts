@@ -54,10 +54,12 @@ export interface SchemaSettings {
   /** Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained */
   startFrom?: 'cifar10' | 'scratch' | 'backbone' | 'photos'
   /** Learning algorithm */
-  algorithm?: 'd-sum' | 'gt-dsum' | 'qg-dsum' | 'gt-muon' | 'pr-sgd-m' | 'gossip-msgd' | 'gmc' | 'gmc-plus' | 'gmc-server-momentum' | 'gmc-lr-residual' | 'dmsgd' | 'dgc' | 'cser' | 'def-a' | 'ef21-sgdm' | 'd-psgd' | 'd-psgd-m' | 'qg-dsgdm' | 'gt-dsgd' | 'momentum-tracking' | 'd2' | 'edm' | 'gut' | 'k-gt' | 'oldsgd' | 'slowmo' | 'diloco' | 'noloco' | 'sparse-loco' | 'choco-sgd' | 'motef' | 'relay-sgd' | 'fedavg' | 'fedprox' | 'fedavgm' | 'fedadam' | 'fedyogi' | 'fedadagrad' | 'fednova' | 'scaffold' | 'feddyn' | 'local' | 'centralized' | 'own-rule'
+  algorithm?: 'd-sum' | 'gt-dsum' | 'qg-dsum' | 'qgt-dsum' | 'qg-gutm' | 'gt-muon' | 'pr-sgd-m' | 'gossip-msgd' | 'gmc' | 'gmc-plus' | 'gmc-server-momentum' | 'gmc-lr-residual' | 'dmsgd' | 'dgc' | 'cser' | 'def-a' | 'ef21-sgdm' | 'd-psgd' | 'd-psgd-m' | 'qg-dsgdm' | 'gt-dsgd' | 'momentum-tracking' | 'd2' | 'edm' | 'gut' | 'dpa' | 'dpa-1g' | 'k-gt' | 'oldsgd' | 'slowmo' | 'diloco' | 'noloco' | 'sparse-loco' | 'choco-sgd' | 'motef' | 'relay-sgd' | 'fedavg' | 'fedprox' | 'fedavgm' | 'fedadam' | 'fedyogi' | 'fedadagrad' | 'fednova' | 'scaffold' | 'feddyn' | 'local' | 'centralized' | 'own-rule'
     | { id: 'd-sum'; beta?: number; s?: number; localSteps?: number; mixMomentum?: boolean }
-    | { id: 'gt-dsum'; beta?: number; s?: number; localSteps?: number; momentumChanges?: 'each-step' | 'each-round' }
+    | { id: 'gt-dsum'; beta?: number; s?: number; localSteps?: number; momentumChanges?: 'each-step' | 'each-round'; trackingStrength?: number }
     | { id: 'qg-dsum'; beta?: number; s?: number; localSteps?: number }
+    | { id: 'qgt-dsum'; beta?: number; s?: number; localSteps?: number; trackerGain?: number; trackerDecay?: number }
+    | { id: 'qg-gutm'; beta?: number; mu?: number }
     | { id: 'gt-muon'; beta?: number }
     | { id: 'pr-sgd-m'; beta?: number; option?: 'heavy-ball' | 'nesterov'; localSteps?: number }
     | { id: 'gossip-msgd'; beta?: number; option?: 'heavy-ball' | 'nesterov' }
@@ -78,6 +80,8 @@ export interface SchemaSettings {
     | { id: 'd2' }
     | { id: 'edm'; beta?: number }
     | { id: 'gut'; mu?: number }
+    | { id: 'dpa'; beta?: number; momentumRate?: number; averagingStart?: number; averagingEnd?: number; warmupShare?: number }
+    | { id: 'dpa-1g'; beta?: number; momentumRate?: number; averagingStart?: number; averagingEnd?: number; warmupShare?: number }
     | { id: 'k-gt'; localSteps?: number }
     | { id: 'oldsgd'; beta?: number; localSteps?: number }
     | { id: 'slowmo'; beta?: number; slowBeta?: number; slowLr?: number; localSteps?: number }
@@ -101,7 +105,7 @@ export interface SchemaSettings {
     | { id: 'own-rule'; rule?: string }
   /** Momentum coefficient: how much of the old momentum is kept at each step; at least 0, below 1; in most algorithms (lab algorithms ID says which) */
   beta?: number
-  /** Kind of momentum: 0 is heavy ball, 1 is Nesterov, 1/(1-beta) cancels the momentum; at least 0; in d-sum, gt-dsum, qg-dsum */
+  /** Kind of momentum: 0 is heavy ball, 1 is Nesterov, 1/(1-beta) cancels the momentum; at least 0; in d-sum, gt-dsum, qg-dsum, qgt-dsum */
   s?: number
   /** Gradient steps that each worker takes alone between two rounds of communication; 1 to 10,000; in most algorithms (lab algorithms ID says which) */
   localSteps?: number
@@ -109,6 +113,14 @@ export interface SchemaSettings {
   mixMomentum?: boolean
   /** When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them. each-step: it follows every gradient, and neighbors mix it (half as many bytes again); in gt-dsum */
   momentumChanges?: 'each-step' | 'each-round'
+  /** How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none; 0 to 1; in gt-dsum */
+  trackingStrength?: number
+  /** How much of the movement that gossip causes is added to the correction in each round; 0 is QG-DSUM; 0 to 1; in qgt-dsum */
+  trackerGain?: number
+  /** How much of the old correction is kept in each round; 0 to 1; in qgt-dsum */
+  trackerDecay?: number
+  /** How much of the correction is applied (in qg-dsgdm: how much of the old quasi-global momentum is kept); at least 0, below 1; in qg-gutm, qg-dsgdm, gut */
+  mu?: number
   /** Option I steps along the momentum (heavy ball), Option II looks one step ahead (Nesterov); in pr-sgd-m, gossip-msgd */
   option?: 'heavy-ball' | 'nesterov'
   /** How far the gradient is taken from the model, along the error residual; 0 takes it at the model; 0 to 10; in gmc-plus, def-a */
@@ -119,8 +131,14 @@ export interface SchemaSettings {
   masking?: boolean
   /** Steps between error resets (H); 1 to 10,000; in cser */
   resetInterval?: number
-  /** How much of the old quasi-global momentum is kept at each step; at least 0, below 1; in qg-dsgdm, gut */
-  mu?: number
+  /** How much of the quasi-global momentum is replaced by the last movement at each step; 0 to 1; in dpa, dpa-1g */
+  momentumRate?: number
+  /** Weight of the fast iterate in the model’s moving average at the start; short runs raise it to 2.5 times the last weight; above 0, at most 1; in dpa, dpa-1g */
+  averagingStart?: number
+  /** Weight of the fast iterate in the model’s moving average at the end, times the number of steps; above 0, at most 1,000; in dpa, dpa-1g */
+  averagingEnd?: number
+  /** Share of the run over which the learning rate rises from zero; 0 to 1; in dpa, dpa-1g */
+  warmupShare?: number
   /** Momentum coefficient of the slow step; at least 0, below 1; in slowmo */
   slowBeta?: number
   /** Learning rate of the slow step; 1 with slowBeta 0 is plain averaging; above 0, at most 10; in slowmo */

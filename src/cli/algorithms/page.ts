@@ -93,12 +93,12 @@ ${sections.join('\n')}`
 
 /** All algorithms in one table, with links to their sections and papers. */
 function indexOfAlgorithms(): string {
-  const published = definitions.filter(({ arxiv }) => arxiv)
+  const published = definitions.filter(({ arxiv, url }) => arxiv ?? url)
   const reconstructed = published.filter(({ reconstructedFrom }) => reconstructedFrom)
   const exchanges = { neighbors: 'gossip', everybody: 'global average', nobody: 'none' }
-  const rows = definitions.map(({ id, title, partners, compressors, source, arxiv, reconstructedFrom }) => {
+  const rows = definitions.map(({ id, title, partners, compressors, source, arxiv, url, reconstructedFrom }) => {
     const exchange = id === 'own-rule' ? 'any' : `${exchanges[partners]}${compressors > 0 ? ', compressed' : ''}`
-    const paper = arxiv ? `[${source}](https://arxiv.org/abs/${arxiv})` : source
+    const paper = arxiv ? `[${source}](https://arxiv.org/abs/${arxiv})` : url ? `[${source}](${url})` : source
     return [`[${title}](#${slug(`${title} ${id}`)})`, `\`${id}\``, exchange, paper, reconstructedFrom ? 'yes' : '']
   })
   return `Of the ${published.length} published algorithms, ${reconstructed.length} are **reconstructed**: their papers' formulas were not available, and each section says what they follow instead.

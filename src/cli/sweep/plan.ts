@@ -163,11 +163,11 @@ const usual: Readonly<Record<string, unknown>> = {
  */
 export function keyOf(config: RunConfig, ofRows?: string): string {
   const { partition, classesPerWorker, optimizer, secret, secretShare, defence, defendAgainst, drawVersion } = config
-  const { weighted, ...algorithm } = config.algorithm
+  const { weighted, trackingStrength = 1, ...algorithm } = config.algorithm
   const effective = {
     ...config,
     ...(ofRows && { ofRows }),
-    algorithm: weighted && hasUnevenShards(config) ? config.algorithm : algorithm,
+    algorithm: (weighted && hasUnevenShards(config)) || trackingStrength !== 1 ? config.algorithm : algorithm,
     // It has been converted to `steps`.
     epochs: 0,
     rounds: 0,

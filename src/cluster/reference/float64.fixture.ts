@@ -7,8 +7,11 @@ export const unusualValues: Readonly<Record<string, Record<string, Record<string
   'gt-dsum': {
     '': { s: 0.5, localSteps: 2, momentumChanges: 'each-step' },
     'each-round': { s: 0.5, localSteps: 3, momentumChanges: 'each-round' },
+    damped: { localSteps: 3, trackingStrength: 0.3 },
+    'damped-each-step': { localSteps: 2, momentumChanges: 'each-step', trackingStrength: 0.3 },
   },
   'qg-dsum': { '': { s: 0.5, localSteps: 3 } },
+  'qgt-dsum': { '': { s: 0.5, localSteps: 3, trackerGain: 0.1 } },
   'k-gt': { '': { localSteps: 2 } },
   oldsgd: { '': { localSteps: 2 } },
   'd-psgd-m': { '': { nesterov: true } },
@@ -30,9 +33,9 @@ export const unusualValues: Readonly<Record<string, Record<string, Record<string
 /** Runs the box of an algorithm in float64. */
 export async function inFloat64(
   { id, ...hyperparameters }: { id: string } & Record<string, unknown>,
-  { kept, ...trial }: Omit<Trial, 'compress'> & { kept: number },
+  { kept, pull, ...trial }: Omit<Trial, 'compress'> & { kept: number; pull?: number },
 ): Promise<TrialState[]> {
-  const found = ruleOf(ruleTextOf(findAlgorithm(id) ?? expect.fail(id), hyperparameters))
+  const found = ruleOf(ruleTextOf(findAlgorithm(id) ?? expect.fail(id), hyperparameters, pull))
   if ('problems' in found) return expect.fail(`the box of ${id}: ${JSON.stringify(found.problems)}`)
   return tryRule(found.rule, { ...trial, compress: (values) => largest(values, kept) })
 }

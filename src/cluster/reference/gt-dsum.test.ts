@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { findAlgorithm, mixingMatrix, type TopologyName } from '../../engine/index.ts'
+import { mixingMatrix, type TopologyName } from '../../engine/index.ts'
 import { inFloat64 } from './float64.fixture.ts'
 
 // What gradient tracking promises with local steps: the optimum of all shards together, however much they differ.
@@ -82,10 +82,17 @@ it('with 8 local steps, each-step diverges at a rate that D-SUM and each-round b
   expect(await distance(eachRound, run)).toBeLessThan(0.1)
 })
 
-it('QG-DSUM diverges on a torus, which it therefore refuses, and on none of the graphs that it allows', async () => {
+it('the less of the correction GT-DSUM applies, the farther it stays from the optimum', async () => {
+  const [full, half, little] = await Promise.all(
+    [1, 0.5, 0.01].map((trackingStrength) => distance({ ...eachRound, trackingStrength }, { localSteps: 4, learningRate: 0.01 })),
+  )
+  expect(full).toBeLessThan(1e-6)
+  expect(half / little).toBeCloseTo(0.5, 1)
+})
+
+it('QG-DSUM would diverge on a torus if its momentum took up all of gossip’s movement, as it does on other undirected graphs', async () => {
   const run = { localSteps: 4, learningRate: 0.05 }
-  const allowed = (findAlgorithm('qg-dsum')?.topologies?.names ?? []) as TopologyName[]
-  expect(allowed).toEqual(['ring', 'complete', 'chain', 'star'])
-  for (const topology of allowed) expect(await distance(qgDsum, { ...run, topology }), topology).toBeLessThan(1)
+  for (const topology of ['ring', 'complete', 'chain', 'star'] as const)
+    expect(await distance(qgDsum, { ...run, topology }), topology).toBeLessThan(1)
   expect(await distance(qgDsum, { ...run, topology: 'torus' })).toBeGreaterThan(1e6)
 })

@@ -9,6 +9,7 @@ import {
   isChanging,
   mixingMatrix,
   openBackend,
+  pullOf,
   topologyNames,
 } from '../../engine/index.ts'
 import { inFloat64, unusualValues } from './float64.fixture.ts'
@@ -51,6 +52,7 @@ async function caseOf({ id, hyperparameters: schema, compressors }: AlgorithmDef
   )
   const run = {
     steps: STEPS,
+    pull: pullOf({ algorithm, topology }),
     learningRate: Array.from({ length: STEPS }, (_, step) => (step < STEPS / 2 ? 0.05 : 0.02)),
     weightDecay: 0.01,
     initial: table(1, -2, 2, 3)[0],
@@ -75,7 +77,7 @@ async function caseOf({ id, hyperparameters: schema, compressors }: AlgorithmDef
 /** The graphs on which a method is tried. */
 function graphsFor({ id, partners, onTimeVaryingTopologies }: AlgorithmDefinition): Graph[] {
   if (partners !== 'neighbors') return ['complete']
-  return onTimeVaryingTopologies && !keepsCopies.includes(id) ? [...graphs] : ['ring']
+  return onTimeVaryingTopologies && !keepsCopies.includes(id) ? ['ring', ...graphs] : ['ring']
 }
 
 const cases = boxed.flatMap((definition) =>

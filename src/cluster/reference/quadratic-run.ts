@@ -37,6 +37,8 @@ export interface QuadraticRun {
   resetCompressor: Compressor
   /** Mixing matrices, used in turn for the communication rounds. */
   matrices: number[][][]
+  /** as in `AlgorithmParts` */
+  pull?: number
   /** How vectors are sent, as in the options of the exchange. */
   exchange?: Pick<ExchangeOptions, 'aggregation' | 'float16' | 'masked'>
   /**
@@ -84,7 +86,11 @@ export async function runQuadratic(
     model.write(Float32Array.from(run.initial))
     const { compressor, resetCompressor, optimizer, weightDecay, innerMatrices: matrices } = run
     const parts = { model, memory, compressor, resetCompressor, optimizer, weightDecay, matrices, isGraphChanging: run.matrices.length > 1 }
-    return { memory, algorithm: run.definition.create(run.hyperparameters, parts), gradient: memory.scratch() }
+    return {
+      memory,
+      algorithm: run.definition.create(run.hyperparameters, { ...parts, pull: run.pull, steps: run.steps }),
+      gradient: memory.scratch(),
+    }
   })
   try {
     for (let step = 0; step < run.steps; step++) {

@@ -24,6 +24,7 @@ const trajectorySchema = z.object({
   resetCompressor: compressorSchema.optional(),
   topology: z.object({ mixing: matrix.optional(), mixingPerStep: z.array(matrix).optional() }),
   learningRate: z.array(z.number()),
+  pull: z.number().optional(),
   weightDecay: z.number(),
   optimizer: optimizerSchema.optional(),
   innerMatrices: z.array(z.object({ offset: z.int().min(0), rows: z.int().min(1), columns: z.int().min(1) })).optional(),

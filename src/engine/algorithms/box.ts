@@ -17,8 +17,8 @@ type Hyperparameters = Readonly<Record<string, unknown>>
 const letters: Readonly<Record<string, string>> = { localSteps: 'K', resetInterval: 'H' }
 
 /** The lines of a box, without the indentation that they have in the code. */
-export function linesOf({ box }: Pick<AlgorithmDefinition, 'box'>, hyperparameters: Hyperparameters): string {
-  const lines = box(hyperparameters as never)
+export function linesOf({ box }: Pick<AlgorithmDefinition, 'box'>, hyperparameters: Hyperparameters, pull = 1): string {
+  const lines = box(hyperparameters as never, pull)
     .replace(/^\n/, '')
     .split('\n')
   const indentation = Math.min(...lines.filter((line) => line.trim() !== '').map((line) => line.search(/\S/)))
@@ -26,8 +26,8 @@ export function linesOf({ box }: Pick<AlgorithmDefinition, 'box'>, hyperparamete
 }
 
 /** The box of an algorithm with its numbers, as somebody would type it. */
-export function ruleTextOf(definition: Pick<AlgorithmDefinition, 'box'>, hyperparameters: Hyperparameters): string {
-  const lines = linesOf(definition, hyperparameters)
+export function ruleTextOf(definition: Pick<AlgorithmDefinition, 'box'>, hyperparameters: Hyperparameters, pull = 1): string {
+  const lines = linesOf(definition, hyperparameters, pull)
   const numbers = Object.entries(hyperparameters).flatMap(([name, value]) => {
     const symbol = letters[name] ?? name
     return typeof value === 'number' && new RegExp(`\\b${symbol}\\b`).test(lines) ? [`${symbol} = ${value}`] : []
@@ -53,11 +53,16 @@ export const ownMacroOf = (name: string): string => `own${macroOf(name)}`
 export { letter }
 
 /** The equations of a run's algorithm. Those of the run's optimizer take the place of a worker's own steps. */
-export function equationsOf(definition: AlgorithmDefinition, hyperparameters: Hyperparameters, optimizer: OptimizerConfig): Equations {
+export function equationsOf(
+  definition: AlgorithmDefinition,
+  hyperparameters: Hyperparameters,
+  optimizer: OptimizerConfig,
+  pull = 1,
+): Equations {
   const isOwn = 'rule' in hyperparameters
   const drawn =
     definition.equations?.(hyperparameters as never) ??
-    typeset(linesOf(definition, hyperparameters), {
+    typeset(linesOf(definition, hyperparameters, pull), {
       letterOf: (name) => `\\${isOwn ? ownMacroOf(name) : macroOf(name)}`,
       isWeighted: hyperparameters.weighted === true,
     })

@@ -15,6 +15,12 @@ const hyperparameters = z.object({
     .describe(
       'When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them. each-step: it follows every gradient, and neighbors mix it (half as many bytes again)',
     ),
+  trackingStrength: z
+    .number()
+    .min(0)
+    .max(1)
+    .default(1)
+    .describe('How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none'),
 })
 
 /**
@@ -45,27 +51,29 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The model and the mean corrected gradient to every neighbor every K steps; with a momentum that changes at each step, the momentum too.',
   bytesPerStep: '8D deg / K',
-  box: ({ momentumChanges }) =>
-    momentumChanges === 'each-round'
+  box: ({ momentumChanges, trackingStrength }) => {
+    const [c, tracker] = trackingStrength < 1 ? ['trackingStrength c', 'g_mean + c'] : ['c', 'v_mean']
+    return momentumChanges === 'each-round'
       ? `
-      v = g + c
+      v = g + ${c}
       x = x - eta (s v + (1 - s (1 - beta)) (beta m + v))
       every K steps:
         m = beta m + v_mean + 1/3 (x - mix(x)) / (K eta_mean)
-        x = mix(x), c = c - v_mean + mix(v_mean)`
+        x = mix(x), c = ${c} - v_mean + mix(${tracker})`
       : `
-      v = g + c
+      v = g + ${c}
       m = beta m + v
       x = x - eta (s v + (1 - s (1 - beta)) m)
       every K steps:
-        x = mix(x), m = mix(m), c = c - v_mean + mix(v_mean)`,
+        x = mix(x), m = mix(m), c = ${c} - v_mean + mix(${tracker})`
+  },
   partners: 'neighbors',
   onTimeVaryingTopologies:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ beta, s, localSteps, momentumChanges }, { model: x, memory }) {
+  create({ beta, s, localSteps, momentumChanges, trackingStrength }, { model: x, memory }) {
     const eachRound = momentumChanges === 'each-round'
     const m = memory.vector('m')
     const c = memory.vector('c')
@@ -79,7 +87,7 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       model: x,
       async step(context) {
         const eta = context.learningRate
-        v.set(await context.gradient(x)).add(1, c)
+        v.set(await context.gradient(x)).add(trackingStrength, c)
         sum.add(1, v)
         summed++
         etaSum += eta
@@ -92,12 +100,15 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
         if ((context.step + 1) % localSteps !== 0) return
         sum.scale(1 / summed)
         mean.set(sum)
+        // The tracker has the whole correction, however little of it the steps took.
+        if (trackingStrength < 1) mean.add(1 - trackingStrength, c)
         if (eachRound) {
           const before = v.set(x)
           await context.mix({ model: x, tracker: mean })
           const share = PULL / etaSum
           m.scale(beta).add(1, sum).add(share, before).add(-share, x)
         } else await context.mix({ model: x, momentum: m, tracker: mean })
+        if (trackingStrength < 1) c.scale(trackingStrength)
         c.add(-1, sum).add(1, mean)
         sum.zero()
         summed = 0

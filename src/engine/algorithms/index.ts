@@ -11,6 +11,8 @@ import { defA } from './def-a.ts'
 import { dgc } from './dgc.ts'
 import { diloco } from './diloco.ts'
 import { dmsgd } from './dmsgd.ts'
+import { dpa } from './dpa.ts'
+import { dpa1g } from './dpa-1g.ts'
 import { edm } from './edm.ts'
 import { ef21Sgdm } from './ef21-sgdm.ts'
 import { fedadagrad } from './fedadagrad.ts'
@@ -41,6 +43,8 @@ import { definitionOf, ownRule } from './own-rule.ts'
 import { prSgdM } from './pr-sgd-m.ts'
 import { qgDsgdm } from './qg-dsgdm.ts'
 import { qgDsum } from './qg-dsum.ts'
+import { qgGutm } from './qg-gutm.ts'
+import { qgtDsum } from './qgt-dsum.ts'
 import { relaySgd } from './relay-sgd.ts'
 import { scaffold } from './scaffold.ts'
 import { slowmo } from './slowmo.ts'
@@ -52,6 +56,8 @@ export const algorithms = [
   dSum,
   gtDsum,
   qgDsum,
+  qgtDsum,
+  qgGutm,
   gtMuon,
   prSgdM,
   gossipMsgd,
@@ -72,6 +78,8 @@ export const algorithms = [
   d2,
   edm,
   gut,
+  dpa,
+  dpa1g,
   kGt,
   oldsgd,
   slowmo,
@@ -123,4 +131,5 @@ export const partnersOf = ({ algorithm }: { algorithm: AlgorithmConfig }): Algor
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './box.ts'
 export { Memory, type Remembered } from './memory.ts'
 export type { Equation } from './notation.ts'
+export { pullOf } from './pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, Counted, Exchanged, StepContext } from './types.ts'

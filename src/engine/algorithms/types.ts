@@ -105,6 +105,10 @@ export interface AlgorithmParts {
   matrices?: readonly Matrix[]
   /** whether the mixing matrix changes from round to round; default false */
   isGraphChanging?: boolean
+  /** the share of gossip's movement that a quasi-global momentum can take up on the run's graph (pull.ts); default 1 */
+  pull?: number
+  /** the length of the run, for algorithms with schedules of their own */
+  steps?: number
 }
 
 /** An algorithm as data: the form, the flags, the docs and the reference cases all read it. */
@@ -117,6 +121,8 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   source: string
   /** that paper's id on arXiv; the lab's own algorithms and the baselines have none */
   arxiv?: string
+  /** where a paper is that has no such id */
+  url?: string
   /** what the formulas were reconstructed from, if those of the paper were not available */
   reconstructedFrom?: string
   /** whether it gossips with (I + W) / 2 on fixed graphs, because it diverges with the eigenvalues near -1 that W can have */
@@ -132,7 +138,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
    * What each worker does, as in the paper, in the notation of `rules`. Hyperparameters have their names there, and localSteps is K. A test runs it
    * against `create`.
    */
-  box(hyperparameters: z.infer<z.ZodObject<H>>): string
+  box(hyperparameters: z.infer<z.ZodObject<H>>, pull?: number): string
   /** only for algorithms that this notation cannot express: their lines in TeX */
   equations?(hyperparameters: z.infer<z.ZodObject<H>>): Equations
   /** with whom a worker exchanges: its neighbors in the topology, everybody (however the run aggregates), or nobody */
@@ -158,6 +164,11 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   takesOptimizer?: true
   /** the optimizer that is part of the algorithm, in place of the run's; it decides on weight decay and on a model's learning rate */
   ownOptimizer?(hyperparameters: Readonly<Record<string, unknown>>): OptimizerConfig
+  /**
+   * For algorithms that need other learning rates than momentum SGD. `plain` is for models without a recipe. Those with one multiply their rate by
+   * `rateFactor`, and keep their schedule unless `schedule` replaces it.
+   */
+  recipe?: { plain: { learningRate: number; schedule?: 'linear' }; rateFactor: number; schedule?: 'constant' }
   /** whether workers can rest during a round or some of its steps; for algorithms that exchange with everybody */
   samplesWorkers?: true
   /** names of the vectors in its memory that belong to a client, and wait until it takes part again; absent: a client begins with the common state */
@@ -188,6 +199,8 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   denseDown?: boolean
   /** hyperparameters, each with its range, default and one sentence on its meaning */
   hyperparameters: z.ZodObject<H>
+  /** what is wrong with hyperparameters that are each within their range */
+  wrong?(hyperparameters: Readonly<Record<string, unknown>>): { field: string; message: string }[]
   /** gradient steps between two rounds of communication */
   stepsPerRound(hyperparameters: z.infer<z.ZodObject<H>>): number
   create(hyperparameters: z.infer<z.ZodObject<H>>, parts: AlgorithmParts): Algorithm

@@ -35,6 +35,7 @@ export const communication = {
     schema: algorithmSchema.prefault({ id: DEFAULT_ALGORITHM }).describe('Learning algorithm'),
     group: 'Communication',
     isBasic: true,
+    wrong: (run: WithAlgorithm) => definitionOf(run).wrong?.(run.algorithm) ?? null,
   },
   compressor: {
     schema: compressorSchema.prefault({ id: 'top-k' }).describe('Gradient compression: what is kept of a vector before it is sent'),

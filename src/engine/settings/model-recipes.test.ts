@@ -62,3 +62,13 @@ it.each(modelsWithRecipe)('a run of %s is stored whole, in a version that earlie
   expect(storedConfig(config).version).toBe(3)
   expect(parseRunConfig(upToDate(storedConfig(config)))).toEqual(config)
 })
+
+it('QG-GUTm and DPA bring their own rates and schedules, which give way to those of a run', () => {
+  const of = (id: string, others = {}) => parseRunConfig({ algorithm: { id }, ...others })
+  expect(of('qg-gutm')).toMatchObject({ learningRate: 0.0125, schedule: 'linear' })
+  expect(of('dpa-1g')).toMatchObject({ learningRate: 0.2, schedule: 'constant' })
+  const vit = { model: 'vit' }
+  expect(of('qg-gutm', vit)).toMatchObject({ learningRate: of('d-sum', vit).learningRate / 2, schedule: 'triangle' })
+  expect(of('dpa', vit)).toMatchObject({ learningRate: 8 * of('d-sum', vit).learningRate, schedule: 'constant' })
+  expect(of('dpa', { ...vit, learningRate: 5, schedule: 'step' })).toMatchObject({ learningRate: 5, schedule: 'step' })
+})

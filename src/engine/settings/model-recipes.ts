@@ -122,19 +122,21 @@ const MAX_BATCH_OF_SMALL_SHARDS = 32
 /** Each worker learns from this many images between two evaluations, which then take about a tenth of the time. */
 const IMAGES_PER_EVALUATION = 1_600
 
-/** Returns the recipe for a run, also for the settings that it gives itself. It is empty for a model that has none. */
+/** Returns the recipe for a run, also for the settings that it gives itself. It is empty if neither model nor algorithm has one. */
 export function modelRecipe(given: Given): Recipe {
   const dataset = given('dataset')
   const model = given('model') ?? modelsFor({ dataset, startFrom: given('startFrom') })[0]
   const known = modelsWithRecipe.find((name) => name === model)
   const table = known && recipes[known]
   const family = familyOf(given)
-  if (!table) return withoutNormalization.includes(model) && family.startsWith('adam') ? { learningRate: 0.001 } : {}
+  const own = findAlgorithm(String(given('algorithm.id')))?.recipe
+  if (!table) return withoutNormalization.includes(model) && family.startsWith('adam') ? { learningRate: 0.001 } : { ...own?.plain }
   const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, ...always } = { ...table.all, ...table[family] }
   // Workers share moments of their pixels to whiten them, which neither secure aggregation nor noise covers.
   const mayWhiten = !userDataOf({ dataset }) && (given('privacy.id') ?? 'none') === 'none'
   const recipe: Recipe = {
     ...always,
+    ...(own && always.learningRate && { learningRate: own.rateFactor * always.learningRate, schedule: own.schedule ?? always.schedule }),
     ...(isWholeCifar(given) ? oneEpoch(given, batchSize) : { batchSize: Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS) }),
     ...(mayWhiten && { whitening }),
     // A setting that the run has no use for keeps its plain default.

@@ -1,5 +1,13 @@
 import { useEffect, useMemo, useState } from 'react'
-import { type AlgorithmConfig, findAlgorithm, parseRunConfig, ruleOf, type TopologyName, topologyNames } from '../../../engine/index.ts'
+import {
+  type AlgorithmConfig,
+  findAlgorithm,
+  parseRunConfig,
+  pullOf,
+  ruleOf,
+  type TopologyName,
+  topologyNames,
+} from '../../../engine/index.ts'
 import { formatNumber } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -29,7 +37,10 @@ function TrialCard({ text }: { text: string }) {
   const chosen = useLab((state) => state.draft.topology)
   const topology: TopologyName = topologyNames.find((name) => name === chosen) ?? 'ring'
   const other = useMemo(() => changedFrom ?? parseRunConfig({}).algorithm, [changedFrom])
-  const [own, before] = [useDistances(text, topology), useDistances(ruleFrom(other) ?? '', topology)]
+  const [own, before] = [
+    useDistances(text, topology),
+    useDistances(ruleFrom(other, pullOf({ algorithm: other, topology })) ?? '', topology),
+  ]
   const { rows, lines } = useMemo(() => chartOf(own, before, other), [own, before, other])
   return (
     <LineChartCard

@@ -13,6 +13,7 @@ import {
   findAlgorithm,
   hasClients,
   optimizerOf,
+  pullOf,
   type RunConfig,
   resetCompressorOf,
   ruleOf,
@@ -97,9 +98,9 @@ function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boo
   )
   const definition = findAlgorithm(algorithm)
   if (!definition) return null
-  const { point, linesBefore = 0, step, round = [] } = equationsOf(definition, algorithm, optimizer)
+  const { point, linesBefore = 0, step, round = [] } = equationsOf(definition, algorithm, optimizer, pullOf(config))
   // Typed rules cannot have clients.
-  const rule = isEdited || hasClients(config) ? null : ruleFrom(algorithm)
+  const rule = isEdited || hasClients(config) ? null : ruleFrom(algorithm, pullOf(config))
   const decay = String.raw` + \weightDecay\, ${point.includes('-') ? `(${point})` : point}`
   const gradient: Equation = { tex: String.raw`g_i = \nabla F_i(${point})${decaysModel(optimizerOf(config)) ? '' : decay}` }
   return (

@@ -59,11 +59,11 @@ function matrixOf(topology: TopologyName, round: number): number[][] {
 }
 
 /** The box of an algorithm, as a rule; null if the notation cannot express it. */
-export function ruleFrom(algorithm: AlgorithmConfig): string | null {
+export function ruleFrom(algorithm: AlgorithmConfig, pull: number): string | null {
   const definition = findAlgorithm(algorithm)
   const { id: _, ...hyperparameters } = algorithm
   if (!definition || definition.equations) return null
-  const text = ruleTextOf(definition, hyperparameters)
+  const text = ruleTextOf(definition, hyperparameters, pull)
   // The mixing matrix of such an algorithm is (I + W) / 2.
   return definition.mixesLazily ? text.replace(/mix\(([^()]*)\)/g, '($1 + mix($1)) / 2') : text
 }

@@ -1,0 +1,125 @@
+/*
+ * Decentralized primal averaging (DPA). A fast iterate y takes large steps with quasi-global momentum, and the model x is its moving average, which
+ * replaces a falling learning rate. Gradients are taken between the two.
+ *
+ * Ghaderyan, Werner: DPA: Decentralized primal averaging with quasi-global momentum for highly heterogeneous data (NeurIPS 2026).
+ */
+
+import exp from '@stdlib/math-base-special-exp'
+import ln from '@stdlib/math-base-special-ln'
+import { z } from 'zod'
+import { beta } from './hyperparameters.ts'
+import { type Equation, exchange, line } from './notation.ts'
+import { pullOnOtherGraphs } from './pull.ts'
+import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
+
+/** The length of the authors' runs on CIFAR-10. The defaults give their weights a, 0.005 to 0.0001, at this length. */
+const PUBLISHED_STEPS = 19_600
+/** b, the weight of y in the point of the gradient, falls over this share of a run. */
+const B = { from: 0.3, to: 0.1, share: 0.15 }
+
+/**
+ * The weight a begins at least this many times as high as it ends, so that a short run forgets its first model. Scaling the authors' whole schedule
+ * to a short run would not do: with a large a, the average and the momentum swing against each other.
+ */
+const MIN_FALL = 2.5
+
+const hyperparameters = z.object({
+  beta,
+  momentumRate: z
+    .number()
+    .min(0)
+    .max(1)
+    .default(0.8)
+    .describe('How much of the quasi-global momentum is replaced by the last movement at each step'),
+  averagingStart: z
+    .number()
+    .positive()
+    .max(1)
+    .default(0.005)
+    .describe(
+      `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_FALL} times the last weight`,
+    ),
+  averagingEnd: z
+    .number()
+    .positive()
+    .max(1_000)
+    .default(1.96)
+    .describe('Weight of the fast iterate in the model’s moving average at the end, times the number of steps'),
+  warmupShare: z.number().min(0).max(1).default(0.25).describe('Share of the run over which the learning rate rises from zero'),
+})
+
+export const fastIterateLines: Equation[] = [
+  exchange`y_i' \leftarrow \textstyle\sum_j W_{ij}\, (y_j - \learningRate\, (\beta\, u_j + g_j))`,
+  line`u_i \leftarrow (1 - \momentumRate)\, u_i + \momentumRate\, (y_i - y_i') / \learningRate, \quad y_i \leftarrow y_i'`,
+]
+export const gradientPoint = String.raw`b\, y_i + (1 - b)\, x_i`
+
+export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
+  id: 'dpa',
+  title: 'DPA',
+  goodFor: 'Strongly non-IID shards, at a constant learning rate',
+  source: 'Ghaderyan, Werner (2026), decentralized primal averaging',
+  url: 'https://openreview.net/forum?id=8Tew0zEsuF',
+  reconstructedFrom: 'the authors’ code',
+  whatIsSent: 'The fast iterate and then the model to every neighbor after every step.',
+  bytesPerStep: '8D deg',
+  box: () => `
+      g = grad(b y + (1 - b) x)      b falls from ${B.from} to ${B.to} in the first ${100 * B.share} % of the run
+      y' = mix(y - eta (beta u + g))
+      u = (1 - momentumRate) u + momentumRate (y - y') / eta, y = y'
+      x = mix((1 - a) x + a y)       a falls from averagingStart to averagingEnd / steps`,
+  equations: () => ({
+    point: gradientPoint,
+    step: [...fastIterateLines, exchange`x_i \leftarrow \textstyle\sum_j W_{ij}\, ((1 - a)\, x_j + a\, y_j)`],
+  }),
+  whenMembersChange: 'The lead of the fast iterate over the model becomes its mean over the workers that stayed.',
+  partners: 'neighbors',
+  onTimeVaryingTopologies: pullOnOtherGraphs,
+  recipe: { plain: { learningRate: 0.2 }, rateFactor: 8, schedule: 'constant' },
+  compressors: 0,
+  hyperparameters,
+  stepsPerRound: () => 1,
+  create: (hyperparameters, parts) => createDpa(hyperparameters, parts, () => ({ learns: true, mixesModel: true })),
+}
+
+/** Exponential interpolation, which stays at `to` from a progress of 1 on. */
+const falling = (from: number, to: number, progress: number): number => from * exp(Math.min(1, progress) * ln(to / from))
+
+/** @param roundsAt which of the two exchanges a step has */
+export function createDpa(
+  { beta, momentumRate, averagingStart, averagingEnd, warmupShare }: z.infer<typeof hyperparameters>,
+  { model: x, memory, pull = 1, steps = PUBLISHED_STEPS }: AlgorithmParts,
+  roundsAt: (step: number) => { learns: boolean; mixesModel: boolean },
+): Algorithm {
+  const lastWeight = averagingEnd / steps
+  // y - x is kept instead of y, so that y follows when a worker is given another model.
+  const lead = memory.vector('lead')
+  const u = memory.vector('u')
+  const y = memory.scratch()
+  const scratch = memory.scratch()
+  return {
+    model: x,
+    async step(context) {
+      const progress = (context.step + 1) / steps
+      const { learns, mixesModel } = roundsAt(context.step)
+      y.set(x).add(1, lead)
+      // Also in a step that does not learn from it, because every step reports the loss of a batch.
+      const g = await context.gradient(scratch.set(x).add(falling(B.from, B.to, progress / B.share), lead))
+      if (learns) {
+        const eta = context.learningRate * Math.min(1, progress / warmupShare)
+        const v = g.add(beta, u)
+        const unmixed = scratch.set(y.add(-eta, v))
+        await context.mix({ tracker: y })
+        u.scale(1 - momentumRate)
+          .add(momentumRate, v)
+          .add((momentumRate * pull) / eta, unmixed.add(-1, y))
+      }
+      const a = Math.min(1, falling(Math.max(averagingStart, MIN_FALL * lastWeight), lastWeight, progress))
+      x.add(a, scratch.set(y).add(-1, x))
+      if (mixesModel) await context.mix({ model: x })
+      lead.set(y).add(-1, x)
+    },
+    onRosterChange: (context) => context.makeCommon({ tracker: lead }),
+  }
+}

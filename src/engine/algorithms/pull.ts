@@ -1,0 +1,29 @@
+/*
+ * Quasi-global momentum takes up the movement that gossip causes. That feedback is stable if the mixing matrix is fixed and symmetric, with
+ * eigenvalues of at least -1/3. On other graphs, the models swing further and further apart, unless the momentum takes up only a share: the pull.
+ * A lazy matrix, (I + W) / 2, would mend the torus, but no directed or time-varying graph.
+ */
+
+import { isChanging, type TopologyName } from '../topology/index.ts'
+
+const PULL = { fixed: 0.25, timeVarying: 0.15 }
+
+interface Gossip {
+  algorithm: { id: string }
+  topology: TopologyName
+  participation?: number
+  dropRate?: number
+}
+
+/** The share of gossip's movement that a quasi-global momentum takes up in a run. */
+export function pullOf({ algorithm, topology, participation = 1, dropRate = 0 }: Gossip): number {
+  if (isChanging(topology) || participation < 1) return PULL.timeVarying
+  // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep their results.
+  const isUpset = dropRate > 0 && algorithm.id !== 'qg-dsum'
+  return topology === 'torus' || topology === 'exponential' || isUpset ? PULL.fixed : 1
+}
+
+/** The pull as a factor in a box, where 1 is left out. */
+export const factorOf = (pull = 1): string => (pull === 1 ? '' : `${pull} `)
+
+export const pullOnOtherGraphs = `To stay stable, its momentum takes up only ${PULL.timeVarying} of the movement that gossip causes, and ${PULL.fixed} on the torus and the exponential graph. This is the lab’s own change.`

@@ -1,0 +1,37 @@
+import { z } from 'zod'
+import { factorOf } from './pull.ts'
+import { createQgDsum, qgDsum } from './qg-dsum.ts'
+import type { AlgorithmDefinition } from './types.ts'
+
+const hyperparameters = qgDsum.hyperparameters.extend({
+  trackerGain: z
+    .number()
+    .min(0)
+    .max(1)
+    .default(0.05)
+    .describe('How much of the movement that gossip causes is added to the correction in each round; 0 is QG-DSUM'),
+  trackerDecay: z.number().min(0).max(1).default(0.97).describe('How much of the old correction is kept in each round'),
+})
+
+/**
+ * QGT-DSUM: QG-DSUM with damped tracking. If gossip keeps moving a worker the same way, its shard pulls it the other way. The correction c sums up that
+ * movement, so it costs no message, and decays, so it follows a model that changes fast.
+ */
+export const qgtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
+  ...qgDsum,
+  id: 'qgt-dsum',
+  title: 'QGT-DSUM',
+  goodFor: 'Strongly non-IID shards, with local steps and damped tracking',
+  source: 'The lab’s own: QG-DSUM with a decaying correction that follows gossip',
+  box: (_, pull) => `
+      v = g + c
+      x = x - eta (s v + (1 - s (1 - beta)) (beta m + v))
+      every K steps:
+        p = ${factorOf(pull)}(x - mix(x)) / (K eta_mean)
+        m = beta m + v_mean + p
+        c = trackerDecay c + trackerGain p
+        x = mix(x)`,
+  hyperparameters,
+  create: ({ trackerGain, trackerDecay, ...rest }, parts) =>
+    createQgDsum(rest, parts, { c: parts.memory.vector('c'), gain: trackerGain, decay: trackerDecay }),
+}
