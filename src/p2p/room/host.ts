@@ -30,6 +30,7 @@ export interface HostOptions {
   links: Links
   claim: HostClaim
   maxTabs: number
+  passOf(id: PeerId): string
   /** Called when the document has changed. */
   onChange(): void
   /** Called with the reason before a tab is removed. */
@@ -141,13 +142,12 @@ export class Host {
     const document = this.currentDocument
     this.sentDocument = document
     this.sentAtMs = performance.now()
-    let [whole, part]: (ArrayBuffer | null)[] = [null, null]
+    let part: ArrayBuffer | null = null
     for (const session of this.options.links.open) {
       if (!document.tabs[session.peer]) continue
       if (all || !this.informed.has(session)) {
         this.informed.add(session)
-        whole ??= encodeMessage({ type: 'document', document })
-        session.sendEncoded(whole)
+        session.send({ type: 'document', document, pass: this.options.passOf(session.peer) })
       } else if (changes) {
         part ??= encodeMessage({ type: 'changes', changes })
         session.sendEncoded(part)

@@ -253,6 +253,7 @@ export class Membership {
       maxTabs,
       onChange,
       onLoss,
+      passOf: (id) => this.options.recall.passOf(id),
       onHandOver: (document) => this.follow(document, self),
       onOlder: (host) => this.moveTo(host),
     })
@@ -326,6 +327,7 @@ export class Membership {
     const follows = this.phase === 'joined' && !this.host
     switch (message.type) {
       case 'document':
+        if (message.pass) this.pass.offer(message.pass, session.peer)
         if (session === this.desk.asked || !isNewer(this.documentCopy, message.document)) this.follow(message.document, session.peer)
         break
       case 'changes': {
@@ -344,9 +346,6 @@ export class Membership {
         if (this.host) this.moveTo(message.to)
         else void this.goTo(message.to)
         break
-      case 'pass':
-        if (follows) this.pass.take(message.pass, session.peer)
-        break
       case 'app':
         if (follows) this.options.onMessage(session.peer, message.body)
         break
@@ -357,7 +356,7 @@ export class Membership {
     const { host, tabs, term } = this.document
     if (session === this.desk.asked) this.desk.settle()
     if (this.host) {
-      this.options.recall.onJoin(session)
+      this.options.recall.onJoin(session.peer)
       return this.host.admit(session, message)
     }
     if (this.phase !== 'joined') {

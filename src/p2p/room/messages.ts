@@ -47,14 +47,13 @@ const roomMessage = z.discriminatedUnion('type', [
   z.object({ type: z.literal('tab'), tab: tabSchema, report: z.unknown() }),
 
   // From the host.
-  z.object({ type: z.literal('document'), document: documentSchema }),
+  /** `pass` is for this tab alone: the host will prove to know it if it has to call the tab back (recall.ts). */
+  z.object({ type: z.literal('document'), document: documentSchema, pass: mac.optional() }),
   z.object({ type: z.literal('changes'), changes: changesSchema }),
   /** With `final`, the tab may not join again. */
   z.object({ type: z.literal('removed'), reason: sentence, final: z.boolean() }),
   /** The sender is not, or is no longer, the host of the room. The host is `to`. */
   z.object({ type: z.literal('moved'), to: peerId }),
-  /** What the owner of a locked room will prove to know if it has to call this tab back (recall.ts). */
-  z.object({ type: z.literal('pass'), pass: mac }),
 
   // Between a tab and its host, either way.
   /** Messages of the layers above, which check `body`. */

@@ -11,12 +11,15 @@ import { documentSchema, type RoomDocument } from './document.ts'
 import { hashOf, type TabStorage } from './identity.ts'
 import type { Links } from './links.ts'
 import { ABSENCE_S } from './lock.ts'
-import { type PeerSession, randomHex } from './session.ts'
+import { randomHex } from './session.ts'
 
 /** The seconds after a reload in which the owner calls its tabs, once a second. */
 const CALLING_S = { from: 10, to: 120 }
 /** A tab lets this many calls pass, because an honest stand-in hands the room back without interrupting its run. */
 const IGNORED_CALLS = 15
+
+/** Unlike the secrets behind a tab’s id and claim, this one is never sent. */
+const PAGE_SECRET = randomHex(16)
 
 const storedSchema = z.object({ secret: z.string(), document: documentSchema })
 
@@ -30,7 +33,6 @@ export class Recall {
   private readonly key: string
   private readonly secret: string
   private readonly missing: Set<PeerId>
-  private served = new WeakSet<PeerSession>()
   private stored: RoomDocument | null = null
   private awakeS = 0
 
@@ -42,7 +44,7 @@ export class Recall {
   ) {
     this.key = `tabswarm-owned ${room}`
     const stored = readStored(storage?.getItem(this.key))
-    this.secret = stored?.secret ?? randomHex(16)
+    this.secret = stored?.secret ?? hashOf(`${PAGE_SECRET} ${self}`)
     this.before = stored?.document ?? null
     this.missing = new Set(Object.keys(this.before?.tabs ?? {}).filter((id) => id !== this.before?.host))
   }
@@ -53,27 +55,20 @@ export class Recall {
   }
 
   /** Called when a tab has joined this page as its host. */
-  onJoin(session: PeerSession): void {
-    this.missing.delete(session.peer)
-    this.served.delete(session)
+  onJoin(id: PeerId): void {
+    this.missing.delete(id)
   }
 
   /** Must be called every second, with the document of the locked room that this page owns, if there is one. */
   tick(owned: RoomDocument | null): void {
     if (++this.awakeS > CALLING_S.to) this.missing.clear()
     for (const id of this.called) this.links.get(id)?.send({ type: 'recall', proof: proofOf(this.passOf(id), this.self) })
-    if (!owned) this.served = new WeakSet()
-    for (const session of this.links.open) {
-      if (!owned?.tabs[session.peer] || this.served.has(session)) continue
-      this.served.add(session)
-      session.send({ type: 'pass', pass: this.passOf(session.peer) })
-    }
     if (owned === this.stored) return
     this.stored = owned
     this.storage?.setItem(this.key, owned ? JSON.stringify({ secret: this.secret, document: owned }) : '')
   }
 
-  private passOf(id: PeerId): string {
+  passOf(id: PeerId): string {
     return hashOf(`${this.secret} ${id}`)
   }
 }
@@ -89,15 +84,20 @@ function readStored(text: string | null | undefined): z.output<typeof storedSche
 /** The side of every other tab. */
 export class Pass {
   private held: { pass: string; owner: PeerId; absentS: number; calls: number } | null = null
+  private offered: { pass: string; host: PeerId } | null = null
 
-  /** Takes a pass from this page's host. A stand-in cannot replace that of the owner. */
-  take(pass: string, host: PeerId): void {
-    if (!this.held || this.held.pass === pass) this.held = { pass, owner: host, absentS: 0, calls: 0 }
+  /** Every host sends a pass with its first document. It counts once the room is locked. */
+  offer(pass: string, host: PeerId): void {
+    this.offered = { pass, host }
   }
 
-  /** A pass ends when its owner unlocks the room or hands it over. */
+  /** A pass ends when its owner unlocks the room or hands it over. Until then, no stand-in can replace it. */
   onDocument({ locked, host }: RoomDocument, from: PeerId): void {
-    if (from === this.held?.owner && (!locked || host !== from)) this.held = null
+    const { held, offered } = this
+    if (!locked || host !== from) {
+      if (from === held?.owner) this.held = null
+    } else if (offered?.host === from && (!held || held.pass === offered.pass))
+      this.held = { pass: offered.pass, owner: from, absentS: 0, calls: 0 }
   }
 
   /** Counts a call, and returns whether this page must now leave its host for the caller. */
@@ -110,7 +110,7 @@ export class Pass {
     return true
   }
 
-  /** Must be called every second. A pass ends just before a stand-in gets all rights, and hands out its own. */
+  /** Must be called every second. A pass ends just before a stand-in gets all rights. */
   tick(host: PeerId): void {
     if (this.held && host !== this.held.owner && ++this.held.absentS > ABSENCE_S - 30) this.held = null
   }

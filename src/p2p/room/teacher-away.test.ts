@@ -154,7 +154,8 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     await run(8_000)
     Reflect.set(insideOf(changed), 'onRecall', () => {})
     refusals[how](insideOf(changed).host ?? expect.fail('the next in line stands in'))
-    for (const session of Reflect.get(changed, 'channels').open) session.send({ type: 'pass', pass: 'a'.repeat(64) })
+    for (const session of Reflect.get(changed, 'channels').open)
+      session.send({ type: 'document', document: insideOf(changed).document, pass: 'a'.repeat(64) })
     const again = world.join({ storage })
     for (const waitMs of [45_000, 400_000]) {
       await run(waitMs)
