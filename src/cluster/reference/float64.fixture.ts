@@ -35,7 +35,8 @@ export async function inFloat64(
   { id, ...hyperparameters }: { id: string } & Record<string, unknown>,
   { kept, pull, ...trial }: Omit<Trial, 'compress'> & { kept: number; pull?: number },
 ): Promise<TrialState[]> {
-  const found = ruleOf(ruleTextOf(findAlgorithm(id) ?? expect.fail(id), hyperparameters, pull))
+  const definition = findAlgorithm(id) ?? expect.fail(id)
+  const found = ruleOf(ruleTextOf(definition, definition.hyperparameters.parse(hyperparameters), pull))
   if ('problems' in found) return expect.fail(`the box of ${id}: ${JSON.stringify(found.problems)}`)
   return tryRule(found.rule, { ...trial, compress: (values) => largest(values, kept) })
 }

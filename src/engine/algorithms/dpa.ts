@@ -50,6 +50,8 @@ const hyperparameters = z.object({
 })
 
 export const fastIterateLines: Equation[] = [
+  line`\text{over the } T \text{ steps, } a \text{ falls from } \averagingStart \text{ to } \averagingEnd / T`,
+  line`\text{the rate rises for } \warmupShare\, T \text{ steps}`,
   exchange`y_i' \leftarrow \textstyle\sum_j W_{ij}\, (y_j - \learningRate\, (\beta\, u_j + g_j))`,
   line`u_i \leftarrow (1 - \momentumRate)\, u_i + \momentumRate\, (y_i - y_i') / \learningRate, \quad y_i \leftarrow y_i'`,
 ]

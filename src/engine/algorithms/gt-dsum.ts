@@ -51,22 +51,20 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whatIsSent:
     'The model and the mean corrected gradient to every neighbor every K steps; with a momentum that changes at each step, the momentum too.',
   bytesPerStep: '8D deg / K',
-  box: ({ momentumChanges, trackingStrength }) => {
-    const [c, tracker] = trackingStrength < 1 ? ['trackingStrength c', 'g_mean + c'] : ['c', 'v_mean']
-    return momentumChanges === 'each-round'
+  box: ({ momentumChanges }) =>
+    momentumChanges === 'each-round'
       ? `
-      v = g + ${c}
+      v = g + trackingStrength c
       x = x - eta (s v + (1 - s (1 - beta)) (beta m + v))
       every K steps:
         m = beta m + v_mean + 1/3 (x - mix(x)) / (K eta_mean)
-        x = mix(x), c = ${c} - v_mean + mix(${tracker})`
+        x = mix(x), c = mix(g_mean + c) - g_mean`
       : `
-      v = g + ${c}
+      v = g + trackingStrength c
       m = beta m + v
       x = x - eta (s v + (1 - s (1 - beta)) m)
       every K steps:
-        x = mix(x), m = mix(m), c = ${c} - v_mean + mix(${tracker})`
-  },
+        x = mix(x), m = mix(m), c = mix(g_mean + c) - g_mean`,
   partners: 'neighbors',
   onTimeVaryingTopologies:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',

@@ -16,6 +16,8 @@ export const symbols: Readonly<Record<string, string>> = {
   localSteps: 'K',
   resetInterval: 'H',
   lambda: String.raw`\lambda`,
+  trackingStrength: String.raw`\lambda`,
+  momentumRate: String.raw`\beta_2`,
   mu: String.raw`\mu`,
   proximalMu: String.raw`\mu`,
   gamma: String.raw`\gamma`,
