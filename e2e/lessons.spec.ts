@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { encodeLesson } from '../src/app/lab/lessons/code.ts'
 import { CONFIG_VERSION } from '../src/engine/index.ts'
+import { hasCifar, runLab } from './command-line.ts'
 import { expect, quickRun, Tab, test } from './lab-fixture.ts'
 
 const panelOf = ({ page }: Tab) => page.getByRole('region', { name: 'Lesson', exact: true })
@@ -64,6 +65,33 @@ test('a lesson is found in the list, gone through with real runs, reloaded in be
   await expect(panel).toHaveCount(0)
   await expect(page.getByRole('button', { name: 'Lessons' })).toBeFocused()
   await expect(page).not.toHaveURL(/lesson=/)
+})
+
+test('the story of label skew ends with three curves, and with workers that name the classes again', async ({ openTabs }) => {
+  const [tab] = await openTabs(1, '?lesson=label-skew-and-its-cure&step=1')
+  const accuracies: number[] = []
+  for (const step of [1, 2, 3]) {
+    if (step > 1) await panelOf(tab).getByRole('button', { name: 'Next' }).click()
+    const { config, accuracy } = await runToTheEnd(tab)
+    expect(config.dataset, 'a link with a step keeps its data set').toBe('shapes10')
+    accuracies.push(accuracy?.mean ?? 0)
+  }
+  const [even, skewed, cured] = accuracies
+  expect(skewed).toBeLessThan(even - 0.05)
+  expect(cured).toBeGreaterThan(even - 0.01)
+  await expect(tab.page.getByRole('region', { name: 'Earlier runs' }).getByRole('listitem')).toHaveCount(2)
+  await expect(tab.page.getByRole('region', { name: /can name/ })).toBeVisible()
+})
+
+test('lessons move to CIFAR-10 where it is at hand, from a plain link and from the menu', async ({ openTabs }) => {
+  test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
+  expect((await runLab('datasets', 'cifar10')).code).toBe(0)
+  const [{ page }] = await openTabs(1, '?lesson=label-skew-and-its-cure')
+  await expect(page).toHaveURL(/lesson=label-skew-and-its-cure-cifar10&step=1/)
+  await expect(page.getByRole('banner')).toContainText('CIFAR-10')
+  await page.getByRole('button', { name: 'Lessons' }).click()
+  await page.getByRole('menuitem', { name: /Gradient tracking/ }).click()
+  await expect(page).toHaveURL(/lesson=gradient-tracking-cifar10/)
 })
 
 test('a teacher writes a lesson in the dashboard, and its link opens it elsewhere', async ({ openTabs, browser, server }) => {

@@ -16,7 +16,7 @@ const statusesSchema = z.record(
 
 /**
  * Follows how the server prepares data sets: asks every second while one is being prepared, and whenever the user returns to the page. No connection
- * stays open, because a browser allows only six per host, over all its tabs. A static host has no such interface, so nothing is reported. Returns a
+ * stays open, because a browser allows only six per host, over all its tabs. A static host has no such interface, so only a CIFAR-10 that it has is reported. Returns a
  * function that stops it.
  */
 export function followDatasets(base: URL, report: (statuses: DatasetStatuses) => void): () => void {
@@ -32,8 +32,12 @@ export function followDatasets(base: URL, report: (statuses: DatasetStatuses) =>
     if (Object.values(parsed.data).some(({ state }) => state === 'preparing')) timer = setTimeout(ask, POLL_MS)
     return true
   }
-  ask().then((answered) => {
-    if (answered) window.addEventListener('focus', ask, { signal: ending.signal })
+  ask().then(async (answered) => {
+    if (answered) return window.addEventListener('focus', ask, { signal: ending.signal })
+    const hosted = z
+      .object({ title: z.string() })
+      .safeParse(await fetchJson(new URL('datasets/cifar10/manifest.json', base), ending.signal))
+    if (hosted.success) report({ cifar10: { ...hosted.data, state: 'ready', fraction: 1, message: 'published with this lab' } })
   })
   return () => {
     ending.abort()

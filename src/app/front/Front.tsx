@@ -1,6 +1,8 @@
 import { Box, Button, Slider } from '@mantine/core'
 import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, UsersRoundIcon } from 'lucide-react'
 import { isEmbedded } from '../base/embedded.ts'
+import { hasCifar } from '../lab/lessons/edition.ts'
+import { editionOf, storyLesson } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
 import { ClassDoor, CodeButton } from '../lessons/class/ClassDoor.tsx'
@@ -85,6 +87,16 @@ export default function Front() {
           <Box component="p" role="status" mih="1.4em" ta="center" fw={600}>
             {live.race && !live.isActive && words.again}
           </Box>
+          {live.race && !live.isActive && !isEmbedded && (
+            <Button
+              variant="light"
+              fullWidth
+              leftSection={<BookOpenIcon />}
+              onClick={() => openLesson(editionOf(storyLesson(), hasCifar(useLab.getState())))}
+            >
+              {words.story}
+            </Button>
+          )}
         </div>
       </div>
       {!isEmbedded && (

@@ -20,6 +20,7 @@ export const front = {
   result: (together: string, alone: string) => `Pictures named right: together ${together}, alone ${alone}`,
   teach: 'Teach it your pictures',
   again: 'Move the slider and race again.',
+  story: 'Next: the cure for uneven pictures',
   learn: 'Take a lesson',
   lead: 'Lead a class',
   experiment: 'Run experiments',

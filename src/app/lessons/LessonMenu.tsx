@@ -1,7 +1,8 @@
 import { Button, Menu } from '@mantine/core'
 import { BookOpenIcon } from 'lucide-react'
 import type { ReactElement } from 'react'
-import { allLessons } from '../lab/lessons/library/index.ts'
+import { hasCifar } from '../lab/lessons/edition.ts'
+import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
 import { type Lesson, minutesOf } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
@@ -51,7 +52,9 @@ export function LessonChoice({ onOpen, children }: { onOpen(lesson: Lesson): voi
 
 function Lessons({ onOpen }: { onOpen(lesson: Lesson): void }) {
   const open = useLab(({ lesson }) => lesson?.lesson.id)
-  return allLessons().map((lesson, i) => (
+  const onCifar = useLab(hasCifar)
+  const lessons = allLessons().map((lesson) => editionOf(lesson, onCifar))
+  return lessons.map((lesson, i) => (
     <Menu.Item key={lesson.id} aria-current={lesson.id === open || undefined} onClick={() => onOpen(lesson)}>
       <strong>
         {i + 1}. <bdi>{lesson.title}</bdi>

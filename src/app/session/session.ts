@@ -17,6 +17,7 @@ import { keepsData, storageProblem, tabStorage, watchFullStorage } from '../base
 import { pageTexts } from '../base/texts/page.ts'
 import { Actions, NAME_KEY } from '../lab/actions.ts'
 import { keepClass } from '../lab/class/leading.ts'
+import { chooseEdition } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { ownExamplesFor } from '../lab/own-data/own-images.ts'
 import { keepOwnTexts } from '../lab/own-data/share-own-texts.ts'
@@ -67,6 +68,7 @@ export async function startSession(): Promise<Session> {
   keepScreenOn()
   keepTextSamples()
   keepAddress(inAddress)
+  chooseEdition(address)
   watchDatasets(address)
   await greet(address)
 

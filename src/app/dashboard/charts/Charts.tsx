@@ -20,7 +20,7 @@ import { partitionChoiceOf, usePlannedShards } from '../../lab/run/planned-shard
 import { type LabState, useLab } from '../../lab/store.ts'
 import { axisFor } from '../../record/charts/chart.ts'
 import type { ChartLine } from '../../record/charts/drawing/props.ts'
-import { chartsFor } from '../../record/charts/index.ts'
+import { chartsFor, namedChartsFor } from '../../record/charts/index.ts'
 import type { XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
@@ -50,7 +50,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const watched = useLab(({ lesson }) => (lesson ? stepAt(lesson).charts : undefined))
   const charts = useMemo(() => {
     const all = chartsFor(task, hasMany)
-    const first = (only ?? watched ?? []).flatMap((name) => all.filter((chart) => chart.name === name))
+    const first = (only ?? watched ?? []).flatMap((name) => namedChartsFor(task, hasMany).filter((chart) => chart.name === name))
     return only && first.length > 0 ? first : [...new Set([...first, ...all])]
   }, [task, hasMany, watched, only])
   const intro = useLab((state) => chartTexts.intro(nounsOf(shown(state).dataset)))

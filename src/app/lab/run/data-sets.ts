@@ -42,6 +42,9 @@ export function watchDatasets(base: URL): () => void {
   })
 }
 
+/** Whether other devices can get a data set too. */
+export const isServed = (name: string): boolean => fromServer[name]?.state === 'ready'
+
 /** IDX files that wait until all four of their data set are there. */
 const waiting = new Map<string, File[]>()
 /** The last notice that asked for the others. */

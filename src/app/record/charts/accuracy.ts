@@ -26,7 +26,19 @@ export const accuracy: Chart = {
   summary: 'averaged',
 }
 
-/** The same for regression. It has the name of the accuracy, under which embedded pages ask for it. */
+/** One line for each run, which an audience can tell apart from the back of a room. */
+export const averagedAccuracy: Chart = {
+  ...accuracy,
+  name: 'averaged',
+  title: 'Accuracy of each run',
+  help: 'Share of test examples that the averaged model, the mean of all workers’ models, gets right. Earlier runs have letters.',
+  fromZero: false,
+  lines: (workers) => accuracy.lines(workers).slice(-1),
+  summary: undefined,
+  summaryOf: accuracy.name,
+}
+
+/** The same as `accuracy` for regression. It has the name of the accuracy, under which embedded pages ask for it. */
 export const rSquared: Chart = {
   ...accuracy,
   of: 'regression',

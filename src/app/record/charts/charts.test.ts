@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { scores, type Task } from '../../../engine/index.ts'
 import { axisFor, type Chart } from './chart.ts'
-import { chartsFor } from './index.ts'
+import { chartsFor, namedChartsFor } from './index.ts'
 
 it('has no chart of single workers for runs with clients, whose workers only play them', () => {
   const namesOf = (...kind: Parameters<typeof chartsFor>) => chartsFor(...kind).map(({ name }) => name)
@@ -18,7 +18,7 @@ it('has no chart of single workers for runs with clients, whose workers only pla
 it('lists every chart of this folder', () => {
   const files = import.meta.glob<Record<string, Partial<Chart>>>(['./*.ts', '!./*.test.ts'], { eager: true })
   const written = Object.values(files).flatMap((file) => Object.values(file).filter((value) => value?.rows && value.follows))
-  const listed = (Object.keys(scores) as Task[]).flatMap((task) => [...chartsFor(task), ...chartsFor(task, true)])
+  const listed = (Object.keys(scores) as Task[]).flatMap((task) => [...namedChartsFor(task), ...chartsFor(task, true)])
   expect(
     written
       .filter((chart) => !listed.includes(chart as Chart))

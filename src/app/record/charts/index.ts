@@ -1,5 +1,5 @@
 import type { Task } from '../../../engine/index.ts'
-import { accuracy, rSquared, testBits } from './accuracy.ts'
+import { accuracy, averagedAccuracy, rSquared, testBits } from './accuracy.ts'
 import { bytes } from './bytes.ts'
 import type { Chart } from './chart.ts'
 import { clients } from './clients.ts'
@@ -26,3 +26,9 @@ const charts: readonly Chart[] = [
 /** The charts of a task, and of runs with many clients. */
 export const chartsFor = (task: Task, hasMany = false): readonly Chart[] =>
   charts.filter(({ of, aboutWorkers }) => !(aboutWorkers && hasMany) && (of === undefined || (of === 'clients' ? hasMany : of === task)))
+
+/** The charts that a lesson or an embedded page can ask for by name. */
+export const namedChartsFor = (task: Task, hasMany = false): readonly Chart[] => [
+  ...chartsFor(task, hasMany),
+  ...(task === averagedAccuracy.of ? [averagedAccuracy] : []),
+]

@@ -1,4 +1,5 @@
 import type { LessonInput } from '../schema.ts'
+import { onCifar } from './on-cifar.ts'
 
 const dSum = (localSteps: number) => ({ algorithm: { id: 'd-sum', beta: 0, localSteps } })
 
@@ -31,7 +32,7 @@ export const clientDrift: LessonInput = {
         'The workers have very different shards (α = 0.1), and each is linked to all the others. All models are averaged after every gradient step, which is the same as one worker with a batch as large as all of theirs together.',
       ],
       watch: 'how many megabytes each worker sends.',
-      seen: 'About 90 % after 144 steps, for 13 MB sent by each worker. The learning rate is high, so chance matters a lot: with three seeds we got 88, 95 and 96 %.',
+      seen: 'About 90 % after 144 steps, for 13 MB sent by each worker. The learning rate is high, so chance matters a lot: with five seeds we got 88 to 96 %.',
       axis: 'steps',
     },
     {
@@ -40,7 +41,7 @@ export const clientDrift: LessonInput = {
         'Now each worker takes K steps on its own before the models are averaged, which takes 1/K of the bytes. During these steps, its own pictures pull it in their direction. This is client drift: the mean of the four results is not where the workers would have gone together.',
       ],
       watch: 'accuracy against steps. Then switch the horizontal axis to MB: per byte, the result looks different.',
-      seen: 'After 144 steps, about 60 % with K = 8 and 50 to 60 % with K = 24, instead of 90 %. But these runs only sent 1.7 and 0.6 MB instead of 13. After 1.7 MB, the run that averages at every step was still close to guessing.',
+      seen: 'After 144 steps, 53 to 65 % with K = 8 and 44 to 61 % with K = 24, instead of 90 %. But these runs only sent 1.7 and 0.6 MB instead of 13. After 2.2 MB, the run that averages at every step was still below 30 %.',
       trials: [
         { label: 'K = 8 local steps', config: dSum(8) },
         { label: 'K = 24 local steps', config: dSum(24) },
@@ -54,7 +55,7 @@ export const clientDrift: LessonInput = {
       ],
       watch:
         'the zigzag: while workers are alone, the thin lines fall and the consensus distance grows. Every 24 steps they come together again.',
-      seen: 'During the last round the workers fall from about 50 % to less than 30 %, and then averaging lifts them to 50 to 60 %. The mean of their models, which no worker has in between, is much better than they are all the time. The consensus distance grows within each round. The gaps in its line are where it is zero, which a logarithmic axis cannot show.',
+      seen: 'During the last round the workers fall from between 42 and 53 % to about 30 %, and then averaging lifts them to between 44 and 61 %. The mean of their models, which no worker has in between, stays much better than they are. The consensus distance grows within each round. The gaps in its line are where it is zero, which a logarithmic axis cannot show.',
       axis: 'steps',
       trials: [{ label: 'Evaluate within the rounds', config: { ...dSum(24), evaluateEvery: 8 } }],
     },
@@ -64,7 +65,7 @@ export const clientDrift: LessonInput = {
         'The same K = 24, but with nearly even shards. All workers now pull in nearly the same direction, so working alone does less harm.',
       ],
       watch: 'the averaged model, compared with the lettered line of the previous run.',
-      seen: '75 to 80 % instead of 50 to 60 %, for the same 0.6 MB. Averaging after every step is still better, at 90 %, because even with similar data, random mini-batches make workers drift a little.',
+      seen: '75 to 86 % instead of 44 to 61 %, for the same 0.6 MB. Averaging after every step is still better, at 90 %, because even with similar data, random mini-batches make workers drift a little.',
       trials: [{ label: 'Divide the pictures evenly, K = 24', config: { ...dSum(24), alpha: 100 } }],
     },
     {
@@ -74,7 +75,7 @@ export const clientDrift: LessonInput = {
         'Both runs are evaluated every 12 steps: in the middle of each round, and right after averaging.',
       ],
       watch: 'the drift chart, which has one line for each worker. Compare very different shards with nearly even ones.',
-      seen: 'With very different shards, the number is mostly between 0.3 and 0.6: much of what a worker does alone is not what the others do. With nearly even shards, it starts at about 0.5 and then stays between 0.6 and 0.9.',
+      seen: 'With very different shards, the number is about 0.4 on average: much of what a worker does alone is not what the others do. With nearly even shards, it is about 0.7.',
       view: 'workers',
       axis: 'steps',
       trials: [
@@ -84,5 +85,26 @@ export const clientDrift: LessonInput = {
     },
   ],
   conclusion:
-    'Working alone for longer saves bytes and costs accuracy: with 24 steps between two averages, the runs took a 24th of the bytes and ended at 50 to 60 % instead of about 90 %. With nearly even shards, the same 24 steps ended at about 80 %. So the more the workers’ data differs, the more often they have to exchange.',
+    'Working alone for longer saves bytes and costs accuracy: with 24 steps between two averages, the runs took a 24th of the bytes and ended at 44 to 61 % instead of about 90 %. With nearly even shards, the same 24 steps ended at about 80 %. So the more the workers’ data differs, the more often they have to exchange.',
 }
+
+export const clientDriftOnCifar = onCifar(clientDrift, {
+  config: { steps: 288, evaluateEvery: 48 },
+  steps: [
+    { seen: '43 to 45 % of CIFAR-10’s photos after 288 steps, with five different seeds, for 27 MB sent by each worker.' },
+    {
+      seen: '35 to 37 % with K = 8 and 29 to 36 % with K = 24, instead of 44 %. But these runs only sent 3.3 and 1.1 MB instead of 27. After 4.4 MB, the run that averages at every step had only reached 26 to 36 %.',
+    },
+    {
+      seen: 'During the last round the workers fall from about 30 % to about 22 %, and then averaging lifts them to between 29 and 36 %. The mean of their models, which no worker has in between, stays about 10 points better than they are. The consensus distance grows within each round. The gaps in its line are where it is zero, which a logarithmic axis cannot show.',
+    },
+    {
+      seen: '38 to 41 % instead of 29 to 36 %, for the same 1.1 MB. Averaging after every step is still better, at 44 %, because even with similar data, random mini-batches make workers drift a little.',
+    },
+    {
+      seen: 'With very different shards, the number is about 0.3 on average: most of what a worker does alone is not what the others do. With nearly even shards, it is twice as high.',
+    },
+  ],
+  conclusion:
+    'Working alone for longer saves bytes and costs accuracy: with 24 steps between two averages, the runs took a 24th of the bytes and ended at 29 to 36 % instead of about 44 %. With nearly even shards, the same 24 steps ended at about 40 %. So the more the workers’ data differs, the more often they have to exchange.',
+})

@@ -1,4 +1,5 @@
 import type { LessonInput } from '../schema.ts'
+import { onCifar } from './on-cifar.ts'
 
 const dSum = (localSteps = 6) => ({ algorithm: { id: 'd-sum', localSteps } })
 const gtDsum = { algorithm: { id: 'gt-dsum', localSteps: 6, momentumChanges: 'each-step' } }
@@ -33,7 +34,7 @@ export const gradientTracking: LessonInput = {
         'The workers form a ring, have very different shards (α = 0.1), and take local steps between rounds. With D-SUM, each worker’s gradient points toward the optimum of its own shard.',
       ],
       watch: 'the consensus distance, and how far the thin lines are below the thick blue one.',
-      seen: 'The averaged model ends at 90 % or slightly more, the workers at 80 to 85 % on average. The consensus distance falls slowly from about 0.3 to 0.1.',
+      seen: 'With five different seeds, the averaged model ends at 87 to 93 %, and the workers at 79 to 86 % on average. The consensus distance ends at about 0.13.',
       axis: 'steps',
     },
     {
@@ -45,7 +46,7 @@ export const gradientTracking: LessonInput = {
       ],
       watch:
         'the consensus distance, compared with the lettered line of D-SUM, and how close the mean of the workers (bold, black or white) gets to the averaged model (thick, blue).',
-      seen: 'The workers come within 2 points of the averaged model. Without the tracker, they are 6 to 11 points behind it. The averaged model itself gains nothing in such a short run: with two seeds it ended at 93 and 95 %, like D-SUM, and with a third at 83 %. The consensus distance is smaller at first, but both methods end at about 0.1.',
+      seen: 'The workers come within 3 points of the averaged model. Without the tracker, they are 3 to 11 points behind it. The averaged model itself ends at 83 to 95 %, sometimes ahead of D-SUM and sometimes behind. The consensus distance ends a little lower, at about 0.1.',
       trials: [{ label: 'Add the tracker: GT-DSUM', config: gtDsum }],
     },
     {
@@ -66,11 +67,44 @@ export const gradientTracking: LessonInput = {
         'GT-DSUM sends three vectors where D-SUM sends one: the model, the momentum and the tracker. They are listed below the charts. For the same bytes, D-SUM can communicate three times as often.',
       ],
       watch: 'the chart of accuracy against MB. Which method is the better deal here?',
-      seen: 'For the same 5.9 MB per worker, the averaged model reaches 92 to 96 % with D-SUM and K = 2, and 83 to 95 % with GT-DSUM. Neither method always has the better workers. The best value per megabyte is still D-SUM with K = 6: 90 % for 2 MB. In the long run, tracking removes the bias of uneven shards; in such a short run, communicating more often helps more.',
+      seen: 'For the same 5.9 MB per worker, the averaged model reaches 90 to 96 % with D-SUM and K = 2, and 83 to 95 % with GT-DSUM. Neither method always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
       axis: 'megabytes',
       trials: [{ label: 'D-SUM, three times as often', config: dSum(2) }],
     },
+    {
+      title: 'Tracking in a small dose',
+      text: [
+        'QGT-DSUM needs no tracker from its neighbors. It measures how gossip has moved its model, adds that movement to its momentum (quasi-global momentum), and a twentieth of it to a correction that slowly decays. With K = 2, it sends exactly as much as the previous run.',
+      ],
+      watch: 'the averaged model and the mean of the workers, compared with the previous run.',
+      seen: '96 to 98 %, the best run of this lesson with every seed, for the same 5.9 MB. The workers are within a point of the averaged model, and the consensus distance is a third of that before.',
+      axis: 'steps',
+      trials: [{ label: 'Damped tracking: QGT-DSUM', config: { algorithm: { id: 'qgt-dsum', localSteps: 2 } } }],
+    },
   ],
   conclusion:
-    'With gradient tracking, the workers’ own models come within 2 points of the averaged one, instead of 6 to 11. That takes three times the bytes, and the averaged model gains nothing from it in such a short run. For the same bytes, D-SUM can exchange three times as often, and then its averaged model is about as good.',
+    'Full gradient tracking brings the workers close to the averaged model, for three times the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model: by 1 to 7 points over D-SUM with the same bytes, and the workers by 3 to 16.',
 }
+
+export const gradientTrackingOnCifar = onCifar(gradientTracking, {
+  config: { workers: 8, batchSize: 8, steps: 312, evaluateEvery: 78 },
+  steps: [
+    {
+      seen: 'With five different seeds, the averaged model ends at 32 to 38 % on CIFAR-10, and the workers 2 to 5 points lower. The consensus distance ends at 0.10 to 0.14.',
+    },
+    {
+      seen: 'The models stay closer together: the consensus distance ends at 0.07 to 0.08. But the averaged model is no better, at 31 to 36 %. The last step of this lesson does better.',
+    },
+    {
+      seen: 'Below 1e-7 during the whole run, which is just rounding. No matter how different the pictures are, no worker’s step changes the mean.',
+    },
+    {
+      seen: 'For the same 9.6 MB per worker, the averaged model reaches 30 to 41 % with D-SUM and K = 2, and 31 to 36 % with GT-DSUM. D-SUM had the better workers with all five seeds.',
+    },
+    {
+      seen: '39 to 42 % for the same 9.6 MB: 2 to 8 points ahead of D-SUM with four seeds, and level with the fifth. The workers gain 3 to 7 points with every seed, and the consensus distance is a quarter of that before.',
+    },
+  ],
+  conclusion:
+    'Full gradient tracking keeps the models together, but in a short run it is not worth three times the bytes. Quasi-global momentum with a small dose of tracking sends no extra vector, and for the same bytes, its averaged model ends 6 to 9 points ahead of GT-DSUM.',
+})

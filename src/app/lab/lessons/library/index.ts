@@ -1,26 +1,29 @@
 import { CONFIG_VERSION } from '../../../../engine/index.ts'
-import { type Lesson, parseLesson } from '../schema.ts'
+import { type Lesson, type LessonInput, parseLesson } from '../schema.ts'
 import { attacker } from './attacker.ts'
-import { clientDrift } from './client-drift.ts'
+import { clientDrift, clientDriftOnCifar } from './client-drift.ts'
 import { compression } from './compression.ts'
 import { federatedAssignment } from './federated-assignment.ts'
 import { goodStart } from './good-start.ts'
 import { gossip } from './gossip.ts'
-import { gradientTracking } from './gradient-tracking.ts'
+import { gradientTracking, gradientTrackingOnCifar } from './gradient-tracking.ts'
 import { inventGossip } from './invent-gossip.ts'
 import { megabyte } from './megabyte.ts'
 import { misbehavingTabs } from './misbehaving-tabs.ts'
-import { momentum } from './momentum.ts'
-import { nonIid } from './non-iid.ts'
+import { momentum, momentumOnCifar } from './momentum.ts'
+import { nonIid, nonIidOnCifar } from './non-iid.ts'
+import { cifarIdOf } from './on-cifar.ts'
 import { participation } from './participation.ts'
 import { privacy } from './privacy.ts'
 import { secret } from './secret.ts'
+import { skewAndCure, skewAndCureOnCifar } from './skew-and-cure.ts'
 import { thousandPhones } from './thousand-phones.ts'
 import { writing } from './writing.ts'
 
 const library = [
   gossip,
   nonIid,
+  skewAndCure,
   clientDrift,
   momentum,
   gradientTracking,
@@ -38,12 +41,25 @@ const library = [
   federatedAssignment,
 ]
 
-let parsed: readonly Lesson[] | null = null
-
-/** The lessons of the lab. Later ones build on earlier ones. Most pages open none, so they are only parsed when somebody asks for them. */
-export function allLessons(): readonly Lesson[] {
-  parsed ??= library.map((lesson) => parseLesson({ version: CONFIG_VERSION, ...lesson }))
-  return parsed
+/** Most pages open no lesson, so they are only parsed when somebody asks for them. */
+function parsedLater(lessons: readonly LessonInput[]): () => readonly Lesson[] {
+  let parsed: readonly Lesson[] | null = null
+  return () => {
+    parsed ??= lessons.map((lesson) => parseLesson({ version: CONFIG_VERSION, ...lesson }))
+    return parsed
+  }
 }
 
-export const findLesson = (id: string): Lesson | undefined => allLessons().find((lesson) => lesson.id === id)
+/** The lessons of the lab. Later ones build on earlier ones. */
+export const allLessons = parsedLater(library)
+
+/** These take the place of their lessons where CIFAR-10 is at hand. */
+export const cifarEditions = parsedLater([nonIidOnCifar, skewAndCureOnCifar, clientDriftOnCifar, momentumOnCifar, gradientTrackingOnCifar])
+
+export const findLesson = (id: string): Lesson | undefined => [...allLessons(), ...cifarEditions()].find((lesson) => lesson.id === id)
+
+/** Returns the lesson's edition for CIFAR-10 if it has one and the data set is at hand, and otherwise the lesson. */
+export const editionOf = (lesson: Lesson, hasCifar: boolean): Lesson => (hasCifar && findLesson(cifarIdOf(lesson.id))) || lesson
+
+/** The lesson to which the first screen leads. */
+export const storyLesson = (): Lesson => allLessons()[library.indexOf(skewAndCure)]

@@ -1,21 +1,38 @@
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
 import { compositionOf, lessonOf } from '../../../lessons/composition.ts'
-import { chartsFor } from '../../../record/charts/index.ts'
+import { namedChartsFor } from '../../../record/charts/index.ts'
 import { configsOf, isAssignment, parseLesson } from '../schema.ts'
-import { allLessons } from './index.ts'
+import { allLessons, cifarEditions, editionOf, findLesson, storyLesson } from './index.ts'
 
-it('has seventeen lessons, each with an address of its own', () => {
-  expect(new Set(allLessons().map(({ id }) => id)).size).toBe(17)
+it('has eighteen lessons, each with an address of its own', () => {
+  expect(new Set(allLessons().map(({ id }) => id)).size).toBe(18)
 })
 
-describe.each(allLessons())('$id', (lesson) => {
+it('five of them run on CIFAR-10 where it is at hand, and say what was seen there', () => {
+  expect(allLessons().map((lesson) => editionOf(lesson, false))).toEqual(allLessons())
+  const moved = allLessons().filter((lesson) => editionOf(lesson, true) !== lesson)
+  expect(moved).toHaveLength(5)
+  for (const lesson of moved) {
+    const edition = editionOf(lesson, true)
+    expect(findLesson(edition.id)).toBe(edition)
+    expect(JSON.stringify(edition.steps)).not.toMatch(/shapes|triangle/)
+    for (const [i, { seen }] of edition.steps.entries()) expect(seen).not.toBe(lesson.steps[i].seen)
+  }
+})
+
+describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
   it('runs on what is part of the lab, in a time that a class has', () => {
     for (const step of lesson.steps)
       for (const config of configsOf(lesson, step).map(parseRunConfig)) {
         // Only real photos show what the backbone knows. The lab's server prepares both by itself.
-        expect(lesson.id === 'a-good-start' ? ['cifar10'] : ['shapes10', 'speeches']).toContain(config.dataset)
-        expect(config.workers * config.batchSize * config.steps).toBeLessThanOrEqual(20_000)
+        expect(lesson.id === 'a-good-start' || cifarEditions().includes(lesson) ? ['cifar10'] : ['shapes10', 'speeches']).toContain(
+          config.dataset,
+        )
+        // The story has only three runs, so each may take up to a minute.
+        expect(config.workers * config.batchSize * config.steps).toBeLessThanOrEqual(
+          lesson === editionOf(storyLesson(), true) ? 64_000 : 20_000,
+        )
       }
   })
 
@@ -53,6 +70,6 @@ describe.each(allLessons())('$id', (lesson) => {
 
 it.each(allLessons())('$id says for whom it is, and puts only charts first that there are', ({ audience, steps }) => {
   expect(audience).toBeDefined()
-  const names = (Object.keys(scores) as Task[]).flatMap((task) => chartsFor(task).map(({ name }) => name))
+  const names = (Object.keys(scores) as Task[]).flatMap((task) => namedChartsFor(task).map(({ name }) => name))
   expect(names).toEqual(expect.arrayContaining(steps.flatMap(({ charts = [] }) => charts)))
 })

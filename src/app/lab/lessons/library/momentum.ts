@@ -1,4 +1,5 @@
 import type { LessonInput } from '../schema.ts'
+import { onCifar } from './on-cifar.ts'
 
 const dSum = (beta: number, s: number) => ({ algorithm: { id: 'd-sum', beta, s, localSteps: 1 } })
 
@@ -31,7 +32,7 @@ export const momentum: LessonInput = {
         'The workers have nearly even shards, and average their models after every step. With β = 0 there is no momentum: x ← x − η g, with a small η of 0.02.',
       ],
       watch: 'the loss. How long does it stay near 2.3, the value for guessing?',
-      seen: 'The loss stays near 2.3 for at least the first third of the run. At the end, the model gets about half of the test pictures right.',
+      seen: 'The loss is still 2.2 to 2.3 after the first third of the run. At the end, the model gets 39 to 55 % of the test pictures right, with five different seeds.',
       axis: 'steps',
     },
     {
@@ -40,7 +41,7 @@ export const momentum: LessonInput = {
         'Heavy ball momentum remembers earlier gradients: m ← β m + g, x ← x − η m. With β = 0.9, a gradient keeps acting for about ten steps, so steps in a steady direction grow up to ten times as large.',
       ],
       watch: 'the accuracy, compared with the lettered line of plain SGD.',
-      seen: '80 to 90 % instead of about 50 %, for the same number of steps and bytes. The two lines separate before step 40.',
+      seen: '76 to 89 % instead of 39 to 55 %, for the same number of steps and bytes.',
       trials: [{ label: 'Add momentum: β = 0.9', config: dSum(0.9, 0) }],
     },
     {
@@ -50,7 +51,7 @@ export const momentum: LessonInput = {
         'D-SUM covers a whole family of methods: x ← x − η [ s g + (1 − s (1 − β)) m ]. With s = 0, this is heavy ball. With s = 1, it is Nesterov momentum, which gives the newest gradient a little more weight.',
       ],
       watch: 'both curves. Is one steadier than the other?',
-      seen: 'From the middle of the run on, Nesterov is ahead. It ends above 90 %, heavy ball at 80 to 90 %. This was true for all three seeds that we tried.',
+      seen: 'Nesterov ends at 89 to 96 %, heavy ball at 76 to 89 %. It was ahead with all five seeds that we tried.',
       trials: [{ label: 'Nesterov: s = 1', config: dSum(0.9, 1) }],
     },
     {
@@ -67,5 +68,27 @@ export const momentum: LessonInput = {
     },
   ],
   conclusion:
-    'Memory is worth more than large steps. With the same number of steps and bytes, plain SGD ended at about 50 %, heavy ball at 80 to 90 %, and Nesterov above 90 %. Steps ten times as large, but without memory, were always behind heavy ball.',
+    'Memory is worth more than large steps. With the same number of steps and bytes, plain SGD ended at 39 to 55 %, heavy ball at 76 to 89 %, and Nesterov at 89 to 96 %. Steps ten times as large, but without memory, were always behind heavy ball.',
 }
+
+export const momentumOnCifar = onCifar(momentum, {
+  config: { steps: 300, evaluateEvery: 30, learningRate: 0.01 },
+  steps: [
+    {
+      text: [
+        'The workers have nearly even shards of CIFAR-10, and average their models after every step. With β = 0 there is no momentum: x ← x − η g, with a small η that falls from 0.01 to zero.',
+      ],
+      seen: 'After a third of the run, the loss is still 2.1 to 2.2. At the end, the model gets 30 to 33 % of the test pictures right, with five different seeds.',
+    },
+    { seen: '41 to 44 % instead of 30 to 33 %, for the same number of steps and bytes.' },
+    { seen: 'Nesterov ends at 42 to 47 %. It was 1 to 3 points ahead of heavy ball with four seeds, and level with the fifth.' },
+    {
+      text: [
+        'With s = 5, half of each step comes from the newest gradient. With s = 1 / (1 − β) = 10, m has no effect: this is plain SGD again, but with a step size of 10 η, at first 0.1.',
+      ],
+      seen: 'Both end at 40 to 44 %, close to heavy ball. So here, most of the gain came from larger steps.',
+    },
+  ],
+  conclusion:
+    'Momentum gained 9 to 15 points over plain SGD at the same rate, and Nesterov about one more. But plain SGD with ten times the rate did almost as well. So when you compare two methods, tune the learning rate of each.',
+})

@@ -1,4 +1,5 @@
 import type { LessonInput } from '../schema.ts'
+import { onCifar } from './on-cifar.ts'
 
 export const nonIid: LessonInput = {
   id: 'what-non-iid-data-does',
@@ -30,7 +31,7 @@ export const nonIid: LessonInput = {
         'Each worker trains for four steps on its own, then averages with its two neighbors.',
       ],
       watch: 'the pictures below the charts: every worker has some of each class. The thin lines, one for each worker, rise together.',
-      seen: 'After 96 steps, the averaged model and every worker are above 90 %.',
+      seen: 'After 96 steps, the averaged model reaches 89 to 95 % with five different seeds, and the workers about 2 points less.',
       axis: 'steps',
     },
     {
@@ -40,7 +41,7 @@ export const nonIid: LessonInput = {
       ],
       watch:
         'the pictures that each worker has, and what it can name afterwards. In the chart, see how far the thin lines are from the thick blue line of the averaged model.',
-      seen: 'With α = 1, the averaged model still reaches 80 to 90 %, and the workers 75 to 85 % on average. With α = 0.1, the averaged model reaches 55 to 75 %, the workers 45 to 65 % on average, and the worst one less than 50 %. At the end of each run, the averaged model is better than the workers’ own models.',
+      seen: 'With α = 1, the averaged model still reaches 80 to 92 %, and the workers 74 to 86 % on average. With α = 0.1, the averaged model reaches 55 to 78 %, the workers 46 to 63 % on average, and the worst one less than 50 %. At the end of each run, the averaged model is better than the workers’ own models.',
       trials: [
         { label: 'Make the data non-IID: α = 1', config: { alpha: 1 } },
         { label: 'A few classes each: α = 0.1', config: { alpha: 0.1 } },
@@ -52,7 +53,7 @@ export const nonIid: LessonInput = {
         'A worker that has never seen a triangle cannot recognize one. It can only learn about triangles from others. With one local step instead of four, the workers average four times as often, for four times the bytes.',
       ],
       watch: 'the averaged model (thick blue line), compared with the lettered line of the previous run.',
-      seen: 'On the ring, the averaged model reaches about 80 % instead of 55 to 75 %, for 5.9 MB instead of 1.5 MB per worker. The workers themselves lag behind at about 60 %. When everyone is linked, all of them reach about 95 %, for 15 MB.',
+      seen: 'On the ring, the averaged model reaches 81 to 84 % instead of 55 to 78 %, for 5.9 MB instead of 1.5 MB per worker. The workers themselves lag behind at 57 to 71 %. When everyone is linked, all of them reach about 95 %, for 15 MB.',
       trials: [
         { label: 'Average after every step, α = 0.1', config: { alpha: 0.1, algorithm: { id: 'd-sum', localSteps: 1 } } },
         {
@@ -63,5 +64,29 @@ export const nonIid: LessonInput = {
     },
   ],
   conclusion:
-    'The same pictures teach less when they are divided unevenly: the averaged model fell from more than 90 % to 55 to 75 %. Workers that average after every step instead of every fourth make up for much of that, with about 80 %. With everyone linked, about 95 % are possible even with α = 0.1. So uneven data costs accuracy, or bytes.',
+    'The same pictures teach less when they are divided unevenly: the averaged model fell from about 90 % to between 55 and 78 %. Workers that average after every step instead of every fourth make up for much of that, with about 80 %. With everyone linked, about 95 % are possible even with α = 0.1. So uneven data costs accuracy, or bytes.',
 }
+
+export const nonIidOnCifar = onCifar(nonIid, {
+  config: { steps: 208, evaluateEvery: 52 },
+  steps: [
+    {
+      text: [
+        'The workers share 12,000 photos of ten kinds of animals and vehicles, from CIFAR-10. The Dirichlet parameter α says how evenly: with α = 100, every worker has nearly the same number of pictures of each class.',
+        'Each worker trains for four steps on its own, then averages with its two neighbors.',
+      ],
+      seen: 'After 208 steps, the averaged model and every worker reach 40 to 46 % with five different seeds. Photos are hard for so small a network; guessing gets 10 %.',
+    },
+    {
+      seen: 'With α = 1, the averaged model still reaches 40 to 43 %. With α = 0.1, it falls to between 32 and 39 %, and the workers to between 32 and 36 % on average.',
+    },
+    {
+      text: [
+        'A worker that has never seen a horse cannot recognize one. It can only learn about horses from others. With one local step instead of four, the workers average four times as often, for four times the bytes.',
+      ],
+      seen: 'On the ring, four times the bytes hardly help: 31 to 39 %, for 13 MB instead of 3.2 MB per worker. When everyone is linked, all reach 45 to 47 %, for 32 MB.',
+    },
+  ],
+  conclusion:
+    'The same photos teach less when they are divided unevenly: the averaged model lost 5 to 12 points. Averaging more often with two neighbors did not mend that. Linking everyone did, for ten times the bytes. The next lesson shows a cure that needs no more links.',
+})

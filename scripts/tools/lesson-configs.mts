@@ -1,0 +1,24 @@
+// Writes the settings of each distinct run of some lessons into a folder, to check what they say with other seeds or in real tabs:
+//
+//   npx tsx scripts/tools/lesson-configs.mts runs label-skew-and-its-cure-cifar10
+//   npm run -s lab -- simulate --config runs/label-skew-and-its-cure-cifar10-3a.json --seed 2
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { allLessons, cifarEditions, findLesson } from '../../src/app/lab/lessons/library/index.ts'
+import { configsOf } from '../../src/app/lab/lessons/schema.ts'
+import { parseRunConfig, storedConfig } from '../../src/engine/index.ts'
+
+const [folder, ...ids] = process.argv.slice(2)
+if (ids.length === 0) throw new Error('expected a folder, and the ids of lessons')
+mkdirSync(folder, { recursive: true })
+for (const id of ids) {
+  const lesson = findLesson(id)
+  if (!lesson) throw new Error(`lesson: got ${id}; allowed: ${[...allLessons(), ...cifarEditions()].map((known) => known.id).join(', ')}`)
+  const written = new Set<string>()
+  for (const [i, step] of lesson.steps.entries())
+    for (const [j, config] of configsOf(lesson, step).entries()) {
+      const json = JSON.stringify(storedConfig(parseRunConfig(config)), null, 2)
+      if (!written.has(json)) writeFileSync(path.join(folder, `${id}-${i + 1}${'abcdef'[j]}.json`), `${json}\n`)
+      written.add(json)
+    }
+}
