@@ -128,6 +128,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     // A static host cannot prepare data sets, and its pages may ask the hub for the backbone. Everything else must be found.
     expect([...missing]).toEqual([
       '/tabswarm/api/datasets',
+      '/tabswarm/datasets/cifar10/manifest.json',
       `/tabswarm/datasets/${backbone.packed.path}`,
       new URL(backbone.published.url).pathname,
     ])

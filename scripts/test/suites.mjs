@@ -36,6 +36,7 @@ const long = [
   'src/cluster/quadratic/quadratic.test.ts',
   'src/cluster/reference/gt-dsum.test.ts',
   'src/cluster/reference/limits.test.ts',
+  'src/cluster/reference/quasi-global.test.ts',
   'src/cluster/reference/reference.test.ts',
   'src/cluster/run-worker.test.ts',
   'src/cluster/running-statistics.test.ts',
