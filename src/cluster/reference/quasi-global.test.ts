@@ -33,7 +33,13 @@ beforeAll(async () => {
 })
 
 /** Returns the workers' models, of one parameter each, after some rounds. */
-async function train(algorithm: AlgorithmConfig, rounds: number, topology: TopologyName = 'ring', dropRate = 0): Promise<number[]> {
+async function train(
+  algorithm: AlgorithmConfig,
+  rounds: number,
+  topology: TopologyName = 'ring',
+  dropRate = 0,
+  eta = ETA,
+): Promise<number[]> {
   const config = parseRunConfig({ algorithm, topology, dropRate, workers: WORKERS })
   const definition = findAlgorithm(algorithm) ?? expect.fail(algorithm.id)
   const steps = rounds * definition.stepsPerRound(config.algorithm)
@@ -56,7 +62,7 @@ async function train(algorithm: AlgorithmConfig, rounds: number, topology: Topol
     resetCompressor: exactTopK(1),
     matrices: matrices.flatMap((matrix) => new Array<number[][]>(exchanges).fill(matrix)),
     pull: pullOf(config),
-    learningRate: new Array<number>(steps).fill(ETA),
+    learningRate: new Array<number>(steps).fill(eta),
     weightDecay: 0,
     initial: [START],
   }
@@ -98,12 +104,17 @@ it('each of quasi-global momentum and damped tracking at least halves the bias o
 
 // The shards' own optima are up to 1 away from the common one, and the start 3.
 describe.each(['qg-gutm', 'qg-dsum', 'qgt-dsum', 'dpa', 'dpa-1g'])('%s comes near the optimum', (id) => {
+  // DPA's moving average slows it down, which its recipe makes up for.
+  const eta = ETA * Math.max(1, findAlgorithm(id)?.recipe?.rateFactor ?? 1)
+
   it.each(topologyNames.filter((name) => name !== 'complete'))('on %s', async (topology) => {
-    expect(distanceOf(await train({ id }, 250, topology))).toBeLessThan(0.4)
+    expect(distanceOf(await train({ id }, 250, topology, 0, eta))).toBeLessThan(0.4)
   })
 
-  it.each([0.1, 0.5])('if messages are lost with a chance of %f, nearer than D-SUM', async (dropRate) => {
+  it.each([0.1, 0.5])('if messages are lost with a chance of %f, nearer than D-SUM at the same rate', async (dropRate) => {
     const baseline = { id: 'd-sum', localSteps: id.endsWith('dsum') ? 4 : 1 }
-    expect(distanceOf(await train({ id }, 250, 'ring', dropRate))).toBeLessThan(distanceOf(await train(baseline, 250, 'ring', dropRate)))
+    expect(distanceOf(await train({ id }, 250, 'ring', dropRate, eta))).toBeLessThan(
+      distanceOf(await train(baseline, 250, 'ring', dropRate, eta)),
+    )
   })
 })

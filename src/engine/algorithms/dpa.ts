@@ -105,9 +105,13 @@ export function createDpa(
     async step(context) {
       const progress = (context.step + 1) / steps
       const { learns, mixesModel } = roundsAt(context.step)
+      const a = Math.min(1, falling(Math.max(averagingStart, MIN_FALL * lastWeight), lastWeight, progress))
+      // On a quadratic, average and momentum can swing up unless b > a / (a + damping). Only short runs come near that; they keep twice the bound.
+      const damping = momentumRate * (1 - beta)
+      const b = Math.min(1, Math.max(falling(B.from, B.to, progress / B.share), (2 * a) / (a + damping)))
       y.set(x).add(1, lead)
       // Also in a step that does not learn from it, because every step reports the loss of a batch.
-      const g = await context.gradient(scratch.set(x).add(falling(B.from, B.to, progress / B.share), lead))
+      const g = await context.gradient(scratch.set(x).add(b, lead))
       if (learns) {
         const eta = context.learningRate * Math.min(1, progress / warmupShare)
         const v = g.add(beta, u)
@@ -117,7 +121,6 @@ export function createDpa(
           .add(momentumRate, v)
           .add((momentumRate * pull) / eta, unmixed.add(-1, y))
       }
-      const a = Math.min(1, falling(Math.max(averagingStart, MIN_FALL * lastWeight), lastWeight, progress))
       x.add(a, scratch.set(y).add(-1, x))
       if (mixesModel) await context.mix({ model: x })
       lead.set(y).add(-1, x)
