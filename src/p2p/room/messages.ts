@@ -47,7 +47,8 @@ const roomMessage = z.discriminatedUnion('type', [
   z.object({ type: z.literal('tab'), tab: tabSchema, report: z.unknown() }),
 
   // From the host.
-  z.object({ type: z.literal('document'), document: documentSchema }),
+  /** `pass` is for this tab alone: the host will prove to know it if it has to call the tab back (recall.ts). */
+  z.object({ type: z.literal('document'), document: documentSchema, pass: mac.optional() }),
   z.object({ type: z.literal('changes'), changes: changesSchema }),
   /** With `final`, the tab may not join again. */
   z.object({ type: z.literal('removed'), reason: sentence, final: z.boolean() }),
@@ -59,6 +60,9 @@ const roomMessage = z.discriminatedUnion('type', [
   z.object({ type: z.literal('app'), body: z.unknown() }),
 
   // Between any two.
+  /** The owner of a locked room is back, and its stand-in keeps the role. A tab that comes along answers `recalled`, and joins it. */
+  z.object({ type: z.literal('recall'), proof: mac }),
+  z.object({ type: z.literal('recalled') }),
   z.object({ type: z.literal('bye') }),
 ])
 
