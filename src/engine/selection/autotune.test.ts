@@ -4,6 +4,7 @@ import { Deadline } from '../backends/deadline.ts'
 import { families, type Kernels, kernelsText, largeKernels, smallKernels } from '../backends/wgsl/tiles.ts'
 import { sleep } from '../yield.ts'
 import { autotune, type Trials } from './autotune.ts'
+import { steadyProgress } from './steady-progress.ts'
 import { validTuning } from './tuning-store.ts'
 
 const tuned = (trials: Partial<Trials>) =>
@@ -71,8 +72,21 @@ it('keeps a result for 30 days, and one with a problem for a day', () => {
   ]).toEqual(Array(4).fill(null))
 })
 
-describe('the deadline', () => {
+describe('with a slow driver, the selection', () => {
   afterEach(() => void vi.useRealTimers())
+
+  it('shows progress that never falls, so that the room keeps the tab', () => {
+    vi.useFakeTimers()
+    const fractions: number[] = []
+    const { tell, end } = steadyProgress((_, fraction) => fractions.push(fraction))
+    tell('autotuning', 0)
+    vi.advanceTimersByTime(120_000)
+    tell('autotuning', 0.2)
+    end()
+    expect(new Set(fractions).size).toBe(25)
+    expect(fractions).toEqual(fractions.toSorted((a, b) => a - b))
+    expect(vi.getTimerCount()).toBe(0)
+  })
 
   it('waits for a slow compiler as long as it makes progress, and no longer', async () => {
     vi.useFakeTimers()

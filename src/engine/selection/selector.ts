@@ -15,6 +15,7 @@ import type { RunConfig } from '../settings/index.ts'
 import { RELAPSE_MS } from '../trainer/recoverable-device.ts'
 import { autotune } from './autotune.ts'
 import { GpuTrials, KeptGpu, problemIn } from './gpu-trials.ts'
+import { steadyProgress } from './steady-progress.ts'
 import { type Tuning, type TuningStore, validTuning } from './tuning-store.ts'
 import { cpuStepMs, type Workload } from './workload.ts'
 
@@ -72,8 +73,11 @@ export class BackendSelector {
       options.signal?.throwIfAborted()
       return this.gpu.open(choice, isAuto ? (this.options.patienceMs ?? AUTO_PATIENCE_MS) : undefined)
     }
-    const request = { ...options, isAuto, trials: new GpuTrials(openGpu, choice, workload) }
-    return this.fastest(request).catch((error) => this.withoutGpu(request, error))
+    const progress = options.onProgress && steadyProgress(options.onProgress)
+    const request = { ...options, onProgress: progress?.tell, isAuto, trials: new GpuTrials(openGpu, choice, workload) }
+    return this.fastest(request)
+      .catch((error) => this.withoutGpu(request, error))
+      .finally(progress?.end)
   }
 
   /** Frees the GPU, and returns the CPU's backend with the reason for it. */
