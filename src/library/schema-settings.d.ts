@@ -54,12 +54,11 @@ export interface SchemaSettings {
   /** Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained */
   startFrom?: 'cifar10' | 'scratch' | 'backbone' | 'photos'
   /** Learning algorithm */
-  algorithm?: 'd-sum' | 'gt-dsum' | 'qg-dsum' | 'qgt-dsum' | 'qg-gutm' | 'gt-muon' | 'pr-sgd-m' | 'gossip-msgd' | 'gmc' | 'gmc-plus' | 'gmc-server-momentum' | 'gmc-lr-residual' | 'dmsgd' | 'dgc' | 'cser' | 'def-a' | 'ef21-sgdm' | 'd-psgd' | 'd-psgd-m' | 'qg-dsgdm' | 'gt-dsgd' | 'momentum-tracking' | 'd2' | 'edm' | 'gut' | 'dpa' | 'dpa-1g' | 'k-gt' | 'oldsgd' | 'slowmo' | 'diloco' | 'noloco' | 'sparse-loco' | 'choco-sgd' | 'motef' | 'relay-sgd' | 'fedavg' | 'fedprox' | 'fedavgm' | 'fedadam' | 'fedyogi' | 'fedadagrad' | 'fednova' | 'scaffold' | 'feddyn' | 'local' | 'centralized' | 'own-rule'
+  algorithm?: 'd-sum' | 'gt-dsum' | 'qg-dsum' | 'qgt-dsum' | 'gt-muon' | 'pr-sgd-m' | 'gossip-msgd' | 'gmc' | 'gmc-plus' | 'gmc-server-momentum' | 'gmc-lr-residual' | 'dmsgd' | 'dgc' | 'cser' | 'def-a' | 'ef21-sgdm' | 'd-psgd' | 'd-psgd-m' | 'qg-dsgdm' | 'gt-dsgd' | 'momentum-tracking' | 'd2' | 'edm' | 'gut' | 'qg-gutm' | 'dpa' | 'dpa-1g' | 'k-gt' | 'oldsgd' | 'slowmo' | 'diloco' | 'noloco' | 'sparse-loco' | 'choco-sgd' | 'motef' | 'relay-sgd' | 'fedavg' | 'fedprox' | 'fedavgm' | 'fedadam' | 'fedyogi' | 'fedadagrad' | 'fednova' | 'scaffold' | 'feddyn' | 'local' | 'centralized' | 'own-rule'
     | { id: 'd-sum'; beta?: number; s?: number; localSteps?: number; mixMomentum?: boolean }
     | { id: 'gt-dsum'; beta?: number; s?: number; localSteps?: number; momentumChanges?: 'each-step' | 'each-round'; trackingStrength?: number }
     | { id: 'qg-dsum'; beta?: number; s?: number; localSteps?: number }
     | { id: 'qgt-dsum'; beta?: number; s?: number; localSteps?: number; trackerGain?: number; trackerDecay?: number }
-    | { id: 'qg-gutm'; beta?: number; mu?: number }
     | { id: 'gt-muon'; beta?: number }
     | { id: 'pr-sgd-m'; beta?: number; option?: 'heavy-ball' | 'nesterov'; localSteps?: number }
     | { id: 'gossip-msgd'; beta?: number; option?: 'heavy-ball' | 'nesterov' }
@@ -80,6 +79,7 @@ export interface SchemaSettings {
     | { id: 'd2' }
     | { id: 'edm'; beta?: number }
     | { id: 'gut'; mu?: number }
+    | { id: 'qg-gutm'; beta?: number; mu?: number }
     | { id: 'dpa'; beta?: number; momentumRate?: number; averagingStart?: number; averagingEnd?: number; warmupShare?: number }
     | { id: 'dpa-1g'; beta?: number; momentumRate?: number; averagingStart?: number; averagingEnd?: number; warmupShare?: number }
     | { id: 'k-gt'; localSteps?: number }
@@ -119,8 +119,6 @@ export interface SchemaSettings {
   trackerGain?: number
   /** How much of the old correction is kept in each round; 0 to 1; in qgt-dsum */
   trackerDecay?: number
-  /** How much of the correction is applied (in qg-dsgdm: how much of the old quasi-global momentum is kept); at least 0, below 1; in qg-gutm, qg-dsgdm, gut */
-  mu?: number
   /** Option I steps along the momentum (heavy ball), Option II looks one step ahead (Nesterov); in pr-sgd-m, gossip-msgd */
   option?: 'heavy-ball' | 'nesterov'
   /** How far the gradient is taken from the model, along the error residual; 0 takes it at the model; 0 to 10; in gmc-plus, def-a */
@@ -131,6 +129,8 @@ export interface SchemaSettings {
   masking?: boolean
   /** Steps between error resets (H); 1 to 10,000; in cser */
   resetInterval?: number
+  /** How much of the old quasi-global momentum is kept at each step; at least 0, below 1; in qg-dsgdm, gut, qg-gutm */
+  mu?: number
   /** How much of the quasi-global momentum is replaced by the last movement at each step; 0 to 1; in dpa, dpa-1g */
   momentumRate?: number
   /** Weight of the fast iterate in the model’s moving average at the start; short runs raise it to 2.5 times the last weight; above 0, at most 1; in dpa, dpa-1g */
