@@ -88,7 +88,7 @@ describe('the self-test', () => {
 
   it.each([
     ['several tensors', '1.02', /^gradient off by 0.0/],
-    ['one small tensor', 'select(1.0, 0.93, at >= FROM && at < TO)', /^gradient of stage1.norm.bias off by 0.0/],
+    ['one small tensor', 'select(1.0, 0.948, at >= FROM && at < TO)', /^gradient of stage1.norm.bias off by 0.0/],
   ])('notices an error of a few percent in %s', async (_, factor, message) => {
     const [, , { offset, size }] = buildModel('cnn', shapes10.manifest).parameters
     const wrong = factor.replace('FROM', `${offset}`).replace('TO', `${offset + size}`)

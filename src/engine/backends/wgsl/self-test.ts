@@ -86,7 +86,9 @@ export async function selfTest(backend: WgslName, vectors: VectorKernels, tested
         const [trial, mine] = [trials[network], found[network]]
         const [its, cpuMs] = await timed(() => onCpu(oracle, tested, trial))
         const faultBeside = (nudged: Outcome) => faultOf(plan.model, mine, its, nudged, rounding)
-        const fault = faultBeside(its) && faultBeside(await onCpu(oracle, tested, trial, rounding.nudge))
+        const faultAfter = async (nudge: number) => faultBeside(await onCpu(oracle, tested, trial, nudge))
+        // A ReLU that one nudge flips by chance must not excuse a fault. What the network really amplifies shows in both directions.
+        const fault = faultBeside(its) && ((await faultAfter(rounding.nudge)) ?? (await faultAfter(-rounding.nudge)))
         const loss = lossError(mine, its)
         const gradient = mine.gradient && its.gradient ? relativeError(mine.gradient, its.gradient) : 0
         const mayBeChance = loss < GROSS.loss * rounding.tolerance && gradient < GROSS.gradient * rounding.tolerance
