@@ -2,10 +2,12 @@
 // has no packages.
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { ensureChromium } from './chromium.mjs'
 import { canWrite, projectFolder, reasonAgainst, refusal, SetupError } from './project.mjs'
+import { widen } from './widen-kernels.mjs'
 
 export { canWrite, projectFolder, SetupError }
 
@@ -86,23 +88,34 @@ function installedMatches(lock) {
 async function compileKernels(say) {
   const folder = inProject('src/engine/backends/simd')
   const sources = filesIn(path.join(folder, 'assembly'))
-  const wanted = hashOf([...sources, inProject('scripts/setup.mjs'), inProject('node_modules/assemblyscript/package.json')])
+  const wanted = hashOf([
+    ...sources,
+    ...['scripts/setup.mjs', 'scripts/widen-kernels.mjs', 'node_modules/assemblyscript/package.json'].map((file) => inProject(file)),
+  ])
   const built = path.join(folder, 'build')
   const stamp = path.join(built, '.tabswarm-build')
   if (readOr(stamp, '') === wanted) return
   if (!canWrite(built)) throw refusal('The kernels must be compiled', built)
   say('compiling the kernels')
   mkdirSync(built, { recursive: true })
-  // Compiled to a temporary file and renamed, so that an interrupted build is never loaded.
-  const aside = path.join(built, `kernels-${process.pid}.wasm`)
-  const flags = ['-O3', '--noAssert', '--runtime', 'minimal', '--disableWarning', '112', '--outFile', aside]
-  const compiler = [inProject('node_modules/assemblyscript/bin/asc.js'), path.join(folder, 'assembly/index.ts'), ...flags]
-  for (const [name, features] of [
-    ['kernels', 'simd'],
-    ['kernels-fused', 'simd,relaxed-simd'],
-  ]) {
-    await run(process.execPath, [...compiler, '--enable', features], 'The kernels could not be compiled.')
+  const compile = async (name, from, features) => {
+    // Compiled to a temporary file and renamed, so that an interrupted build is never loaded.
+    const aside = path.join(built, `${name}-${process.pid}.wasm`)
+    const flags = ['-O3', '--noAssert', '--runtime', 'minimal', '--disableWarning', '112', '--enable', features, '--outFile', aside]
+    const compiler = inProject('node_modules/assemblyscript/bin/asc.js')
+    await run(process.execPath, [compiler, 'index.ts', '--baseDir', from, ...flags], 'The kernels could not be compiled.')
     renameSync(aside, path.join(built, `${name}.wasm`))
+  }
+  const wide = mkdtempSync(path.join(tmpdir(), 'tabswarm-kernels-'))
+  try {
+    for (const file of sources) writeFileSync(path.join(wide, path.basename(file)), widen(readFileSync(file, 'utf8')))
+    for (const [name, features] of [
+      ['kernels', 'simd'],
+      ['kernels-fused', 'simd,relaxed-simd'],
+    ])
+      await Promise.all([compile(name, path.join(folder, 'assembly'), features), compile(`${name}-wide`, wide, features)])
+  } finally {
+    rmSync(wide, { recursive: true, force: true })
   }
   writeFileSync(stamp, wanted)
 }

@@ -16,6 +16,7 @@ beforeAll(async () => {
   for (const name of [
     'scripts/places.mjs',
     'scripts/project.mjs',
+    'scripts/widen-kernels.mjs',
     'scripts/setup.mjs',
     'scripts/chromium.mjs',
     'node_modules/env-paths',

@@ -22,5 +22,7 @@ export function hasWideVectors({ arch, version, env, config }: Machine): boolean
 
 /** This holds for all threads, and all WebAssembly that the process compiles afterwards. So only the command line calls it, never the library. */
 export function widenVectors(): void {
-  if (hasWideVectors(process)) setFlagsFromString('--experimental-wasm-revectorize')
+  if (!hasWideVectors(process)) return
+  setFlagsFromString('--experimental-wasm-revectorize')
+  process.env.TABSWARM_WIDE_KERNELS = '1'
 }

@@ -31,7 +31,7 @@ export function combine(messages: readonly Message[], size: number, weights: rea
     first?.kind === 'blocks' && blocks.length === messages.length && blocks.every(({ edges }) => isEqual(edges, first.edges))
   const acc = new Float32Array(areSameBlocks ? first.values.length : size)
   if (areSameBlocks) blocks.forEach(({ values }, j) => addValues(acc, values, weights[j]))
-  else messages.forEach((message, j) => addMessage(acc, message, weights[j]))
+  else addAll(acc, messages, weights)
   divide(acc, divisor)
   return areSameBlocks ? { kind: 'blocks', size, edges: first.edges.slice(), values: acc } : { kind: 'dense', size, values: acc }
 }
@@ -81,8 +81,22 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
 
 const isEqual = (a: Uint32Array, b: Uint32Array) => a.length === b.length && a.every((value, i) => value === b[i])
 
+/** Adds messages in order. Three dense ones, as on a ring, take one pass. */
+function addAll(acc: Float32Array, messages: readonly Message[], weights: readonly number[]): void {
+  for (let j = 0; j < messages.length; ) {
+    const dense = messages.slice(j, j + 3).flatMap((message) => (message.kind === 'dense' ? [message.values] : []))
+    if (dense.length === 3) addThree(acc, dense, weights.slice(j, j + 3))
+    else addMessage(acc, messages[j], weights[j])
+    j += dense.length === 3 ? 3 : 1
+  }
+}
+
+function addThree(acc: Float32Array, [a, b, c]: Float32Array[], [u, v, w]: number[]): void {
+  for (let k = 0, { length } = acc; k < length; k++) acc[k] = Math.fround(Math.fround(acc[k] + u * a[k]) + v * b[k]) + w * c[k]
+}
+
 function addValues(acc: Float32Array, values: Float32Array, weight: number): void {
-  for (let k = 0; k < acc.length; k++) acc[k] += weight * values[k]
+  for (let k = 0, { length } = acc; k < length; k++) acc[k] += weight * values[k]
 }
 
 function divide(acc: Float32Array, divisor: number): void {

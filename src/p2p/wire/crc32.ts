@@ -7,8 +7,15 @@ for (let byte = 0; byte < 256; byte++) {
 }
 for (let i = 256; i < TABLE.length; i++) TABLE[i] = (TABLE[i - 256] >>> 8) ^ TABLE[TABLE[i - 256] & 255]
 
+const nativeCrc32 = globalThis.process?.getBuiltinModule?.('node:zlib').crc32
+
 /** Returns the CRC-32 (IEEE 802.3) as an unsigned integer. To continue over further bytes, pass the result so far. */
 export function crc32(bytes: Uint8Array, soFar = 0): number {
+  return nativeCrc32 && bytes.length > 0 ? nativeCrc32(bytes, soFar) : crc32ByTable(bytes, soFar)
+}
+
+/** Does the same in browsers, which offer no CRC. */
+export function crc32ByTable(bytes: Uint8Array, soFar = 0): number {
   let c = ~soFar
   let i = 0
   for (const end = bytes.length - 7; i < end; i += 8) {

@@ -83,7 +83,7 @@ export class Heap {
   }
 }
 
-const files = { plain: 'kernels.wasm', fused: 'kernels-fused.wasm' }
+const files = { plain: 'kernels', fused: 'kernels-fused' }
 type Rounding = keyof typeof files
 const compiled = new Map<Rounding, Promise<WebAssembly.Module>>()
 
@@ -112,5 +112,7 @@ async function fromPage(rounding: Rounding): Promise<WebAssembly.Module> {
 async function fromFile(rounding: Rounding): Promise<WebAssembly.Module> {
   // Some versions of Node only accept the fused kernels after this check, which sets a flag.
   if (rounding === 'fused') hasFusedMultiplyAdd()
-  return WebAssembly.compile(await readKernels(files[rounding]))
+  // The command line sets this for its threads when V8 computes with 256 bits. Both modules give the same results everywhere.
+  const isWide = globalThis.process?.env.TABSWARM_WIDE_KERNELS === '1'
+  return WebAssembly.compile(await readKernels(`${files[rounding]}${isWide ? '-wide' : ''}.wasm`))
 }

@@ -45,7 +45,7 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
     const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, pad } = shape
     if (!addend && isWinograd(shape))
       return {
-        scratch: k.winogradConvScratch(outHeight, outWidth, channels, outChannels),
+        scratch: k.winogradConvScratch(outWidth, channels, outChannels),
         run({ parameters, scratch }) {
           const [weights, added] = [parameters + 4 * weight.offset, bias ? parameters + 4 * bias.offset : 0]
           const extent = [batch, outHeight, outWidth, channels, outChannels, pad]
@@ -67,7 +67,7 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
     const added = addend ? of(addend) : 0
     if (isWinograd(shape))
       return {
-        scratch: k.winogradConvScratch(outHeight, outWidth, outChannels, channels),
+        scratch: k.winogradConvScratch(outWidth, outChannels, channels),
         run({ parameters, scratch }) {
           const weights = parameters + 4 * weight.offset
           if (pad === 0) k.winogradInputGradient(of(dy), weights, added, of(dx), batch, outHeight, outWidth, channels, outChannels, scratch)
@@ -87,7 +87,7 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
     const sumRows = (gradient: number) => bias && k.rowSum(of(dy), dy.size / outChannels, outChannels, gradient + 4 * bias.offset)
     if (isWinograd(shape))
       return {
-        scratch: k.winogradFilterScratch(outHeight, outWidth, channels, outChannels),
+        scratch: k.winogradFilterScratch(outWidth, channels, outChannels),
         run({ gradient, scratch }) {
           const into = gradient + 4 * weight.offset
           k.winogradFilterGradient(of(x), of(dy), into, batch, outHeight, outWidth, channels, outChannels, pad, scratch)

@@ -21,16 +21,26 @@ const numbers: usize = memory.data<f32>([
   88,
 ])
 
-/**
- * Computes to [count] = e^(factor from + shift), followed by zeros up to a whole vector of four, and returns the sum. The error is about 1 unit
- * in the last place. Results are 0 below e^-87 and e^88 above it. It uses Cody and Waite's reduction, as in Cephes' expf.
- */
+/** Does the same as `exponentiate`, with zeros behind the results up to a whole vector of four, and returns their sum. */
 export function exponentials(from: usize, to: usize, factor: f32, shift: f32, count: i32): f32 {
+  exponentiate(from, to, factor, shift, count)
+  const last = to + ((<usize>(count & ~3)) << 2)
+  if (count & 3) v128.store(last, firstLanes(v128.load(last), count & 3))
+  let sums = f32x4.splat(0)
+  for (let i = 0; i < count; i += 4) sums = f32x4.add(sums, v128.load(to + ((<usize>i) << 2)))
+  return sumOfLanes(sums)
+}
+
+/**
+ * Computes to [count] = e^(factor from + shift), in whole vectors of four. The error is about 1 unit in the last place. Results are 0 below e^-87 and
+ * e^88 above it. It uses Cody and Waite's reduction, as in Cephes' expf.
+ */
+export function exponentiate(from: usize, to: usize, factor: f32, shift: f32, count: i32): void {
   const magic = v128.load32_splat(numbers + 8)
   const one = v128.load32_splat(numbers + 44)
   const factors = f32x4.splat(factor)
   const shifts = f32x4.splat(shift)
-  let sums = f32x4.splat(0)
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
     // This must round twice, so that e^(x - x) is 1.
@@ -50,9 +60,6 @@ export function exponentials(from: usize, to: usize, factor: f32, shift: f32, co
     // This computes 2^n by adding n to the exponent of 1.
     const power = i32x4.add(i32x4.shl(whole, 23), one)
     const found = v128.and(f32x4.mul(p, power), f32x4.ge(x, v128.load32_splat(numbers)))
-    const kept = firstLanes(found, count - i)
-    v128.store(to + at, kept)
-    sums = f32x4.add(sums, kept)
+    v128.store(to + at, found)
   }
-  return sumOfLanes(sums)
 }

@@ -1,3 +1,6 @@
+/** true in the module for 256-bit SIMD, whose loops scripts/widen-kernels.mjs has unrolled */
+export const IS_WIDE = false
+
 /** Stores the first `count` of four floats. */
 export function storeLanes(at: usize, value: v128, count: i32): void {
   if (count >= 4) {
@@ -33,9 +36,11 @@ export function firstLanes(value: v128, count: i32): v128 {
 
 /** Computes sums [count] += values. */
 export function addTo(sums: usize, values: usize, count: i32): void {
+  // @widen
   for (let c = 0; c < count; c += 4) {
     const at = (<usize>c) << 2
-    storeLanes(sums + at, f32x4.add(v128.load(sums + at), v128.load(values + at)), count - c)
+    const sum = f32x4.add(v128.load(sums + at), v128.load(values + at))
+    storeLanes(sums + at, sum, count - c)
   }
 }
 

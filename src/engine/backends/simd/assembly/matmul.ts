@@ -1,7 +1,8 @@
 // Matrices are row-major. A leading dimension (ld) is the distance between rows in floats. The right factor of a product is packed into panels
 // of 16 columns, [columns / 16][k][16], with zeros behind the last column. A tile of 2 x 16 results fits into the 16 registers of x86.
 
-import { firstLanes, multiplyAdd, storeLanes } from './lanes'
+import { firstLanes, IS_WIDE, multiplyAdd, storeLanes } from './lanes'
+import { quads } from './wide-tile'
 
 /** 2 x 16 or 4 x 8 floats for the results of a tile that is not entirely inside its matrix */
 const edge: usize = memory.data(128, 16)
@@ -259,6 +260,14 @@ function columns(
       if (added) added += 4 * nextAdded
     }
     return
+  }
+  if (IS_WIDE && width >= 16 && m >= 4) {
+    const rows = <usize>(m & ~3)
+    quads(m >> 2, a, nextA, stepA, lines, skipA, b, stepB, k, added, nextAdded, c, nextC)
+    a += rows * nextA
+    c += rows * nextC
+    if (added) added += rows * nextAdded
+    m &= 3
   }
   const whole = width >= 16 ? m >> 1 : 0
   if (whole) {

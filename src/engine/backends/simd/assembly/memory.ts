@@ -1,11 +1,16 @@
 /** Kernels read whole vectors of four floats, and so up to this many bytes behind the end of a matrix. */
 const OVERREAD: usize = 64
 
-/** Allocates memory of this size, aligned to 16 bytes. */
+const CACHE_LINE: usize = 64
+
+/** Allocates memory of this size, aligned to a cache line. The address of the whole block is kept in front of it. */
 export function allocate(bytes: usize): usize {
-  return heap.alloc(bytes + OVERREAD)
+  const block = heap.alloc(bytes + CACHE_LINE + OVERREAD)
+  const at = (block + CACHE_LINE) & ~(CACHE_LINE - 1)
+  store<usize>(at - 4, block)
+  return at
 }
 
 export function release(at: usize): void {
-  heap.free(at)
+  heap.free(load<usize>(at - 4))
 }

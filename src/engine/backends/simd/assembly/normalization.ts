@@ -3,9 +3,13 @@
 // [batch, groups, 2]: mean and 1 / sqrt(variance + epsilon). With `evo`, hardswish(x) takes the place of x - mean (EvoNorm).
 
 import { addTo, firstLanes, storeLanes, sumOfLanes } from './lanes'
+import { reluGradient } from './pointwise'
 
 /** Positions are summed in blocks, so that rounding errors do not grow with their number. */
 const BLOCK: i32 = 128
+
+/** Constants are in memory for the same reason as in exp.ts. */
+const numbers: usize = memory.data<f32>([0, 1, 0.5, 1.0 / 6, 1.0 / 3, 3, -3])
 
 /** Returns the number of floats of scratch for each of the functions below. */
 export function normScratch(channels: i32): i32 {
@@ -62,14 +66,24 @@ export function normApply(
 ): void {
   const means = scratch
   const factors = means + spaceFor(channels)
-  const zero = f32x4.splat(0)
+  const zero = v128.load32_splat(numbers)
+  const one = v128.load32_splat(numbers + 4)
+  const half = v128.load32_splat(numbers + 8)
+  const sixth = v128.load32_splat(numbers + 12)
   for (let n = 0; n < batch; n++) {
     spread(statistics, scale, means, factors, channels, groups)
     for (let p = 0; p < positions; p++) {
+      // @widen
       for (let c = 0; c < channels; c += 4) {
         const at = (<usize>c) << 2
-        const numerator = evo ? hardswish(v128.load(x + at)) : f32x4.sub(v128.load(x + at), v128.load(means + at))
-        let value = f32x4.add(f32x4.mul(numerator, v128.load(factors + at)), v128.load(bias + at))
+        let value = v128.load(x + at)
+        if (evo) {
+          const line = f32x4.add(f32x4.mul(value, sixth), half)
+          value = f32x4.mul(value, f32x4.pmin(one, f32x4.pmax(zero, line)))
+        } else {
+          value = f32x4.sub(value, v128.load(means + at))
+        }
+        value = f32x4.add(f32x4.mul(value, v128.load(factors + at)), v128.load(bias + at))
         if (residual) value = f32x4.add(value, v128.load(residual + at))
         if (relu) value = f32x4.pmax(zero, value)
         storeLanes(y + at, value, channels - c)
@@ -132,16 +146,7 @@ export function normGradient(
       fill(bases + first, f32x4.splat(dot(scale + first, sums + first, perGroup) / count), perGroup)
       fill(slopes + first, f32x4.splat((inverse * dot(scale + first, products + first, perGroup)) / count), perGroup)
     }
-    for (let p: usize = 0; p < image; p += (<usize>channels) << 2)
-      for (let c = 0; c < channels; c += 4) {
-        const k = (<usize>c) << 2
-        const at = p + k
-        const centered = f32x4.sub(v128.load(x + at), v128.load(means + k))
-        const scaled = f32x4.mul(v128.load(scale + k), v128.load(dz + at))
-        const straight = evo ? f32x4.mul(scaled, hardswishSlope(v128.load(x + at))) : f32x4.sub(scaled, v128.load(bases + k))
-        const bent = f32x4.sub(straight, f32x4.mul(centered, v128.load(slopes + k)))
-        storeLanes(dx + at, f32x4.mul(v128.load(inverses + k), bent), channels - c)
-      }
+    inputGradient(x, dz, evo, scale, means, inverses, bases, slopes, dx, positions, channels)
     x += image
     y += image
     dy += image
@@ -177,18 +182,49 @@ export function moveRunning(statistics: usize, mean: usize, variance: usize, cha
  * beyond its end, where the next group then overwrites it.
  */
 function spaceFor(channels: i32): usize {
-  return (<usize>((channels + 7) & ~3)) << 2
+  return (<usize>((channels + 11) & ~7)) << 2
 }
 
-function hardswish(x: v128): v128 {
-  const line = f32x4.add(f32x4.mul(x, f32x4.splat(1.0 / 6)), f32x4.splat(0.5))
-  return f32x4.mul(x, f32x4.pmin(f32x4.splat(1), f32x4.pmax(f32x4.splat(0), line)))
-}
-
-/** 0 below -3, 1 above 3, and x / 3 + 1/2 in between. */
-function hardswishSlope(x: v128): v128 {
-  const line = f32x4.add(f32x4.mul(x, f32x4.splat(1.0 / 3)), f32x4.splat(0.5))
-  return v128.and(v128.bitselect(line, f32x4.splat(1), f32x4.le(x, f32x4.splat(3))), f32x4.ge(x, f32x4.splat(-3)))
+/** Computes dx of one image, from what `normGradient` has prepared for each channel. */
+function inputGradient(
+  x: usize,
+  dz: usize,
+  evo: bool,
+  scale: usize,
+  means: usize,
+  inverses: usize,
+  bases: usize,
+  slopes: usize,
+  dx: usize,
+  positions: i32,
+  channels: i32,
+): void {
+  const one = v128.load32_splat(numbers + 4)
+  const half = v128.load32_splat(numbers + 8)
+  const third = v128.load32_splat(numbers + 16)
+  const three = v128.load32_splat(numbers + 20)
+  const minusThree = v128.load32_splat(numbers + 24)
+  const row = (<usize>channels) << 2
+  const end = <usize>positions * row
+  for (let p: usize = 0; p < end; p += row) {
+    // @widen
+    for (let c = 0; c < channels; c += 4) {
+      const k = (<usize>c) << 2
+      const at = p + k
+      const value = v128.load(x + at)
+      let straight = f32x4.mul(v128.load(scale + k), v128.load(dz + at))
+      if (evo) {
+        // The derivative of hardswish is 0 below -3, 1 above 3, and x / 3 + 1/2 in between.
+        const line = f32x4.add(f32x4.mul(value, third), half)
+        straight = f32x4.mul(straight, v128.and(v128.bitselect(line, one, f32x4.le(value, three)), f32x4.le(minusThree, value)))
+      } else {
+        straight = f32x4.sub(straight, v128.load(bases + k))
+      }
+      const bent = f32x4.sub(straight, f32x4.mul(f32x4.sub(value, v128.load(means + k)), v128.load(slopes + k)))
+      const result = f32x4.mul(v128.load(inverses + k), bent)
+      storeLanes(dx + at, result, channels - c)
+    }
+  }
 }
 
 function fill(to: usize, value: v128, count: i32): void {
@@ -233,18 +269,18 @@ function spread(statistics: usize, scale: usize, means: usize, factors: usize, c
 /** Computes sums [channels] of x [positions, channels], or of (x - mean)^2 if there are means [channels]. */
 function sumChannels(x: usize, means: usize, sums: usize, positions: i32, channels: i32): void {
   const row = (<usize>channels) << 2
-  const zero = f32x4.splat(0)
-  for (let c = 0; c < channels; c += 4) {
-    const at = (<usize>c) << 2
-    const mean = means ? v128.load(means + at) : zero
-    let total = zero
-    let p = x + at
-    for (let first = 0; first < positions; first += BLOCK) {
-      const many = min(BLOCK, positions - first)
-      let even = zero
-      let odd = zero
+  fill(sums, f32x4.splat(0), channels)
+  for (let first = 0; first < positions; first += BLOCK) {
+    const many = min(BLOCK, positions - first)
+    // @widen
+    for (let c = 0; c < channels; c += 4) {
+      const at = (<usize>c) << 2
+      let p = x + <usize>first * row + at
+      let even = f32x4.splat(0)
+      let odd = f32x4.splat(0)
       let i = 0
       if (means) {
+        const mean = v128.load(means + at)
         for (; i + 2 <= many; i += 2) {
           const a = f32x4.sub(v128.load(p), mean)
           const b = f32x4.sub(v128.load(p + row), mean)
@@ -255,7 +291,6 @@ function sumChannels(x: usize, means: usize, sums: usize, positions: i32, channe
         if (i < many) {
           const a = f32x4.sub(v128.load(p), mean)
           even = f32x4.add(even, f32x4.mul(a, a))
-          p += row
         }
       } else {
         for (; i + 2 <= many; i += 2) {
@@ -265,12 +300,11 @@ function sumChannels(x: usize, means: usize, sums: usize, positions: i32, channe
         }
         if (i < many) {
           even = f32x4.add(even, v128.load(p))
-          p += row
         }
       }
-      total = f32x4.add(total, f32x4.add(even, odd))
+      const total = f32x4.add(v128.load(sums + at), f32x4.add(even, odd))
+      v128.store(sums + at, total)
     }
-    v128.store(sums + at, total)
   }
 }
 
@@ -290,31 +324,40 @@ function sumGradients(
   channels: i32,
 ): void {
   const row = (<usize>channels) << 2
-  const zero = f32x4.splat(0)
-  for (let c = 0; c < channels; c += 4) {
-    const k = (<usize>c) << 2
-    const mean = v128.load(means + k)
-    let sum = zero
-    let product = zero
-    let at = k
-    for (let first = 0; first < positions; first += BLOCK) {
-      let blockSum = zero
-      let blockProduct = zero
-      const many = min(BLOCK, positions - first)
-      for (let i = 0; i < many; i++) {
-        let d = v128.load(dy + at)
-        if (relu) {
-          d = v128.and(d, f32x4.gt(v128.load(y + at), zero))
-          storeLanes(dz + at, d, channels - c)
+  const zero = v128.load32_splat(numbers)
+  const one = v128.load32_splat(numbers + 4)
+  const half = v128.load32_splat(numbers + 8)
+  const sixth = v128.load32_splat(numbers + 12)
+  fill(sums, zero, channels)
+  fill(products, zero, channels)
+  for (let first = 0; first < positions; first += BLOCK) {
+    const many = min(BLOCK, positions - first)
+    const start = <usize>first * row
+    const end = start + <usize>many * row
+    if (relu) reluGradient(y + start, dy + start, dz + start, many * channels)
+    // @widen
+    for (let c = 0; c < channels; c += 4) {
+      const k = (<usize>c) << 2
+      const mean = v128.load(means + k)
+      let sum = f32x4.splat(0)
+      let product = f32x4.splat(0)
+      for (let at = start + k; at < end; at += row) {
+        const d = v128.load(dz + at)
+        let value = v128.load(x + at)
+        if (evo) {
+          const line = f32x4.add(f32x4.mul(value, sixth), half)
+          value = f32x4.mul(value, f32x4.pmin(one, f32x4.pmax(zero, line)))
+        } else {
+          value = f32x4.sub(value, mean)
         }
-        blockSum = f32x4.add(blockSum, d)
-        blockProduct = f32x4.add(blockProduct, f32x4.mul(d, evo ? hardswish(v128.load(x + at)) : f32x4.sub(v128.load(x + at), mean)))
-        at += row
+        sum = f32x4.add(sum, d)
+        product = f32x4.add(product, f32x4.mul(d, value))
       }
-      sum = f32x4.add(sum, blockSum)
-      product = f32x4.add(product, blockProduct)
+      sum = f32x4.add(v128.load(sums + k), sum)
+      product = f32x4.add(v128.load(products + k), product)
+      v128.store(sums + k, sum)
+      v128.store(products + k, product)
     }
-    v128.store(sums + k, sum)
-    v128.store(products + k, f32x4.mul(product, v128.load(inverses + k)))
   }
+  for (let k: usize = 0; k < row; k += 16) v128.store(products + k, f32x4.mul(v128.load(products + k), v128.load(inverses + k)))
 }

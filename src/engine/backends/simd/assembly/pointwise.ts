@@ -1,26 +1,32 @@
-import { exponentials } from './exp'
+import { exponentiate } from './exp'
 import { multiplyAdd, storeLanes } from './lanes'
 
 export function relu(x: usize, y: usize, count: i32): void {
   const zero = f32x4.splat(0)
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
-    storeLanes(y + at, f32x4.pmax(zero, v128.load(x + at)), count - i)
+    const result = f32x4.pmax(zero, v128.load(x + at))
+    storeLanes(y + at, result, count - i)
   }
 }
 
 export function reluGradient(y: usize, dy: usize, dx: usize, count: i32): void {
   const zero = f32x4.splat(0)
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
-    storeLanes(dx + at, v128.and(v128.load(dy + at), f32x4.gt(v128.load(y + at), zero)), count - i)
+    const result = v128.and(v128.load(dy + at), f32x4.gt(v128.load(y + at), zero))
+    storeLanes(dx + at, result, count - i)
   }
 }
 
 export function add(a: usize, b: usize, y: usize, count: i32): void {
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
-    storeLanes(y + at, f32x4.add(v128.load(a + at), v128.load(b + at)), count - i)
+    const result = f32x4.add(v128.load(a + at), v128.load(b + at))
+    storeLanes(y + at, result, count - i)
   }
 }
 
@@ -53,8 +59,8 @@ function mixBits(h: v128): v128 {
 }
 
 /** number of values for which GELU is computed at once */
-const BLOCK: i32 = 64
-const bells: usize = memory.data(256, 16)
+const BLOCK: i32 = 512
+const bells: usize = (memory.data(4 * BLOCK + 64) + 63) & ~63
 /** Constants are in memory for the same reason as in exp.ts. */
 const numbers: usize = memory.data<f32>([
   -0.5,
@@ -74,13 +80,21 @@ const numbers: usize = memory.data<f32>([
  * function, computed with Abramowitz and Stegun's erf (7.1.26; error at most 1.5e-7).
  */
 export function gelu(x: usize, dy: usize, y: usize, count: i32): void {
+  for (let first = 0; first < count; first += BLOCK) {
+    const at = (<usize>first) << 2
+    const many = min(BLOCK, count - first)
+    fillBells(x + at, many)
+    geluFromBells(x + at, dy ? dy + at : 0, y + at, many)
+  }
+}
+
+function geluFromBells(x: usize, dy: usize, y: usize, count: i32): void {
   const one = v128.load32_splat(numbers + 36)
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
-    const inBlock = bells + ((<usize>(i % BLOCK)) << 2)
-    if (inBlock === bells) fillBells(x + at, min(BLOCK, count - i))
     const value = v128.load(x + at)
-    const bell = v128.load(inBlock)
+    const bell = v128.load(bells + at)
     const t = f32x4.div(one, multiplyAdd(v128.load32_splat(numbers + 8), f32x4.abs(value), one))
     let tail = multiplyAdd(v128.load32_splat(numbers + 12), t, v128.load32_splat(numbers + 16))
     tail = multiplyAdd(tail, t, v128.load32_splat(numbers + 20))
@@ -89,17 +103,21 @@ export function gelu(x: usize, dy: usize, y: usize, count: i32): void {
     // This is the probability beyond x, on the side away from zero.
     const outside = f32x4.mul(f32x4.mul(f32x4.mul(tail, t), bell), v128.load32_splat(numbers + 32))
     const probability = v128.bitselect(outside, f32x4.sub(one, outside), f32x4.lt(value, f32x4.splat(0)))
-    const density = f32x4.mul(bell, v128.load32_splat(numbers + 4))
-    const found = dy ? f32x4.mul(v128.load(dy + at), multiplyAdd(value, density, probability)) : f32x4.mul(value, probability)
+    let found = f32x4.mul(value, probability)
+    if (dy) {
+      const density = f32x4.mul(bell, v128.load32_splat(numbers + 4))
+      found = f32x4.mul(v128.load(dy + at), multiplyAdd(value, density, probability))
+    }
     storeLanes(y + at, found, count - i)
   }
 }
 
 /** Fills `bells` with exp(-x^2 / 2). */
 function fillBells(x: usize, count: i32): void {
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const value = v128.load(x + ((<usize>i) << 2))
     v128.store(bells + ((<usize>i) << 2), f32x4.mul(value, value))
   }
-  exponentials(bells, bells, -0.5, 0, count)
+  exponentiate(bells, bells, -0.5, 0, count)
 }

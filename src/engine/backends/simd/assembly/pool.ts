@@ -9,14 +9,17 @@ export function maxPool(x: usize, y: usize, batch: i32, height: i32, width: i32,
   for (let n = 0; n < batch; n++)
     for (let row = 0; row < outHeight; row++)
       for (let column = 0; column < outWidth; column++) {
-        let corner = x + <usize>(n * height + row * size) * line + <usize>(column * size) * pixel
-        for (let c = 0; c < channels; c += 4) {
-          let largest = v128.load(corner)
-          for (let i = 0, from = corner; i < size; i++, from += line)
-            for (let j = 0, at = from; j < size; j++, at += pixel) largest = f32x4.pmax(largest, v128.load(at))
-          storeLanes(y + ((<usize>c) << 2), largest, channels - c)
-          corner += 16
-        }
+        const corner = x + <usize>(n * height + row * size) * line + <usize>(column * size) * pixel
+        for (let i = 0, from = corner; i < size; i++, from += line)
+          for (let j = 0, at = from; j < size; j++, at += pixel) {
+            const before = at === corner ? at : y
+            // @widen
+            for (let c = 0; c < channels; c += 4) {
+              const k = (<usize>c) << 2
+              const largest = f32x4.pmax(v128.load(before + k), v128.load(at + k))
+              storeLanes(y + k, largest, channels - c)
+            }
+          }
         y += pixel
       }
 }
@@ -41,17 +44,17 @@ export function maxPoolGradient(
   for (let n = 0; n < batch; n++)
     for (let row = 0; row < outHeight; row++)
       for (let column = 0; column < outWidth; column++) {
-        let corner = <usize>(n * height + row * size) * line + <usize>(column * size) * pixel
+        const corner = <usize>(n * height + row * size) * line + <usize>(column * size) * pixel
+        // @widen
         for (let c = 0; c < channels; c += 4) {
           const largest = v128.load(y + ((<usize>c) << 2))
           let left = v128.load(dy + ((<usize>c) << 2))
-          for (let i = 0, from = corner; i < size; i++, from += line)
+          for (let i = 0, from = corner + ((<usize>c) << 2); i < size; i++, from += line)
             for (let j = 0, at = from; j < size; j++, at += pixel) {
               const takes = f32x4.eq(v128.load(x + at), largest)
               storeLanes(dx + at, v128.and(left, takes), channels - c)
               left = v128.andnot(left, takes)
             }
-          corner += 16
         }
         y += pixel
         dy += pixel

@@ -3,18 +3,22 @@ import { storeLanes } from './lanes'
 /** Computes v = a v. */
 export function scale(v: usize, a: f32, count: i32): void {
   const factor = f32x4.splat(a)
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const at = v + ((<usize>i) << 2)
-    storeLanes(at, f32x4.mul(v128.load(at), factor), count - i)
+    const result = f32x4.mul(v128.load(at), factor)
+    storeLanes(at, result, count - i)
   }
 }
 
 /** Computes v = v + a w. */
 export function addScaled(v: usize, a: f32, w: usize, count: i32): void {
   const factor = f32x4.splat(a)
+  // @widen
   for (let i = 0; i < count; i += 4) {
     const at = (<usize>i) << 2
-    storeLanes(v + at, f32x4.add(v128.load(v + at), f32x4.mul(factor, v128.load(w + at))), count - i)
+    const result = f32x4.add(v128.load(v + at), f32x4.mul(factor, v128.load(w + at)))
+    storeLanes(v + at, result, count - i)
   }
 }
 

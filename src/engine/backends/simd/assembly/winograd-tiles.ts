@@ -1,5 +1,5 @@
 // Transforms tiles of 4x4 outputs into Winograd's domain and back (see winograd.ts). There is a matrix for each number in a transformed tile.
-// Each transform first combines the columns of a tile and then its rows, four channels at a time.
+// Each transform first combines the columns of a tile and then its rows.
 
 import { multiplyAdd } from './lanes'
 
@@ -8,9 +8,12 @@ export const TILES: i32 = 32
 /** number of floats between the 36 transformed matrices, so that they do not compete for the same cache lines */
 export const MATRIX_PADDING: i32 = 16
 
-/** A tile of four channels whose columns are already combined, but not its rows: 6 x 6 vectors. */
-const between: usize = memory.data(576, 16)
-const ROW: usize = 96
+/** number of channels that are transformed at once */
+const CHANNELS: i32 = 32
+const PIXEL: usize = 4 * CHANNELS
+const ROW: usize = 6 * PIXEL
+/** A tile whose columns are already combined, but not its rows: 6 x 6 pixels. */
+const between: usize = (memory.data(36 * 4 * CHANNELS + 64) + 63) & ~63
 
 /** Constants are in memory for the same reason as in exp.ts. */
 const numbers: usize = memory.data<f32>([-5, -4, -2, 2, 4, 8])
@@ -29,57 +32,84 @@ function cornerOf(tile: i32, height: i32, width: i32): i32 {
   return (image * height + (at / across) * 4) * width + (at % across) * 4
 }
 
-/** Computes B' d B from the 6x6 inputs of a tile in a padded image, for the 36 matrices. */
-export function transformInput(padded: usize, tile: i32, width: i32, channels: i32, to: usize): void {
+/** Returns the number of floats in a strip: six rows of inputs with their border, and a row of zeros. */
+export function stripSize(width: i32, channels: i32): i32 {
+  return 7 * (width + 2) * channels
+}
+
+/**
+ * Computes B' d B from the 6x6 inputs of a tile, for the 36 matrices. The first tile of a row combines the columns for all of them, in `strip`. So
+ * tiles must come in order, and `strip` must begin as zeros.
+ */
+export function transformInput(x: usize, border: i32, strip: usize, tile: i32, height: i32, width: i32, channels: i32, to: usize): void {
   const across = width >> 2
   const pixel = (<usize>channels) << 2
   const row = <usize>(width + 2) * pixel
   const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
-  let from = padded + <usize>((tile / across) * 4) * row + <usize>((tile % across) * 4) * pixel
-  for (let c = 0; c < channels; c += 4) {
-    combineInput(from, row, pixel, between, ROW, 16)
-    combineInput(between, 16, ROW, to, apart, 6 * apart)
-    from += 16
-    to += 16
+  if (tile % across === 0) {
+    const top = ((tile / across) * 4) % height
+    const floats = (width + 2 - 2 * border) * channels
+    const line = (<usize>floats) << 2
+    const from = x + <usize>((tile / tilesOf(height, width)) * (height + 2 - 2 * border) + top + 1 - border) * line
+    const zeros = strip + 6 * row - from
+    const first = border && top === 0 ? zeros : 0 - line
+    const last = border && top + 4 === height ? zeros : 4 * line
+    combineInput(from, first, line, last, 0, 1, floats, strip + <usize>border * pixel, row, 0)
   }
+  combineInput(strip + <usize>((tile % across) * 4 + 1) * pixel, 0 - pixel, pixel, 4 * pixel, row, 6, channels, to, apart, 6 * apart)
 }
 
-/** Computes B' d six times. The six vectors of each d are `step` bytes apart, and the next d begins `next` bytes later. */
-function combineInput(from: usize, step: usize, next: usize, to: usize, toStep: usize, toNext: usize): void {
+/**
+ * Computes B' d `times` times, where d is six lines of `count` floats. The inner four begin at `from`, `step` bytes apart. The outer two are `first` and
+ * `last` bytes behind `from`, and the next d begins `next` bytes later.
+ */
+function combineInput(
+  from: usize,
+  first: usize,
+  step: usize,
+  last: usize,
+  next: usize,
+  times: i32,
+  count: i32,
+  to: usize,
+  toStep: usize,
+  toNext: usize,
+): void {
   const minusFive = v128.load32_splat(numbers)
   const minusFour = v128.load32_splat(numbers + 4)
   const minusTwo = v128.load32_splat(numbers + 8)
   const two = v128.load32_splat(numbers + 12)
   const four = v128.load32_splat(numbers + 16)
-  for (let i = 0; i < 6; i++) {
-    let p = from
-    const d0 = v128.load(p)
-    p += step
-    const d1 = v128.load(p)
-    p += step
-    const d2 = v128.load(p)
-    p += step
-    const d3 = v128.load(p)
-    p += step
-    const d4 = v128.load(p)
-    p += step
-    const d5 = v128.load(p)
-    const even = multiplyAdd(d2, minusFour, d4)
-    const odd = multiplyAdd(d1, minusFour, d3)
-    const even2 = f32x4.sub(d4, d2)
-    const odd2 = f32x4.sub(d3, d1)
-    let o = to
-    v128.store(o, multiplyAdd(d0, four, multiplyAdd(d2, minusFive, d4)))
-    o += toStep
-    v128.store(o, f32x4.add(even, odd))
-    o += toStep
-    v128.store(o, f32x4.sub(even, odd))
-    o += toStep
-    v128.store(o, multiplyAdd(odd2, two, even2))
-    o += toStep
-    v128.store(o, multiplyAdd(odd2, minusTwo, even2))
-    o += toStep
-    v128.store(o, multiplyAdd(d1, four, multiplyAdd(d3, minusFive, d5)))
+  for (let i = 0; i < times; i++) {
+    // @widen
+    for (let c = 0; c < count; c += 4) {
+      let p = from + ((<usize>c) << 2)
+      const d0 = v128.load(p + first)
+      const d5 = v128.load(p + last)
+      const d1 = v128.load(p)
+      p += step
+      const d2 = v128.load(p)
+      p += step
+      const d3 = v128.load(p)
+      p += step
+      const d4 = v128.load(p)
+      let o = to + ((<usize>c) << 2)
+      v128.store(o, multiplyAdd(d0, four, multiplyAdd(d2, minusFive, d4)))
+      const even = multiplyAdd(d2, minusFour, d4)
+      const odd = multiplyAdd(d1, minusFour, d3)
+      o += toStep
+      v128.store(o, f32x4.add(even, odd))
+      o += toStep
+      v128.store(o, f32x4.sub(even, odd))
+      const even2 = f32x4.sub(d4, d2)
+      const odd2 = f32x4.sub(d3, d1)
+      o += toStep
+      v128.store(o, multiplyAdd(odd2, two, even2))
+      o += toStep
+      v128.store(o, multiplyAdd(odd2, minusTwo, even2))
+      o += toStep
+      v128.store(o, multiplyAdd(d1, four, multiplyAdd(d3, minusFive, d5)))
+    }
     from += next
     to += toNext
   }
@@ -100,21 +130,23 @@ export function transformOutput(
   const row = <usize>width * pixel
   const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
   let at = <usize>cornerOf(tile, height, width) * pixel
-  for (let c = 0; c < channels; c += 4) {
-    combineOutput(from, 6 * apart, apart, 6, 0, 0, 0, between, ROW, 16)
-    if (isBias) combineOutput(between, 16, ROW, 4, addend + ((<usize>c) << 2), 0, 0, y + at, pixel, row)
-    else combineOutput(between, 16, ROW, 4, addend ? addend + at : 0, pixel, row, y + at, pixel, row)
-    from += 16
-    at += 16
+  for (let c = 0; c < channels; c += CHANNELS) {
+    const count = min(CHANNELS, channels - c)
+    combineOutput(from, 6 * apart, apart, 6, count, 0, 0, 0, between, ROW, PIXEL)
+    if (isBias) combineOutput(between, PIXEL, ROW, 4, count, addend + ((<usize>c) << 2), 0, 0, y + at, pixel, row)
+    else combineOutput(between, PIXEL, ROW, 4, count, addend ? addend + at : 0, pixel, row, y + at, pixel, row)
+    from += PIXEL
+    at += PIXEL
   }
 }
 
-/** Computes A' m (+ addend) `times` times. It turns six vectors into four. */
+/** Computes A' m (+ addend) `times` times. It turns six lines of `count` floats into four. */
 function combineOutput(
   from: usize,
   step: usize,
   next: usize,
   times: i32,
+  count: i32,
   addend: usize,
   addendStep: usize,
   addendNext: usize,
@@ -126,34 +158,48 @@ function combineOutput(
   const four = v128.load32_splat(numbers + 16)
   const eight = v128.load32_splat(numbers + 20)
   for (let i = 0; i < times; i++) {
-    let p = from + step
-    let m = v128.load(p)
-    p += step
-    let n = v128.load(p)
-    p += step
-    const sum = f32x4.add(m, n)
-    const difference = f32x4.sub(m, n)
-    m = v128.load(p)
-    p += step
-    n = v128.load(p)
-    p += step
-    const sum2 = f32x4.add(m, n)
-    const difference2 = f32x4.sub(m, n)
-    let y0 = f32x4.add(f32x4.add(v128.load(from), sum), sum2)
-    let y1 = multiplyAdd(difference2, two, difference)
-    let y2 = multiplyAdd(sum2, four, sum)
-    let y3 = f32x4.add(multiplyAdd(difference2, eight, difference), v128.load(p))
-    if (addend) {
-      y0 = f32x4.add(y0, v128.load(addend))
-      y1 = f32x4.add(y1, v128.load(addend + addendStep))
-      y2 = f32x4.add(y2, v128.load(addend + 2 * addendStep))
-      y3 = f32x4.add(y3, v128.load(addend + 3 * addendStep))
-      addend += addendNext
+    // @widen
+    for (let c = 0; c < count; c += 4) {
+      const k = (<usize>c) << 2
+      let p = from + k
+      const m0 = v128.load(p)
+      p += step
+      let m = v128.load(p)
+      p += step
+      let n = v128.load(p)
+      p += step
+      const sum = f32x4.add(m, n)
+      const difference = f32x4.sub(m, n)
+      m = v128.load(p)
+      p += step
+      n = v128.load(p)
+      p += step
+      const sum2 = f32x4.add(m, n)
+      const difference2 = f32x4.sub(m, n)
+      let y0 = f32x4.add(f32x4.add(m0, sum), sum2)
+      let y1 = multiplyAdd(difference2, two, difference)
+      let y2 = multiplyAdd(sum2, four, sum)
+      let y3 = f32x4.add(multiplyAdd(difference2, eight, difference), v128.load(p))
+      if (addend) {
+        p = addend + k
+        y0 = f32x4.add(y0, v128.load(p))
+        p += addendStep
+        y1 = f32x4.add(y1, v128.load(p))
+        p += addendStep
+        y2 = f32x4.add(y2, v128.load(p))
+        p += addendStep
+        y3 = f32x4.add(y3, v128.load(p))
+      }
+      p = to + k
+      v128.store(p, y0)
+      p += toStep
+      v128.store(p, y1)
+      p += toStep
+      v128.store(p, y2)
+      p += toStep
+      v128.store(p, y3)
     }
-    v128.store(to, y0)
-    v128.store(to + toStep, y1)
-    v128.store(to + 2 * toStep, y2)
-    v128.store(to + 3 * toStep, y3)
+    if (addend) addend += addendNext
     from += next
     to += toNext
   }
@@ -165,40 +211,57 @@ export function transformOutputGradient(dy: usize, tile: i32, height: i32, width
   const row = <usize>width * pixel
   const apart = (<usize>(TILES * channels + MATRIX_PADDING)) << 2
   let from = dy + <usize>cornerOf(tile, height, width) * pixel
-  for (let c = 0; c < channels; c += 4) {
-    combineOutputGradient(from, row, pixel, 4, between, ROW, 16)
-    combineOutputGradient(between, 16, ROW, 6, to, apart, 6 * apart)
-    from += 16
-    to += 16
+  for (let c = 0; c < channels; c += CHANNELS) {
+    const count = min(CHANNELS, channels - c)
+    combineOutputGradient(from, row, pixel, 4, count, between, ROW, PIXEL)
+    combineOutputGradient(between, PIXEL, ROW, 6, count, to, apart, 6 * apart)
+    from += PIXEL
+    to += PIXEL
   }
 }
 
-/** Computes A dy `times` times. It turns four vectors into six. */
-function combineOutputGradient(from: usize, step: usize, next: usize, times: i32, to: usize, toStep: usize, toNext: usize): void {
+/** Computes A dy `times` times. It turns four lines of `count` floats into six. */
+function combineOutputGradient(
+  from: usize,
+  step: usize,
+  next: usize,
+  times: i32,
+  count: i32,
+  to: usize,
+  toStep: usize,
+  toNext: usize,
+): void {
   const minusTwo = v128.load32_splat(numbers + 8)
   const two = v128.load32_splat(numbers + 12)
   const four = v128.load32_splat(numbers + 16)
   for (let i = 0; i < times; i++) {
-    const d0 = v128.load(from)
-    const d1 = v128.load(from + step)
-    const d2 = v128.load(from + 2 * step)
-    const d3 = v128.load(from + 3 * step)
-    const even = f32x4.add(d0, d2)
-    const odd = f32x4.add(d1, d3)
-    const even2 = multiplyAdd(d2, four, d0)
-    const odd2 = multiplyAdd(d3, four, d1)
-    let o = to
-    v128.store(o, d0)
-    o += toStep
-    v128.store(o, f32x4.add(even, odd))
-    o += toStep
-    v128.store(o, f32x4.sub(even, odd))
-    o += toStep
-    v128.store(o, multiplyAdd(odd2, two, even2))
-    o += toStep
-    v128.store(o, multiplyAdd(odd2, minusTwo, even2))
-    o += toStep
-    v128.store(o, d3)
+    // @widen
+    for (let c = 0; c < count; c += 4) {
+      let p = from + ((<usize>c) << 2)
+      const d0 = v128.load(p)
+      p += step
+      const d1 = v128.load(p)
+      p += step
+      const d2 = v128.load(p)
+      p += step
+      const d3 = v128.load(p)
+      const even = f32x4.add(d0, d2)
+      const odd = f32x4.add(d1, d3)
+      const even2 = multiplyAdd(d2, four, d0)
+      const odd2 = multiplyAdd(d3, four, d1)
+      let o = to + ((<usize>c) << 2)
+      v128.store(o, d0)
+      o += toStep
+      v128.store(o, f32x4.add(even, odd))
+      o += toStep
+      v128.store(o, f32x4.sub(even, odd))
+      o += toStep
+      v128.store(o, multiplyAdd(odd2, two, even2))
+      o += toStep
+      v128.store(o, multiplyAdd(odd2, minusTwo, even2))
+      o += toStep
+      v128.store(o, d3)
+    }
     from += next
     to += toNext
   }

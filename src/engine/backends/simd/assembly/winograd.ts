@@ -4,10 +4,10 @@
 // border of 1, the inputs have the same size, and with a border of 0 they are 2 pixels higher and wider.
 
 import { multiply, multiplyTransposed, packedSize } from './matmul'
-import { paddedSize, padImage } from './padded'
 import { transformFilterGradient, transformFilters, transposeFilters } from './winograd-filters'
 import {
   MATRIX_PADDING,
+  stripSize,
   TILES,
   tilesOf,
   transformInput,
@@ -25,23 +25,18 @@ function blockSize(channels: i32): i32 {
 }
 
 /** Returns the number of floats of scratch for `winogradConv` and, with the numbers of channels exchanged, for `winogradInputGradient`. */
-export function winogradConvScratch(height: i32, width: i32, channels: i32, outChannels: i32): i32 {
+export function winogradConvScratch(width: i32, channels: i32, outChannels: i32): i32 {
   return (
     POINTS * (packedSize(channels, outChannels) + MATRIX_PADDING) +
     blockSize(channels) +
     blockSize(outChannels) +
-    paddedSize(height, width, channels, 1)
+    stripSize(width, channels)
   )
 }
 
 /** Returns the number of floats of scratch for `winogradFilterGradient`. */
-export function winogradFilterScratch(height: i32, width: i32, channels: i32, outChannels: i32): i32 {
-  return (
-    POINTS * (channels * outChannels + MATRIX_PADDING) +
-    blockSize(channels) +
-    blockSize(outChannels) +
-    paddedSize(height, width, channels, 1)
-  )
+export function winogradFilterScratch(width: i32, channels: i32, outChannels: i32): i32 {
+  return POINTS * (channels * outChannels + MATRIX_PADDING) + blockSize(channels) + blockSize(outChannels) + stripSize(width, channels)
 }
 
 /**
@@ -68,15 +63,16 @@ export function winogradConv(
   const panel = packedSize(channels, outChannels) + MATRIX_PADDING
   const tiles = filters + ((<usize>(POINTS * panel)) << 2)
   const products = tiles + ((<usize>blockSize(channels)) << 2)
-  const padded = products + ((<usize>blockSize(outChannels)) << 2)
+  const strip = products + ((<usize>blockSize(outChannels)) << 2)
   if (turned) transposeFilters(weight, channels, outChannels, true, filters)
   else transformFilters(weight, channels, outChannels, filters)
-  memory.fill(padded, 0, (<usize>paddedSize(height, width, channels, 1)) << 2)
+  memory.fill(strip, 0, (<usize>stripSize(width, channels)) << 2)
 
   const count = batch * tilesOf(height, width)
   for (let first = 0; first < count; first += TILES) {
     const many = min(TILES, count - first)
-    transformInputs(x, border, padded, first, many, height, width, channels, tiles)
+    for (let t = 0; t < many; t++)
+      transformInput(x, border, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
     for (let i = 0; i < POINTS; i++) {
       const from = tiles + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
       const to = products + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
@@ -143,13 +139,14 @@ export function winogradFilterGradient(
   const size = channels * outChannels
   const tiles = sums + ((<usize>(POINTS * (size + MATRIX_PADDING))) << 2)
   const dTiles = tiles + ((<usize>blockSize(channels)) << 2)
-  const padded = dTiles + ((<usize>blockSize(outChannels)) << 2)
-  memory.fill(padded, 0, (<usize>paddedSize(height, width, channels, 1)) << 2)
+  const strip = dTiles + ((<usize>blockSize(outChannels)) << 2)
+  memory.fill(strip, 0, (<usize>stripSize(width, channels)) << 2)
 
   const count = batch * tilesOf(height, width)
   for (let first = 0; first < count; first += TILES) {
     const many = min(TILES, count - first)
-    transformInputs(x, border, padded, first, many, height, width, channels, tiles)
+    for (let t = 0; t < many; t++)
+      transformInput(x, border, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
     for (let t = 0; t < many; t++)
       transformOutputGradient(dy, first + t, height, width, outChannels, dTiles + ((<usize>(t * outChannels)) << 2))
     for (let i = 0; i < POINTS; i++) {
@@ -160,26 +157,4 @@ export function winogradFilterGradient(
     }
   }
   transformFilterGradient(sums, size, gradient)
-}
-
-/** Transforms the tiles from `first` on. With a border, `padded` must contain the image to which the tile before `first` belongs. */
-function transformInputs(
-  x: usize,
-  border: i32,
-  padded: usize,
-  first: i32,
-  many: i32,
-  height: i32,
-  width: i32,
-  channels: i32,
-  tiles: usize,
-): void {
-  const perImage = tilesOf(height, width)
-  const image = (<usize>paddedSize(height, width, channels, 1 - border)) << 2
-  for (let t = 0; t < many; t++) {
-    const at = (first + t) % perImage
-    const own = x + <usize>((first + t) / perImage) * image
-    if (border === 1 && at === 0) padImage(own, height, width, channels, 1, padded)
-    transformInput(border === 1 ? padded : own, at, width, channels, tiles + ((<usize>(t * channels)) << 2))
-  }
 }
