@@ -219,7 +219,11 @@ function sourcesHash() {
     'src/cli/server/headers.ts',
     'public/datasets/speeches/manifest.json',
   ]
-  return hashOf([...ours, ...filesIn(inProject('docs')), ...others.map((file) => inProject(file)).filter((file) => existsSync(file))])
+  return hashOf([
+    ...ours,
+    ...['docs', 'records'].flatMap((folder) => filesIn(inProject(folder))),
+    ...others.map((file) => inProject(file)).filter((file) => existsSync(file)),
+  ])
 }
 
 /** Lists all files in a folder and its subfolders, sorted. */

@@ -135,7 +135,7 @@ describe('flags', () => {
     ['--algorithm cser --slow-lr 1', /has no such hyperparameter; it has --beta, --nesterov, --reset-interval$/],
     ['--algorithm own-rule --beta 0.5', /it has --rule, whose lines set its numbers$/],
     ['--algorithm gt-dsum --max-stale-rounds 2', /^--max-staleness: got 2, but --algorithm gt-dsum needs the vectors of all from the same/],
-    ['--compressor topk', /^--compressor: got topk, but --algorithm d-sum sends without compression$/],
+    ['--compressor topk', /^--compressor: got topk, but --algorithm d-sum sends without compression, unless --compress-updates is set$/],
     ['--algorithm gmc --reset-compressor byte', /^--reset-compressor: got byte, but --algorithm gmc has no error reset$/],
     ['--optimizer adam', /^--optimizer: got adam, but --algorithm d-sum has a momentum or correction of its own, which is made for sgd$/],
     [

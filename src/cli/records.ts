@@ -2,7 +2,7 @@
 
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { GOAL, type RunRecord, readRecord, TASK, tables, verdictOfSettings, whyNoEntry } from '../cluster/records/index.ts'
+import { GOAL, type RunRecord, readRecord, TASK, TOLERANCE, tables, verdictOfSettings, whyNoEntry } from '../cluster/records/index.ts'
 import { ConfigError, findAlgorithm, messageOf, nameOfRule, parseJsonText, TextError } from '../engine/index.ts'
 import { flagOf } from '../form/index.ts'
 import { readTextFile } from './read-files.ts'
@@ -64,13 +64,16 @@ function rowOf({ name, by, config: { algorithm }, result }: Entry): string[] {
 export async function recordsPage(folder: string): Promise<string> {
   const entries = await entriesIn(folder)
   const flags = Object.entries(TASK).map(([path, value]) => `${flagOf({ path })} ${value}`)
-  const sections = tables.map(({ title, least }) => {
-    const rows = entries.toSorted((a, b) => a.result[least] - b.result[least]).map(rowOf)
-    return `## ${title}\n\n${markdownTable(['algorithm', 'MB', 'images', '%', 'by'], rows).trim()}\n`
+  const sections = tables.map(({ title, least, admits = () => true }) => {
+    const rows = entries
+      .filter(({ config }) => admits(config))
+      .sort((a, b) => a.result[least] - b.result[least])
+      .map(rowOf)
+    return `## ${title}\n\n${rows.length > 0 ? markdownTable(['algorithm', 'MB', 'images', '%', 'by'], rows).trim() : 'No entry yet.'}\n`
   })
   return `# Leaderboard
 
-Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm and hyperparameters are yours to choose; [all else is fixed](../src/cluster/records/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ.
+Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm and hyperparameters are yours to choose; [all else is fixed](../src/cluster/records/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](reference/communication.md#batchnorm-calibration).
 
 \`\`\`sh
 npm run -s lab -- simulate --recipe fast --model fast-gn ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
@@ -82,6 +85,6 @@ npm run -s lab -- record records --markdown > docs/records.md
 The dashboard exports and opens records too.
 
 ${sections.join('\n')}
-Entries by Tabswarm are barely tuned. They were made with [a copy of CIFAR-10](results.md#the-copy-of-cifar-10) that differs from the official files, so with those a check gives another hash and answers "undecided".
+Entries by Tabswarm are barely tuned. They were made with [a copy of CIFAR-10](results.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
 `
 }

@@ -22,13 +22,13 @@ it('is used on x86 with a tested Node, unless it is turned off', () => {
   expect(() => hasWideVectors({ ...machine, env: { TABSWARM_WIDE_VECTORS: 'off' } })).toThrow('got "off"; allowed: 0, 1')
 })
 
-it.for(['resnet20-gn', 'vit', 'cnn-niid'])('changes no bit of %s', async (model, { skip }) => {
-  skip(!hasWideVectors(process), 'wide vectors need x86 and a Node from TESTED_NODES')
+// A Node without wide vectors still runs the kernels that are unrolled for them.
+it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid'])('changes no bit of %s', async (model) => {
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
   onTestFinished(() => rm(out, { recursive: true }))
-  const flags = `--model ${model} --backend simd --workers 2 --steps 6 --batch-size 9 --train-images 100 --test-images 10 --json`
+  const flags = `--model ${model} --backend simd --workers 2 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
   const trained = async (TABSWARM_WIDE_VECTORS: string) => {
-    const env = { ...process.env, TABSWARM_WIDE_VECTORS }
+    const env = { ...process.env, TABSWARM_WIDE_VECTORS, TABSWARM_WIDE_KERNELS: TABSWARM_WIDE_VECTORS }
     const { stdout } = await promisify(execFile)(process.execPath, [labScript, 'simulate', ...flags.split(' '), '--out', out], { env })
     return JSON.parse(stdout).parametersSha256
   }

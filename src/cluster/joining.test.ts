@@ -95,6 +95,19 @@ it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
   if (['dmsgd', 'gmc', 'ef21-sgdm'].includes(algorithm.id)) expect(last.consensusDistance).toBe(0)
 })
 
+it.each(['fedavg', 'diloco', 'scaffold', 'gt-dsum'])(
+  '%s with compressed updates survives workers who leave, return and arrive',
+  async (id) => {
+    const server = id !== 'gt-dsum' && ({ aggregation: 'server', compressDownlink: true } as const)
+    const input = { algorithm: { id, localSteps: 2 }, compressUpdates: true, valueBits: 2, ...server } as const
+    const { finished, events } = await runWithArrivals(input, 'with its state')
+    expect(finished).toEqual([true, true, true, true])
+    const last = events.findLast((event) => event.type === 'evaluation')
+    if (server) expect(last?.consensusDistance).toBe(0)
+    else expect(last?.trackerError).toBeLessThan(1e-4)
+  },
+)
+
 it.each(['qg-gutm', 'qgt-dsum', 'dpa', 'dpa-1g'])(
   '%s keeps the models together when workers leave, return and arrive, and messages are lost',
   async (id) => {

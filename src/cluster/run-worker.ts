@@ -9,6 +9,7 @@ import {
   balancedChoice,
   buildModel,
   ClientBatches,
+  calibratedByEach,
   commonParameters,
   dpSgdOf,
   type Examples,
@@ -45,8 +46,10 @@ import {
   userDataOf,
   type WorkerState,
   weakenedAggregation,
+  weightedAverage,
   whitenTogether,
   withCanary,
+  withCompression,
 } from '../engine/index.ts'
 import { crc32, Exchange, type ExchangeOptions, type PeerId, type Roster, type Stall, type Transport } from '../p2p/index.ts'
 import type { RowsOf } from './backbone/embeddings.ts'
@@ -182,8 +185,17 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   if (from?.batches && batches instanceof BatchStream) batches.restore(from.batches)
 
   onProgress?.('model', 0)
-  const definition = findAlgorithm(config.algorithm)
-  if (!definition) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
+  const algorithm = findAlgorithm(config.algorithm)
+  if (!algorithm) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
+  const definition = withCompression(algorithm, config)
+  const weight = weighsWorkers(config) && !data.clients ? shard.labels.length / data.shardSize : undefined
+  const calibration =
+    config.calibrationImages > 0 && model.normalizes
+      ? {
+          examples: examplesAt(shard, uniformChoice(shard.labels, calibratedByEach(config), config.seed, worker)),
+          average: (values: Float32Array) => weightedAverage(exchange, [{ kind: 'state', values }], weight),
+        }
+      : undefined
   const start: Snapshot =
     config.startFrom === 'cifar10'
       ? startingFrom(await cifar10Model(), config)
@@ -194,6 +206,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     model,
     data,
     strip,
+    calibration,
     start: options.startIsUnknown ? undefined : (from?.start ?? start.parameters),
   })
   const { device, selfTest } = await place.open(from ?? withModel(start), (fraction) => onProgress?.('model', fraction))
@@ -208,7 +221,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const trainer = new Trainer({
     ...options,
     denseDown: definition.denseDown ?? false,
-    weight: weighsWorkers(config) && !data.clients ? shard.labels.length / data.shardSize : undefined,
+    weight,
     device,
     restartFrom: hasSecureAggregation(config) ? async (last) => (await place.open(withModel(last ?? start))).device : null,
     randomness: (step) => (options.repeatable ? randomStream(config.seed, 'noise', worker, step) : secretStream()),

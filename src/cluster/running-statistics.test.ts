@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { type Backend, chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../engine/index.ts'
 import { withEvents } from './events.fixture.ts'
+import { smallRun, trained, withBatchNorm } from './gpu/small-run.fixture.ts'
 import { allSaved, createSimulation, simulate } from './simulation.ts'
 
 /** Number of float values in the model, and in its running statistics. */
@@ -126,5 +127,53 @@ describe('running statistics', () => {
     const often = await run({ algorithm: { id: 'dmsgd' }, evaluateEvery: 1, evaluateAveraged: 'always' })
     expect(often.losses).toEqual(rare.losses)
     expect(often.summary.accuracy).toEqual(rare.summary.accuracy)
+  })
+})
+
+describe('calibration', () => {
+  /** Of the network's one BatchNorm layer. */
+  const STATISTICS = 8
+  const ended = async (change: RunConfigInput) => {
+    const settings = { ...withBatchNorm, workers: 3, alpha: 0.1, algorithm: { id: 'dmsgd' }, calibrationImages: 30, ...change }
+    const before = backend.allocations()
+    const { events, model } = await trained(smallRun(settings), backend)
+    expect(backend.allocations()).toBe(before)
+    const { parametersSha256, sentBytes } = events.find((event) => event.type === 'finished') ?? expect.fail()
+    const losses = events.flatMap((event) => (event.type === 'evaluation' && event.step === 4 ? event.loss : []))
+    return {
+      parametersSha256,
+      rounds: sentBytes.byKind.state / (2 * 4 * STATISTICS),
+      losses: new Set(losses).size,
+      statistics: [...model.slice(-STATISTICS)],
+    }
+  }
+
+  it('gives all workers the same statistics, changes no parameter, and counts its bytes', async () => {
+    const [without, once] = [await ended({ calibrationImages: 0 }), await ended({ evaluateEvery: 1 })]
+    expect(without).toMatchObject({ rounds: 0, losses: 3 })
+    expect(once).toMatchObject({ rounds: 1, losses: 1, parametersSha256: without.parametersSha256 })
+    expect(await ended({ evaluateEvery: 1, calibrateEvaluations: true, evaluateAveraged: 'always' })).toEqual({ ...once, rounds: 4 })
+  })
+
+  it('comes before the statistics are frozen, and not again', async () => {
+    expect(await ended({ freezeBatchNorm: 0.5 })).toMatchObject({
+      rounds: 1,
+      losses: 1,
+      statistics: (await ended({ steps: 2 })).statistics,
+    })
+  })
+
+  it('is all that compressed updates send of the statistics', async () => {
+    for (const id of ['fedavg', 'd-sum'])
+      expect(await ended({ algorithm: { id, localSteps: 1 }, compressUpdates: true })).toMatchObject({ rounds: 1 })
+  })
+
+  it('gives the same statistics with secure aggregation, and is refused with differential privacy', async () => {
+    expect((await ended({ privacy: { id: 'masks' } })).statistics).toEqual(
+      (await ended({})).statistics.map((value) => expect.closeTo(value, 5)),
+    )
+    expect(() => smallRun({ calibrationImages: 30, privacy: { id: 'noise' } })).toThrow(
+      /^calibrationImages: got 30; allowed with differential privacy: 0/,
+    )
   })
 })

@@ -69,6 +69,9 @@ it.each<RunConfigInput>([
   ...algorithms.map(withDefaults),
   { algorithm: { id: 'choco-sgd' }, topology: 'random-matching', workers: 3, augment: true },
   { algorithm: { id: 'd-psgd' }, topology: 'base-2' },
+  { algorithm: { id: 'gt-dsum', localSteps: 3 }, topology: 'base-2', workers: 3, compressUpdates: true, valueBits: 2 },
+  { algorithm: { id: 'diloco', localSteps: 3 }, compressUpdates: true, valueBits: 1, aggregation: 'server', compressDownlink: true },
+  { algorithm: { id: 'gmc' }, valueBits: 8, aggregation: 'server', compressDownlink: true },
   { algorithm: { id: 'diloco', localSteps: 3 }, optimizer: { id: 'adamw' }, learningRate: 0.001 },
   { algorithm: { id: 'fednova', localSteps: 3 }, speedRatio: 3, partition: 'dirichlet-uneven' },
   {

@@ -2,7 +2,9 @@ import {
   type AlgorithmDefinition,
   type Backend,
   type BackendChoice,
-  createCompressor,
+  type CalibrationParts,
+  calibrate,
+  compressorsOf,
   differentialPrivacyOf,
   dpSgdOf,
   Evaluator,
@@ -14,11 +16,11 @@ import {
   type OnDevice,
   pullOf,
   type RunConfig,
-  resetCompressorOf,
   type SelfTest,
   type Snapshot,
   STEPS_IN_TURN,
   sampleOfClients,
+  type Vector,
   type WorkerState,
 } from '../engine/index.ts'
 import type { WorkerData } from './worker-data.ts'
@@ -42,6 +44,8 @@ export interface WorkerDeviceOptions {
   model: Model
   worker: number
   data: Pick<WorkerData, 'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients'>
+  /** Present if the run calibrates BatchNorm. */
+  calibration?: Pick<CalibrationParts, 'examples' | 'average'>
   /** Indices of the test images whose predictions are shown. */
   strip: number[]
   /** The model with which the run began, if it is known. */
@@ -65,7 +69,7 @@ export class WorkerDevice {
   }
 
   async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: OnDevice; selfTest: SelfTest | null }> {
-    const { config, definition, model, worker, data, strip, start } = this.options
+    const { config, definition, model, worker, data, strip, start, calibration } = this.options
     const runner = this.backend.runner(model)
     const selfTest = await runner.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress, config.testImages)
     const memory = new Memory(runner.space, from.algorithm)
@@ -77,8 +81,7 @@ export class WorkerDevice {
       {
         model: memory.vector(MODEL),
         memory,
-        compressor: createCompressor(config.compressor, place),
-        resetCompressor: createCompressor(resetCompressorOf(config), place),
+        ...compressorsOf(config, place),
         optimizer: config.optimizer,
         weightDecay: config.weightDecay,
         matrices: innerMatrices(model),
@@ -99,7 +102,9 @@ export class WorkerDevice {
       start,
       evaluated: from.evaluated,
     })
-    return { selfTest, device: { runner, memory, algorithm, evaluator, usable: this.backend.usable } }
+    const { backend } = this
+    const calibrateAt = calibration && ((at: Vector) => calibrate({ ...calibration, backend, runner, table: data.table }, at))
+    return { selfTest, device: { runner, memory, algorithm, evaluator, calibrate: calibrateAt, usable: backend.usable } }
   }
 
   /** Continues the worker on another device after a loss, with the last copy of its model. */

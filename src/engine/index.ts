@@ -1,3 +1,4 @@
+export { withCompression } from './algorithms/compression.ts'
 export * from './algorithms/index.ts'
 export {
   ADAM_BOX,
@@ -45,7 +46,7 @@ export {
   type WaitedFor,
 } from './events.ts'
 export { type Guess, INVERSION_STEPS, invertGradient } from './inversion.ts'
-export { decode, eachValue, type Message, type MessageKind, scalarCount } from './message.ts'
+export { type Averaging, decode, eachValue, type FewerBits, type Message, type MessageKind, scalarCount } from './message.ts'
 export * from './modalities/index.ts'
 export * from './models/index.ts'
 export { whitenTogether } from './models/whitening.ts'
@@ -54,7 +55,7 @@ export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, p
 export * from './pipeline/index.ts'
 export { differentialPrivacyOf, dpSgdOf, hasSecureAggregation, mayDifferInSize, privacyIssues, privacyUnitOf } from './privacy.ts'
 export { randomStream, secretStream, shuffle } from './random.ts'
-export { evaluationCount, exchangeGraph, nextEvaluation, roundUp } from './rounds.ts'
+export { evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './rounds.ts'
 export {
   apart as ruleApart,
   inOneLine as ruleInOneLine,
@@ -90,6 +91,7 @@ export { bitsPerCharacter, isText } from './text-runs.ts'
 export * from './topology/index.ts'
 export * from './trained/index.ts'
 export type { AsGiven } from './trained/trained-model.ts'
+export { type CalibrationParts, calibrate } from './trainer/calibration.ts'
 export { STEPS_IN_TURN } from './trainer/client-rounds.ts'
 export {
   beginExchange,
@@ -103,6 +105,7 @@ export {
   tradeCounted,
   type VectorShape,
   type WholeArray,
+  weightedAverage,
   withNumbers,
 } from './trainer/communicator.ts'
 export { DELTA, epsilonAfter, noisyGradient, passesIn } from './trainer/dp-sgd.ts'

@@ -1,18 +1,28 @@
 /**
  * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are zero. `size` is the length of the complete
- * vector.
+ * vector. `bits` says that a quantizer has rounded the values, so that each needs only so many.
  */
 export type Message =
   /** all values */
-  | { kind: 'dense'; size: number; values: Float32Array }
+  | { kind: 'dense'; size: number; values: Float32Array; bits?: FewerBits }
   /** values at strictly ascending positions */
-  | { kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array }
+  | { kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array; bits?: FewerBits }
   /** neighboring values, from the first edge up to the second, from the third up to the fourth, and so on; edges are strictly ascending */
-  | { kind: 'blocks'; size: number; edges: Uint32Array; values: Float32Array }
+  | { kind: 'blocks'; size: number; edges: Uint32Array; values: Float32Array; bits?: FewerBits }
   /** each value is scale * code / 127, with codes from -127 to 127 */
   | { kind: 'byte'; size: number; scale: number; codes: Int8Array }
   /** each value is `scale` if its bit is set, otherwise -scale; the bit of value i is 1 << (i & 7) in byte i >> 3, and unused bits are zero */
   | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
+
+export type FewerBits = 16 | 8 | 2 | 1
+
+/** How a mean of messages differs from the plain one. */
+export interface Averaging {
+  /** Divides each entry of sparse messages by the number of those that have it, instead of by the number of all. */
+  overSenders?: boolean
+  /** What a server sends back in place of the mean. Only the server calls it. */
+  answer?(mean: Message): Promise<Message>
+}
 
 export type MessageKind = Message['kind']
 
@@ -62,17 +72,17 @@ export function decode(message: Message): Float32Array {
 
 /**
  * Returns the number of float values that the message costs, as the GMC paper counts them: two for an index with its value, and one for each
- * value in a block. Quantized messages, which the paper does not have, cost 8 or 1 of a float's 32 bits for each value, and one float for their
- * scale.
+ * value in a block. Quantized messages, which the paper does not have, cost their share of a float's 32 bits for each value, and `byte` and `sign`
+ * one float for their scale.
  */
 export function scalarCount(message: Message): number {
   switch (message.kind) {
     case 'dense':
-      return message.size
+      return (message.size * (message.bits ?? 32)) / 32
     case 'sparse':
-      return 2 * message.indices.length
+      return message.indices.length * (1 + (message.bits ?? 32) / 32)
     case 'blocks':
-      return message.values.length
+      return (message.values.length * (message.bits ?? 32)) / 32
     case 'byte':
       return message.size / 4 + 1
     case 'sign':

@@ -41,6 +41,12 @@ export function evaluationCount(config: Evaluations): number {
   return Math.floor(((Math.ceil(steps / grid) - 1) * grid) / evaluateEvery) + 1
 }
 
+type Compressing = Rounds & Partial<Pick<RunConfig, 'compressUpdates'>>
+
+/** Whether a run uses its compressor. */
+export const isCompressed = ({ algorithm, compressUpdates = false }: Compressing): boolean =>
+  compressUpdates || Boolean(findAlgorithm(algorithm)?.compressors)
+
 /**
  * Returns the graph along which a run's vectors travel: the topology if neighbors gossip, that of the aggregation if everybody averages, and
  * null if nobody communicates. Ring all-reduce is only for dense vectors; compressed ones go from everybody to everybody.
@@ -50,11 +56,13 @@ export function exchangeGraph({
   aggregation,
   compressor,
   topology,
-}: Pick<RunConfig, 'algorithm' | 'aggregation' | 'compressor' | 'topology'>): RunConfig['topology'] | null {
+  compressUpdates,
+  valueBits = 32,
+}: Compressing & Pick<RunConfig, 'aggregation' | 'compressor' | 'topology'> & { valueBits?: number }): RunConfig['topology'] | null {
   const partners = partnersOf({ algorithm })
   if (partners === 'nobody') return null
   if (partners === 'neighbors') return topology
   if (aggregation === 'server') return 'star'
-  const dense = !findAlgorithm(algorithm)?.compressors || compressor.id === 'identity'
+  const dense = !isCompressed({ algorithm, compressUpdates }) || (compressor.id === 'identity' && valueBits === 32)
   return aggregation === 'ring' && dense ? 'ring' : 'complete'
 }

@@ -87,7 +87,7 @@ export interface SchemaSettings {
     | { id: 'slowmo'; beta?: number; slowBeta?: number; slowLr?: number; localSteps?: number }
     | { id: 'diloco'; beta?: number; outerBeta?: number; outerLr?: number; localSteps?: number; weighted?: boolean }
     | { id: 'noloco'; beta?: number; pairBeta?: number; outerLr?: number; localSteps?: number }
-    | { id: 'sparse-loco'; beta?: number; errorBeta?: number; outerLr?: number; localSteps?: number }
+    | { id: 'sparse-loco'; beta?: number; errorBeta?: number; outerLr?: number; localSteps?: number; overSenders?: boolean }
     | { id: 'choco-sgd'; gamma?: number }
     | { id: 'motef'; beta?: number; gamma?: number }
     | { id: 'relay-sgd' }
@@ -153,6 +153,8 @@ export interface SchemaSettings {
   pairBeta?: number
   /** How much of the error residual is kept from one round to the next; 1 keeps everything; 0 to 1; in sparse-loco */
   errorBeta?: number
+  /** Whether each entry is averaged over the workers that sent it, as by the authors, or over all. Robust aggregation replaces either; in sparse-loco */
+  overSenders?: boolean
   /** Consensus step: 1 applies the whole mixed difference; smaller values are safer with strong compression; above 0, at most 1; in choco-sgd, motef */
   gamma?: number
   /** How strongly local steps are pulled back to the last common model; 0 is FedAvg; 0 to 100; in fedprox */
@@ -169,10 +171,13 @@ export interface SchemaSettings {
   dynamicAlpha?: number
   /** What each worker does, line by line, as a paper prints it; in own-rule */
   rule?: string
+  /** Send compressed changes of the model instead of the model: with error feedback in global averages, and over public copies (CHOCO) in gossip */
+  compressUpdates?: boolean
   /** Gradient compression: what is kept of a vector before it is sent */
-  compressor?: 'top-k' | 'sampled-top-k' | 'block' | 'byte' | 'sign' | 'identity'
+  compressor?: 'top-k' | 'sampled-top-k' | 'chunk-top-k' | 'block' | 'byte' | 'sign' | 'identity'
     | { id: 'top-k'; ratio?: number }
     | { id: 'sampled-top-k'; ratio?: number; sampleShare?: number }
+    | { id: 'chunk-top-k'; ratio?: number; chunkSize?: number }
     | { id: 'block'; ratio?: number; perTensor?: boolean }
     | { id: 'byte' }
     | { id: 'sign' }
@@ -181,13 +186,16 @@ export interface SchemaSettings {
   compressorRatio?: number
   /** Share of the entries from which the threshold is estimated; above 0, at most 1 */
   compressorSampleShare?: number
+  /** Number of neighboring entries that compete with each other. A shorter tensor sends as many entries as a whole chunk; 16 to 1,048,576 */
+  compressorChunkSize?: number
   /** A block in each tensor of the model, as in the code of Xu and Huang, instead of one in the whole vector */
   compressorPerTensor?: boolean
   /** What is kept of the residuals at an error reset; matching: the share sent at each step, times the number of steps between resets */
-  resetCompressor?: 'matching' | 'top-k' | 'sampled-top-k' | 'block' | 'byte' | 'sign' | 'identity'
+  resetCompressor?: 'matching' | 'top-k' | 'sampled-top-k' | 'chunk-top-k' | 'block' | 'byte' | 'sign' | 'identity'
     | { id: 'matching' }
     | { id: 'top-k'; ratio?: number }
     | { id: 'sampled-top-k'; ratio?: number; sampleShare?: number }
+    | { id: 'chunk-top-k'; ratio?: number; chunkSize?: number }
     | { id: 'block'; ratio?: number; perTensor?: boolean }
     | { id: 'byte' }
     | { id: 'sign' }
@@ -196,8 +204,16 @@ export interface SchemaSettings {
   resetCompressorRatio?: number
   /** Share of the entries from which the threshold is estimated; above 0, at most 1 */
   resetCompressorSampleShare?: number
+  /** Number of neighboring entries that compete with each other. A shorter tensor sends as many entries as a whole chunk; 16 to 1,048,576 */
+  resetCompressorChunkSize?: number
   /** A block in each tensor of the model, as in the code of Xu and Huang, instead of one in the whole vector */
   resetCompressorPerTensor?: boolean
+  /** Quantization: bits for each value that the compressor keeps; 1 sends only its sign */
+  valueBits?: 32 | 16 | 8 | 2 | 1
+  /** The server compresses its answer in the same way, with error feedback of its own. It needs the aggregation “server” */
+  compressDownlink?: boolean
+  /** How far compressed gossip moves a model toward its neighbors’ public copies. The less is sent, the smaller it must be; 0: chosen by the compressor’s ratio; 0 to 1 */
+  consensusStepSize?: number
   /** How global averages are computed: everyone sends to everyone, one worker is the parameter server, or a ring all-reduce (dense vectors only) */
   aggregation?: 'all-gather' | 'server' | 'ring'
   /** Send dense vectors as 16-bit values instead of 32-bit: half the bytes, slightly rounded */
@@ -296,6 +312,10 @@ export interface SchemaSettings {
   biasRate?: number
   /** Share of the run, at its end, in which BatchNorm uses its running statistics instead of those of each batch (FixBN). On non-IID shards this gains much accuracy; 0: never; 0 to 1 */
   freezeBatchNorm?: number
+  /** BatchNorm calibration: on so many training images in all, workers measure the statistics again, at the end of the run or before they are frozen. They share sums, never images; 0: never; 0 to 50,000 */
+  calibrationImages?: number
+  /** Calibrate BatchNorm for every evaluation of the averaged model, not only for the last */
+  calibrateEvaluations?: boolean
   /** Gradient clipping: gradients with a larger norm are scaled down to this one, so that no odd batch does much harm; 0: no clipping; 0 to 1,000,000 */
   clipNorm?: number
   /** L2 regularization added to every gradient. AdamW shrinks the model itself instead, usually by 0.01 or more; 0 to 1 */

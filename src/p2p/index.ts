@@ -13,7 +13,7 @@ export * from './room/index.ts'
 export { framingBytes } from './wire/chunks.ts'
 export { crc32 } from './wire/crc32.ts'
 export { fromFloat16, toFloat16 } from './wire/float16.ts'
-export { encodeFrame, type FrameArray } from './wire/frame.ts'
+export { decodeFrame, encodeFrame, type FrameArray } from './wire/frame.ts'
 export { MAX_MESSAGE_BYTES } from './wire/frame-layout.ts'
 export {
   addBytes,

@@ -62,7 +62,7 @@ it('sorts each table by its own figure, keeps markup out of it, and takes no rec
   entry('b', '<b>|quiet', 2, 1e6)
   const names = [...(await recordsPage(at('entries'))).matchAll(/\| (\S*(?:short|quiet)) +\|$/gm)].map(([, name]) => name)
   const quiet = '&#60;b&#62;&#124;quiet'
-  expect(names).toEqual([quiet, 'short', 'short', quiet])
+  expect(names).toEqual([quiet, 'short', quiet, 'short', 'short', quiet])
   changed('entries/c.json', {})
   await expect(recordsPage(at('entries'))).rejects.toThrow('c.json: dataset: got "shapes10"; allowed: "cifar10"')
 })

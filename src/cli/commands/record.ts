@@ -15,7 +15,7 @@ import {
   verdictOfSettings,
   whyNoEntry,
 } from '../../cluster/records/index.ts'
-import { ConfigError, messageOf } from '../../engine/index.ts'
+import { ConfigError, messageOf, parseRunConfig } from '../../engine/index.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import { parseWholeFrom1 } from '../flag-values.ts'
 import { Interrupted } from '../interrupt.ts'
@@ -29,11 +29,12 @@ interface Flags {
   by?: string
   out?: string
   threads?: number
+  backend?: string
   markdown?: boolean
 }
 
 /** 1 is that of every command for what cannot be read or run. */
-const exitCodes = { holds: 0, fails: 2, undecided: 3 } satisfies Record<Verdict['status'], number>
+const exitCodes = { holds: 0, fails: 2, reproduced: 3 } satisfies Record<Verdict['status'], number>
 
 export function recordCommand(): Command {
   return new Command('record')
@@ -42,10 +43,11 @@ export function recordCommand(): Command {
     .option('--by <name>', 'who has made the run; needed to make a record')
     .option('--out <file-or-folder>', 'the new record (default: record.json in the run’s folder), or the folder for the results of a check')
     .option('--threads <number>', 'threads of a check; default: one for each core. The numbers are the same', parseWholeFrom1('--threads'))
+    .option('--backend <name>', 'backend of a check, such as wgsl for the GPU; default: that of the record, which alone gives its hash')
     .option('--markdown', 'print docs/records.md, with the tables of the records in this folder')
     .addHelpText(
       'after',
-      '\nExit codes of a check: 0 it holds, 1 it cannot be read or run, 2 it does not hold,\n3 undecided, because it was made with another copy of the data set.',
+      '\nExit codes of a check: 0 it holds, 1 it cannot be read or run, 2 it does not hold,\n3 accuracy and bytes are reproduced, with another copy of the data set or another backend, which give another hash.',
     )
     .action(async (place: string, flags: Flags) => {
       if (flags.markdown) process.stdout.write(await recordsPage(place))
@@ -82,24 +84,29 @@ async function runIn(folder: string) {
   }
 }
 
-async function check(file: string, { by, out = usualPlace('results'), threads }: Flags): Promise<void> {
+async function check(file: string, { by, out = usualPlace('results'), threads, backend }: Flags): Promise<void> {
   if (by !== undefined)
     throw new ConfigError([{ field: '--by', message: `got ${JSON.stringify(by)}; allowed with the folder of a run, and ${file} is none` }])
   const record = await readRecordFile(file)
   process.stdout.write(claimOf(record))
-  const verdict = verdictOfSettings(record) ?? (await repeat(record, { out, threads }))
+  const verdict = verdictOfSettings(record) ?? (await repeat(record, { out, threads }, backend))
   process.stdout.write([verdict.text, ...verdict.differences.map((line) => `  ${line}`), ''].join('\n'))
   process.exitCode = exitCodes[verdict.status]
 }
 
-async function repeat(record: RunRecord, flags: { out: string; threads?: number }): Promise<Verdict> {
+async function repeat(
+  record: RunRecord,
+  flags: { out: string; threads?: number },
+  backend: string = record.config.backend,
+): Promise<Verdict> {
+  const config = parseRunConfig({ ...record.config, backend })
   await makeResultsFolder(flags.out)
   const dataSha256 = await dataOf(record)
   if (dataSha256 !== record.dataSha256)
     process.stderr.write(`This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`)
-  const { summary } = await carryOut({ config: record.config, trained: null }, flags)
+  const { summary } = await carryOut({ config, trained: null }, flags)
   if (summary.status !== 'finished') throw new Interrupted()
-  return verdictOf(record, { dataSha256, result: outcomeOf(summary) })
+  return verdictOf(record, { dataSha256, result: outcomeOf(summary), backend: summary.workers[0].backend ?? backend })
 }
 
 function dataOf({ config }: RunRecord): Promise<string | null> {

@@ -149,6 +149,7 @@ const usual: Readonly<Record<string, unknown>> = {
   cropFill: 'black',
   mirroring: 'random',
   testViews: 1,
+  valueBits: 32,
   ownModelTests: 0,
   clientsPerRound: 10,
   localEpochs: 1,
@@ -163,11 +164,11 @@ const usual: Readonly<Record<string, unknown>> = {
  */
 export function keyOf(config: RunConfig, ofRows?: string): string {
   const { partition, classesPerWorker, optimizer, secret, secretShare, defence, defendAgainst, drawVersion } = config
-  const { weighted, trackingStrength = 1, ...algorithm } = config.algorithm
+  const { weighted, trackingStrength = 1, overSenders, ...algorithm } = config.algorithm
   const effective = {
     ...config,
     ...(ofRows && { ofRows }),
-    algorithm: (weighted && hasUnevenShards(config)) || trackingStrength !== 1 ? config.algorithm : algorithm,
+    algorithm: (weighted && hasUnevenShards(config)) || trackingStrength !== 1 || overSenders ? config.algorithm : algorithm,
     // It has been converted to `steps`.
     epochs: 0,
     rounds: 0,

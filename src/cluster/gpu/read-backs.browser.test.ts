@@ -120,3 +120,9 @@ it('a simulation on the GPU still ends when it diverges', async () => {
   const config = { ...configOf({ algorithm: everyStep, steps: 30 }), learningRate: 1e38 }
   await expect(trained(config, await open('wgsl'))).rejects.toThrow('training diverged')
 })
+
+it('compressed updates in both directions and a calibration give the model of the CPU', async () => {
+  const compression = { compressUpdates: true, compressor: { id: 'top-k', ratio: 0.5 }, valueBits: 16, compressDownlink: true } as const
+  const config = configOf({ algorithm: { id: 'diloco', localSteps: 2 }, aggregation: 'server', ...compression, calibrationImages: 24 })
+  await expectAsOnCpu(config, await trained(config, await open('wgsl')))
+})

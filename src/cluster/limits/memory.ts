@@ -4,18 +4,19 @@
  */
 
 import {
-  createCompressor,
+  compressorsOf,
   findAlgorithm,
   hasClients,
   imagesOf,
   isChanging,
+  isCompressed,
   LabError,
   loadNeeds,
   Memory,
   modelOf,
   plainVectors,
   type RunConfig,
-  resetCompressorOf,
+  withCompression,
 } from '../../engine/index.ts'
 import { gatherSteps } from '../../p2p/index.ts'
 
@@ -125,15 +126,17 @@ function vectorsOf(config: RunConfig): { kept: number; evaluated: number } {
   }
   const memory = new Memory(space)
   const place = { size: 1, seed: config.seed, worker: 0 }
-  const algorithm = findAlgorithm(id)?.create(hyperparameters, {
-    model: memory.vector('model'),
-    memory,
-    compressor: createCompressor(config.compressor, place),
-    resetCompressor: createCompressor(resetCompressorOf(config), place),
-    optimizer: config.optimizer,
-    weightDecay: config.weightDecay,
-    isGraphChanging: isChanging(config.topology) || config.participation < 1,
-  })
+  const definition = findAlgorithm(id)
+  const algorithm =
+    definition &&
+    withCompression(definition, config).create(hyperparameters, {
+      model: memory.vector('model'),
+      memory,
+      ...compressorsOf(config, place),
+      optimizer: config.optimizer,
+      weightDecay: config.weightDecay,
+      isGraphChanging: isChanging(config.topology) || config.participation < 1,
+    })
   return { kept: count, evaluated: [algorithm?.model, algorithm?.evaluationPoint, algorithm?.correction].filter(Boolean).length }
 }
 
@@ -142,7 +145,7 @@ const averagesOverAll = ({ algorithm, workers }: RunConfig): boolean => workers 
 /** In a gathering, workers forward what they have received, and each frame with it is a copy. Otherwise everybody sends its own vector. */
 function bytesUnderWay(config: RunConfig, vector: number): number {
   const { workers, aggregation, float16 } = config
-  const sent = vector * (findAlgorithm(config.algorithm)?.compressors ? shareSent(config) : float16 ? 0.5 : 1)
+  const sent = vector * (isCompressed(config) ? shareSent(config) : float16 ? 0.5 : 1)
   const copies = aggregation === 'all-gather' ? gatherSteps(workers).reduce((sum, { parts }) => sum + parts, 0) : 2
   return workers * copies * sent
 }

@@ -1,5 +1,5 @@
 import {
-  createCompressor,
+  compressorsOf,
   findAlgorithm,
   hasSecureAggregation,
   type ImagesChoice,
@@ -11,8 +11,8 @@ import {
   plainVectors,
   type RunConfig,
   randomStream,
-  resetCompressorOf,
   stepsPerRound,
+  withCompression,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { mixingOf } from '../partners.ts'
@@ -62,10 +62,9 @@ export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Reh
         curvature: Array.from({ length: workers }, () => new Array<number>(dimension).fill(1)),
         minimizer: Array.from({ length: workers }, () => Array.from({ length: dimension }, () => random.uniform() - 0.5)),
       },
-      definition,
+      definition: withCompression(definition, config),
       hyperparameters,
-      compressor: createCompressor(config.compressor, place),
-      resetCompressor: createCompressor(resetCompressorOf(config), place),
+      ...compressorsOf(config, place),
       matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) => matrixAt(workers, round)),
       exchange: { aggregation: config.aggregation, float16: config.float16, masked: hasSecureAggregation(config) },
       time: {

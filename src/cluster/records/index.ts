@@ -4,6 +4,7 @@ export {
   type Outcome,
   outcomeOf,
   settingsOf,
+  TOLERANCE,
   type Verdict,
   verdictOf,
   verdictOfSettings,

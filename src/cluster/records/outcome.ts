@@ -3,15 +3,18 @@
 import { z } from 'zod'
 import {
   type ConfigIssue,
+  calibratedByEach,
+  imagesOf as dataShapeOf,
   differentialPrivacyOf,
+  evaluationCount,
   hasClients,
   learningAtOnce,
+  modelOf,
   type RunConfig,
   readPastConfig,
   shown,
   userDataOf,
 } from '../../engine/index.ts'
-import { parametersOf } from '../limits/rehearsal.ts'
 import type { RunSummary } from '../summary.ts'
 import type { RunRecord } from './record.ts'
 
@@ -22,7 +25,7 @@ export const outcomeSchema = z.object({
   steps: count,
   /** sent by all workers together */
   bytes: count,
-  /** in the batches of all workers, each as often as it was learned from */
+  /** in the batches of all workers, each as often as it was learned from, and those on which BatchNorm was calibrated */
   images: count,
   /** of the averaged model after the last step, from 0 to 1 */
   accuracy: z.number().min(0).max(1),
@@ -72,7 +75,23 @@ export function whyUnrepeatable({ summary, from }: Finished): ConfigIssue[] {
   return issues
 }
 
-const imagesOf = (config: RunConfig) => Math.round(config.steps * config.batchSize * learningAtOnce(config, config.workers))
+const modelIn = (config: RunConfig) => modelOf({ ...config, ...dataShapeOf(config) })
+const isCalibrated = (config: RunConfig) => config.calibrationImages > 0 && modelIn(config).normalizes !== undefined
+
+function imagesOf(config: RunConfig): number {
+  const { steps, batchSize, workers } = config
+  const calibrations = config.calibrateEvaluations ? evaluationCount(config) : 1
+  const calibrated = isCalibrated(config) ? calibrations * workers * calibratedByEach(config) : 0
+  return Math.round(steps * batchSize * learningAtOnce(config, workers)) + calibrated
+}
+
+const bytesOfAverage = ({ workers }: RunConfig, values: number) => 2 * (workers - 1) * Float32Array.BYTES_PER_ELEMENT * values
+
+/** The bytes of one average of BatchNorm's statistics, which only a calibration makes unnecessary. Records of release 0.1.0 lack them. */
+function bytesOfStatistics(config: RunConfig): number {
+  const values = modelIn(config).nodes.reduce((sum, { layer }) => sum + (layer.op === 'batch-norm' ? 2 * layer.mean.size : 0), 0)
+  return isCalibrated(config) ? 0 : bytesOfAverage(config, values)
+}
 
 /**
  * What came out of a finished run. Evaluations change no model, so what they send does not count. But if the workers end with different models,
@@ -81,14 +100,14 @@ const imagesOf = (config: RunConfig) => Math.round(config.steps * config.batchSi
 export function outcomeOf(summary: RunSummary): Outcome {
   const { steps, sentBytes, consensusDistance, accuracy, parametersSha256 } = summary
   const config = settingsOf(summary)
-  const lastAverage = consensusDistance === 0 ? 0 : 2 * (config.workers - 1) * Float32Array.BYTES_PER_ELEMENT * parametersOf(config)
-  const bytes = sentBytes.payload + sentBytes.framing + lastAverage
+  const lastAverage = consensusDistance === 0 ? 0 : bytesOfAverage(config, modelIn(config).size)
+  const bytes = sentBytes.payload + sentBytes.framing + lastAverage + bytesOfStatistics(config)
   return outcomeSchema.parse({ steps, bytes, images: imagesOf(config), accuracy: accuracy?.averaged, parametersSha256 })
 }
 
 export interface Verdict {
-  /** `undecided`: the repetition learned from another copy of the data set, so it cannot give bitwise equal results */
-  status: 'holds' | 'fails' | 'undecided'
+  /** `reproduced`: accuracy and bytes were, with another copy of the data set or another backend, which cannot give the same hash */
+  status: 'holds' | 'fails' | 'reproduced'
   text: string
   /** a line for each figure that differs */
   differences: string[]
@@ -109,11 +128,26 @@ export function verdictOfSettings({ config, result }: RunRecord): Verdict | null
   return differences.length > 0 ? { status: 'fails', text: FAILS, differences } : null
 }
 
+/** How much worse than its record a repetition may be if its bits must differ: in accuracy, and as a share of the bytes. */
+export const TOLERANCE = { accuracy: 0.01, bytes: 0.02 }
+
 /** Compares a record with its repetition. */
-export function verdictOf(record: RunRecord, repeated: Pick<RunRecord, 'result' | 'dataSha256'>): Verdict {
-  const differences = differencesOf(record.result, repeated.result, 'this run')
+export function verdictOf(record: RunRecord, repeated: Pick<RunRecord, 'result' | 'dataSha256'> & { backend?: string }): Verdict {
+  const { config, result: claimed } = record
+  const { result, backend = config.backend } = repeated
+  const isCountedAsBefore = claimed.bytes === result.bytes - bytesOfStatistics(config)
+  const differences = differencesOf(claimed, isCountedAsBefore ? { ...result, bytes: claimed.bytes } : result, 'this run')
   if (differences.length === 0) return { status: 'holds', text: 'The record holds: this run gave bitwise the same result.', differences }
-  if (repeated.dataSha256 === record.dataSha256) return { status: 'fails', text: FAILS, differences }
-  const text = `Undecided: the record was made with another copy of ${record.config.dataset}, and a single other pixel changes the bits.`
-  return { status: 'undecided', text, differences }
+  const others = [
+    ...(repeated.dataSha256 === record.dataSha256 ? [] : [`another copy of ${config.dataset}`]),
+    ...(backend === config.backend ? [] : [`the backend ${backend}`]),
+  ]
+  if (others.length === 0) return { status: 'fails', text: FAILS, differences }
+  // Accuracies are counts of images, and rounding must not decide about one at the limit.
+  const accuracy = result.accuracy >= claimed.accuracy - TOLERANCE.accuracy - 1e-9
+  const bytes = result.bytes <= claimed.bytes * (1 + TOLERANCE.bytes)
+  const said = (isReproduced: boolean) => (isReproduced ? 'reproduced' : 'not reproduced')
+  const hash = said(result.parametersSha256 === claimed.parametersSha256)
+  const text = `Accuracy: ${said(accuracy)}. Bytes: ${said(bytes)}. Hash: ${hash}; this run had ${others.join(' and ')}, which changes the bits.`
+  return { status: accuracy && bytes ? 'reproduced' : 'fails', text, differences }
 }

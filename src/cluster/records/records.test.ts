@@ -1,5 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { chooseBackend, type Dataset, openBackend, parseRunConfig, type RunConfigInput, shapes10 } from '../../engine/index.ts'
+import {
+  chooseBackend,
+  type Dataset,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+  shapes10,
+  topologyNames,
+} from '../../engine/index.ts'
 import { simulate } from '../simulation.ts'
 import type { RunSummary } from '../summary.ts'
 import {
@@ -15,6 +23,7 @@ import {
   whyNoEntry,
   whyUnrepeatable,
 } from './index.ts'
+import { isSparseGossip } from './tables.ts'
 
 const small = { workers: 3, steps: 4, batchSize: 4, trainImages: 60, testImages: 20, evaluateEvery: 0 }
 /** of cnn-tiny as float32 */
@@ -54,9 +63,41 @@ describe('a record', () => {
     expect(verdict).toMatchObject({ status: 'fails', differences: ['images: the record says 47, its settings give 48'] })
   })
 
-  it('neither holds nor fails with another copy of the data', () => {
-    const repeated = { result: { ...record.result, accuracy: 0.999 }, dataSha256: 'a'.repeat(64) }
-    expect(verdictOf(record, repeated).status).toBe('undecided')
+  it.each([
+    [{ dataSha256: 'a'.repeat(64) }, 'another copy of shapes10'],
+    [{ backend: 'wgsl' }, 'the backend wgsl'],
+  ])('judges accuracy, bytes and hash separately with %j', (other, reason) => {
+    const { accuracy, bytes } = record.result
+    const judged = (found: object) =>
+      verdictOf(record, { ...record, ...other, result: { ...record.result, parametersSha256: 'b'.repeat(64), ...found } })
+    expect(judged({ accuracy: accuracy - 0.01, bytes: 1.01 * bytes })).toMatchObject({
+      status: 'reproduced',
+      text: `Accuracy: reproduced. Bytes: reproduced. Hash: not reproduced; this run had ${reason}, which changes the bits.`,
+    })
+    expect(judged({ accuracy: accuracy - 0.011 })).toMatchObject({
+      status: 'fails',
+      text: expect.stringMatching(/^Accuracy: not .* Bytes: rep/),
+    })
+    expect(judged({ bytes: 1.03 * bytes })).toMatchObject({ status: 'fails', text: expect.stringMatching(/^Accuracy: rep.* Bytes: not/) })
+  })
+
+  it('counts the images of a calibration', () => {
+    const config = { ...record.config, model: 'fast-bn', calibrationImages: 12 } as const
+    expect(verdictOfSettings({ ...record, config })?.differences).toEqual(['images: the record says 48, its settings give 60'])
+  })
+
+  it('holds without the last average of BatchNorm’s statistics, which release 0.1.0 did not count', () => {
+    const older = { ...record, config: { ...record.config, model: 'resnet20-bn', workers: 2 } } as const
+    const statusWith = (more: number) =>
+      verdictOf(older, { ...record, result: { ...record.result, bytes: record.result.bytes + more } }).status
+    expect([2 * 4 * 1_568, 4].map(statusWith)).toEqual(['holds', 'fails'])
+  })
+
+  it('is in the table of gossip if no worker ever has more than four neighbors', () => {
+    const admitted = (id: string) =>
+      topologyNames.filter((topology) => isSparseGossip(parseRunConfig({ workers: 16, algorithm: { id }, topology })))
+    expect(admitted('d-sum').sort()).toEqual(['base-2', 'chain', 'ring', 'torus'])
+    expect(admitted('fedavg')).toEqual([])
   })
 
   it.each([

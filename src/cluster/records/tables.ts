@@ -1,6 +1,7 @@
-/* The rules of the two tables in docs/records.md. A record that follows them appears in both. */
+/* The rules of the tables in docs/records.md. */
 
-import { type ConfigIssue, parseRunConfig, type RunConfig, type RunConfigInput, shown } from '../../engine/index.ts'
+import { type ConfigIssue, parseRunConfig, partnersOf, type RunConfig, type RunConfigInput, shown } from '../../engine/index.ts'
+import { mixingOf } from '../partners.ts'
 import type { RunRecord } from './record.ts'
 
 /**
@@ -27,16 +28,31 @@ export const TASK = {
 const FREE: readonly (keyof RunConfig)[] = [
   ...(['model', 'layers', 'whitening', 'identityStart'] as const),
   ...(['algorithm', 'compressor', 'resetCompressor', 'aggregation', 'float16', 'topology', 'links'] as const),
+  ...(['compressUpdates', 'valueBits', 'compressDownlink', 'consensusStepSize', 'calibrationImages'] as const),
   ...(['steps', 'epochs', 'batchSize', 'learningRate', 'optimizer', 'schedule', 'warmupEpochs', 'warmupSteps', 'freezeBatchNorm'] as const),
   ...(['labelSmoothing', 'biasRate', 'clipNorm', 'weightDecay', 'augment', 'cropBy', 'cropFill', 'mirroring'] as const),
   ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
 ]
 
+const MAX_NEIGHBORS = 4
+/** By then, a time-varying topology has used all of its links, or too many. */
+const ROUNDS_LOOKED_AT = 32
+
+/** Whether a run gossips, and no worker ever sends to or hears from more than four others in doing so. */
+export function isSparseGossip(config: RunConfig): boolean {
+  if (partnersOf(config) !== 'neighbors') return false
+  const matrixAt = mixingOf(config)
+  const matrices = Array.from({ length: ROUNDS_LOOKED_AT }, (_, round) => matrixAt(config.workers, round))
+  const areLinked = (i: number, j: number) => i !== j && matrices.some((W) => W[i][j] !== 0 || W[j][i] !== 0)
+  return matrices[0].every((row, i) => row.filter((_, j) => areLinked(i, j)).length <= MAX_NEIGHBORS)
+}
+
 /** In each table, the entry with the least of this comes first. */
-export const tables = [
+export const tables: readonly { title: string; least: 'bytes' | 'images'; admits?(config: RunConfig): boolean }[] = [
   { title: 'Fewest bytes', least: 'bytes' },
+  { title: 'Fewest bytes by gossip with at most four neighbors', least: 'bytes', admits: isSparseGossip },
   { title: 'Fewest images', least: 'images' },
-] as const
+]
 
 /** Why a record does not qualify for the tables; empty if it does. */
 export function whyNoEntry({ config, result }: Pick<RunRecord, 'config' | 'result'>): ConfigIssue[] {

@@ -20,7 +20,10 @@ export const unusualValues: Readonly<Record<string, Record<string, Record<string
   'choco-sgd': { '': { gamma: 0.4 } },
   diloco: { '': { outerBeta: 0.5, localSteps: 3 } },
   noloco: { '': { pairBeta: 0.4, localSteps: 3 } },
-  'sparse-loco': { '': { errorBeta: 0.9, outerLr: 0.8, localSteps: 3 } },
+  'sparse-loco': {
+    '': { errorBeta: 0.9, outerLr: 0.8, localSteps: 3 },
+    'over-all': { errorBeta: 0.9, outerLr: 0.8, localSteps: 3, overSenders: false },
+  },
   slowmo: { '': { localSteps: 3, slowLr: 0.8 } },
   scaffold: { '': { localSteps: 3 } },
   fedavg: { '': { localSteps: 3 } },

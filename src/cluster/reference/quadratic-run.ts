@@ -185,10 +185,14 @@ function createWorkers(
         count.averaged(scalars, scalars)
         return exchangeVectors(vectors, (arrays) => withNumbers(arrays, numbers, (all) => exchange.average(all, participation?.ranks)))
       },
-      async averageMessage(message) {
-        const mean = await exchange.averageMessage('residual', message)
+      async averageMessage(message, { kind = 'residual', ...how } = {}) {
+        const mean = await exchange.averageMessage(kind, message, { ...how, of: participation?.ranks })
         count.averaged(scalarCount(message), scalarCount(mean))
         return mean
+      },
+      async averageRest(numbers) {
+        if (numbers) await withNumbers([], numbers, (all) => exchange.average(all, participation?.ranks))
+        return 1
       },
       mixMessages(messages) {
         const scalars = messages.reduce((sum, message) => sum + scalarCount(message), 0)

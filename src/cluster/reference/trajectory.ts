@@ -48,7 +48,11 @@ export async function verifyTrajectory(json: unknown, backend: Backend): Promise
   if (!definition) return { id, status: 'not-implemented', detail: `algorithm ${algorithm}` }
   // What a case does not mention means what it meant when there was nothing else, whatever the algorithm's default is today.
   const own = definition.hyperparameters.shape
-  const first = { ...('nesterov' in own && { nesterov: false }), ...('momentumChanges' in own && { momentumChanges: 'each-step' }) }
+  const first = {
+    ...('nesterov' in own && { nesterov: false }),
+    ...('momentumChanges' in own && { momentumChanges: 'each-step' }),
+    ...('overSenders' in own && { overSenders: false }),
+  }
   const run = {
     ...reference,
     definition,

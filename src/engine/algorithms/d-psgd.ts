@@ -25,6 +25,7 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   takesOptimizer: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: () => 1,
   create(_hyperparameters, parts) {

@@ -31,6 +31,7 @@ export const dSum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onTimeVaryingTopologies: 'The mean model follows SUM on the mean gradient, as on a fixed graph.',
   onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   compressors: 0,
+  compressible: ['model', 'momentum'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, s, localSteps, mixMomentum }, { model: x, memory }) {

@@ -43,6 +43,7 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   takesOptimizer: true,
   weighsByImages: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, outerBeta, outerLr, localSteps }, parts) {

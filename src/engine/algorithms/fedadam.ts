@@ -78,6 +78,7 @@ export function adaptive(
     weighsByImages: true,
     samplesWorkers: true,
     compressors: 0,
+    compressible: ['model'],
     hyperparameters,
     stepsPerRound: ({ localSteps }) => localSteps,
     create: (settings, parts) => create(settings, parts, meanSquare),

@@ -26,6 +26,7 @@ export const fedavg: AlgorithmDefinition<typeof hyperparameters.shape> = {
   weighsByImages: true,
   samplesWorkers: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, parts) {

@@ -32,6 +32,7 @@ export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   weighsByImages: true,
   samplesWorkers: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ outerBeta, serverLr, localSteps }, parts) {

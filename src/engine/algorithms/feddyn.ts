@@ -40,6 +40,7 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
   samplesWorkers: true,
   keptByClients: ['own'],
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ dynamicAlpha, localSteps }, parts) {

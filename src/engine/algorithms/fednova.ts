@@ -35,6 +35,7 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   samplesWorkers: true,
   clientsSendMore: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {

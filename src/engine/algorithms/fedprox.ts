@@ -37,6 +37,7 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
   weighsByImages: true,
   samplesWorkers: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ proximalMu, localSteps }, parts) {

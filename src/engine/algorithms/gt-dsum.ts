@@ -69,6 +69,7 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onTimeVaryingTopologies:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
+  compressible: ['model', 'momentum', 'tracker'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, s, localSteps, momentumChanges, trackingStrength }, { model: x, memory }) {

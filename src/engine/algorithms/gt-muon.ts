@@ -45,6 +45,7 @@ export const gtMuon: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onTimeVaryingTopologies: 'The trackers sum to the gradients for any sequence of matrices.',
   ownOptimizer: muonWith,
   compressors: 0,
+  compressible: ['model', 'tracker'],
   hyperparameters,
   stepsPerRound: () => 1,
   create(hyperparameters, parts) {

@@ -37,6 +37,7 @@ export const noloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onTimeVaryingTopologies: 'It is made for them: with random-matching, each worker meets one other in a round, and all in time.',
   takesOptimizer: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, pairBeta, outerLr, localSteps }, parts) {

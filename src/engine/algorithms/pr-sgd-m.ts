@@ -25,6 +25,7 @@ export const prSgdM: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:  u = average(u), x = average(x)`,
   partners: 'everybody',
   compressors: 0,
+  compressible: ['model', 'momentum'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, option, localSteps }, { model: x, memory }) {

@@ -33,10 +33,11 @@ export interface MixedCopies extends PublicCopies {
 /**
  * Public copies for a fixed W. mix(h) then grows by mix(increments), so one vector is enough for any number of neighbors.
  * @param of added to the names in memory when an algorithm has several kinds of copies
+ * @param start of all copies, the same on every worker; default zero
  */
-export function mixedCopies(memory: Memory, of = ''): MixedCopies {
-  const own = memory.vector(`own copy${of}`)
-  const mixed = memory.vector(`mixed copies${of}`)
+export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopies {
+  const own = memory.vector(`own copy${of}`, start)
+  const mixed = memory.vector(`mixed copies${of}`, start)
   return {
     own,
     grow(increment, mixedIncrements) {
@@ -63,12 +64,12 @@ export function mixedCopies(memory: Memory, of = ''): MixedCopies {
  * two workers meet again, each sends the increments that the other has missed, or all of h if that is shorter. A copy is bitwise equal to its
  * original.
  */
-export function separateCopies(memory: Memory): PublicCopies {
-  const own = memory.vector('own copy')
+export function separateCopies(memory: Memory, of = '', start?: Vector): PublicCopies {
+  const own = memory.vector(`own copy${of}`, start)
   /** the value that every copy starts from */
-  const origin = memory.vector('first copy')
+  const origin = memory.vector(`first copy${of}`, start)
   const copies = new Map<number, Vector>()
-  const ledger = memory.value('increments', {
+  const ledger = memory.value(`increments${of}`, {
     /** the latest increments, as long as together they are shorter than h */
     recent: [] as Message[],
     /** number of increments so far, and how many of them each rank has received */
@@ -86,7 +87,7 @@ export function separateCopies(memory: Memory): PublicCopies {
     while (scalars >= own.size) scalars -= scalarCount(recent.shift() as Message)
   }
   const copyOf = (rank: number): Vector => {
-    const copy = copies.get(rank) ?? memory.vector(`copy ${rank}`, origin)
+    const copy = copies.get(rank) ?? memory.vector(`copy ${rank}${of}`, origin)
     copies.set(rank, copy)
     if (!ledger.value.heard.includes(rank)) ledger.value.heard.push(rank)
     return copy
@@ -107,15 +108,15 @@ export function separateCopies(memory: Memory): PublicCopies {
       const received = await context.tradeMessages(messages)
       for (const [rank, increments] of received)
         for (const message of increments) {
-          // A dense increment is never shorter than h, so a dense message is all of h.
-          if (message.kind === 'dense') copyOf(rank).zero()
+          // Without quantization, a dense increment is never shorter than h, so such a message is all of h.
+          if (message.kind === 'dense' && !message.bits) copyOf(rank).zero()
           copyOf(rank).addMessage(1, message)
         }
       // If a neighbor's increments were refused, its weight stays with this worker.
       for (const [rank, weight] of weights) if (received.has(rank)) x.add(gamma * weight, copyOf(rank)).add(-gamma * weight, own)
     },
     restart(common) {
-      for (const rank of ledger.value.heard) memory.forget(`copy ${rank}`)
+      for (const rank of ledger.value.heard) memory.forget(`copy ${rank}${of}`)
       copies.clear()
       ledger.value = { recent: [], made: 0, known: {}, heard: [] }
       own.set(common)

@@ -6,17 +6,29 @@
 
 import { isChanging, type TopologyName } from '../topology/index.ts'
 
-const PULL = { fixed: 0.25, timeVarying: 0.15 }
+const PULL = { fixed: 0.25, timeVarying: 0.15, compressed: 0.1 }
 
 interface Gossip {
   algorithm: { id: string }
   topology: TopologyName
   participation?: number
   dropRate?: number
+  compressUpdates?: boolean
+  compressor?: { id: string; ratio?: number }
+  valueBits?: number
 }
 
 /** The share of gossip's movement that a quasi-global momentum takes up in a run. */
-export function pullOf({ algorithm, topology, participation = 1, dropRate = 0 }: Gossip): number {
+export const pullOf = (run: Gossip): number => Math.min(pullOnGraph(run), pullWithCompression(run))
+
+/** Compressed gossip acts on public copies, which lag behind the models, and late feedback swings up too. */
+function pullWithCompression({ compressUpdates, compressor, valueBits = 32 }: Gossip): number {
+  const ratio = compressor?.ratio ?? 1
+  const isNearlyExact = ratio === 1 && valueBits >= 8 && compressor?.id !== 'sign'
+  return !compressUpdates || isNearlyExact ? 1 : Math.min(PULL.compressed, ratio / 2)
+}
+
+function pullOnGraph({ algorithm, topology, participation = 1, dropRate = 0 }: Gossip): number {
   if (isChanging(topology) || participation < 1) return PULL.timeVarying
   // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep their results.
   const isUpset = dropRate > 0 && algorithm.id !== 'qg-dsum'

@@ -29,6 +29,7 @@ export const qgDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'neighbors',
   onTimeVaryingTopologies: pullOnOtherGraphs,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create: (hyperparameters, parts) => createQgDsum(hyperparameters, parts),

@@ -30,6 +30,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   clientsSendMore: true,
   keptByClients: ['own'],
   compressors: 0,
+  compressible: ['model', 'tracker'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ localSteps }, { model: x, memory }) {

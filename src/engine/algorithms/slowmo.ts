@@ -32,6 +32,7 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'everybody',
   takesOptimizer: true,
   compressors: 0,
+  compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
   create({ beta, slowBeta, slowLr, localSteps }, parts) {

@@ -13,13 +13,19 @@ const hyperparameters = z.object({
     .describe('How much of the error residual is kept from one round to the next; 1 keeps everything'),
   outerLr: outerLr(1),
   localSteps,
+  overSenders: z
+    .boolean()
+    .default(true)
+    .describe(
+      'Whether each entry is averaged over the workers that sent it, as by the authors, or over all. Robust aggregation replaces either',
+    ),
 })
 
 /**
  * SparseLoCo: DiLoCo with compressed messages. The part that was not sent fades slowly and replaces the outer momentum.
  *
  * m stays with its worker. The paper takes local steps with AdamW, which the run's optimizer can be, and keeps the largest of every few thousand
- * entries, at 2 bits each. Here the run's compressor decides what is sent.
+ * entries, at 2 bits each. Here the run's compressor decides what is sent: `chunk-top-k` with 2 `valueBits` comes nearest.
  *
  * Sarfi, Thérien, Lidin, Belilovsky: Communication efficient LLM pre-training with SparseLoCo (2025, arXiv 2508.15706).
  */
@@ -32,13 +38,13 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   reconstructedFrom: 'summaries by others that agree',
   whatIsSent: 'The compressed sum of residual and progress to every other worker every K steps.',
   bytesPerStep: '8k (N-1) / K',
-  box: () => `
+  box: ({ overSenders }) => `
       m = beta m + g
       x = x - eta m
       every K steps:
         e = errorBeta e + x_start - x
         c = compress(e)
-        x = x_start - outerLr average(c)
+        x = x_start - outerLr ${overSenders ? 'senderAverage' : 'average'}(c)
         e = e - c`,
   whyNoSecureAggregation: 'No worker keeps the last common model, from which all could continue when one of them leaves.',
   partners: 'everybody',
@@ -46,7 +52,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ beta, errorBeta, outerLr, localSteps }, parts) {
+  create({ beta, errorBeta, outerLr, localSteps, overSenders }, parts) {
     const { model: x, memory, compressor } = parts
     const takeStep = localStep(parts, { beta })
     const e = memory.vector('e')
@@ -58,7 +64,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         if ((context.step + 1) % localSteps !== 0) return
         e.scale(errorBeta).add(1, start).add(-1, x)
         const sent = await compressor.compress(e, context.step)
-        const mean = await context.averageMessage(sent)
+        const mean = await context.averageMessage(sent, { overSenders })
         e.addMessage(-1, sent)
         x.set(start).addMessage(-outerLr, mean)
         start.set(x)

@@ -6,7 +6,7 @@
 import type { z } from 'zod'
 import type { Compressor } from '../compressors/types.ts'
 import type { VectorKind } from '../events.ts'
-import type { Message } from '../message.ts'
+import type { Averaging, Message } from '../message.ts'
 import type { Vector } from '../vector.ts'
 import type { OptimizerConfig } from './local-step.ts'
 import type { Memory } from './memory.ts'
@@ -45,8 +45,15 @@ export interface StepContext {
    * numbers are neither clipped nor hidden by noise, so an algorithm that has some must say `clientsSendMore`.
    */
   average(vectors: Exchanged, numbers?: Float32Array): Promise<void>
-  /** Returns the mean of all workers' messages. */
-  averageMessage(message: Message): Promise<Message>
+  /** Returns the mean of the messages of all workers that take part. Their bytes are counted by their kind; default `residual`. */
+  averageMessage(message: Message, how?: Averaging & { kind?: VectorKind }): Promise<Message>
+  /**
+   * For a model that is sent compressed: averages what would have traveled with it, its running statistics and these numbers. Resolves with this worker's
+   * weight in the average, which is 1 in the mean over those that take part. Absent where nothing travels with a model.
+   */
+  averageRest?(numbers?: Float32Array): Promise<number>
+  /** The same for gossip. */
+  mixRest?(): Promise<void>
   /** Returns sum_j W_ij m_j for each message. All of them travel in one round. */
   mixMessages(messages: readonly Message[]): Promise<Message[]>
   /** Ranks that this worker sends to, ascending, without its own. */
@@ -187,6 +194,8 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   weighsByImages?: true
   /** number of compressors that it uses: none, `compressor`, or `resetCompressor` too */
   compressors: 0 | 1 | 2
+  /** the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them (compression.ts) */
+  compressible?: readonly VectorKind[]
   /** topologies on which it works, and one sentence on why it fails on others; absent: it works on all */
   topologies?: { names: readonly string[]; reason: string }
   /** one sentence: why it allows no defense against attackers; absent: it allows all */

@@ -1,18 +1,21 @@
 import { z } from 'zod'
 import { block } from './block.ts'
+import { byte, sign } from './byte-and-sign.ts'
+import { chunkTopK } from './chunk-top-k.ts'
 import { identity } from './identity.ts'
-import { byte, sign } from './quantize.ts'
+import { quantizing, type ValueBits } from './quantizer.ts'
 import { sampledTopK } from './sampled-top-k.ts'
 import { topK } from './top-k.ts'
 import type { Compressor, CompressorDefinition, CompressorPlace } from './types.ts'
 
 /** Every compressor of the lab. */
-export const compressors = [topK, sampledTopK, block, byte, sign, identity] as const
+export const compressors = [topK, sampledTopK, chunkTopK, block, byte, sign, identity] as const
 
 /** One compressor and its hyperparameters, as in a run's configuration. */
 export const compressorSchema = z.discriminatedUnion('id', [
   z.strictObject({ id: z.literal('top-k'), ...topK.hyperparameters.shape }),
   z.strictObject({ id: z.literal('sampled-top-k'), ...sampledTopK.hyperparameters.shape }),
+  z.strictObject({ id: z.literal('chunk-top-k'), ...chunkTopK.hyperparameters.shape }),
   z.strictObject({ id: z.literal('block'), ...block.hyperparameters.shape }),
   z.strictObject({ id: z.literal('byte') }),
   z.strictObject({ id: z.literal('sign') }),
@@ -42,11 +45,17 @@ export function resetCompressorOf({ compressor, resetCompressor, algorithm: { re
   return 'ratio' in compressor ? { ...compressor, ratio: Math.min(1, compressor.ratio * Number(resetInterval)) } : compressor
 }
 
-export function createCompressor(config: CompressorConfig, place: CompressorPlace): Compressor {
+export function createCompressor(config: CompressorConfig, place: CompressorPlace, bits: ValueBits = 32): Compressor {
   const definition = compressors.find(({ id }) => id === config.id) as CompressorDefinition | undefined
   if (!definition) throw new RangeError(`no compressor ${config.id}`)
-  return definition.create(config, place)
+  return quantizing(definition.create(config, place), bits)
 }
+
+/** Creates both compressors of a worker. */
+export const compressorsOf = (run: ResettingRun & { valueBits: ValueBits }, place: CompressorPlace) => ({
+  compressor: createCompressor(run.compressor, place, run.valueBits),
+  resetCompressor: createCompressor(resetCompressorOf(run), place, run.valueBits),
+})
 
 export { blockFrom } from './block.ts'
 export { exactTopK } from './top-k.ts'

@@ -39,7 +39,8 @@ function medianOfThree(a: number, b: number, c: number): number {
 
 /** Returns the positions of the k largest magnitudes, ascending. Of equal magnitudes, the first ones are taken. */
 export function largestMagnitudes(values: Float32Array, k: number): Uint32Array {
-  const magnitudes = values.map(Math.abs)
+  const magnitudes = new Float32Array(values.length)
+  for (let i = 0; i < values.length; i++) magnitudes[i] = Math.abs(values[i])
   const threshold = kthLargest(magnitudes, k)
   const indices = new Uint32Array(k)
   let above = 0
@@ -74,6 +75,8 @@ export async function largestOf(v: Vector, k: number, candidates = candidatesOf(
 }
 
 /** Returns the values at these positions. */
-function valuesAt(values: Float32Array, indices: Uint32Array): Float32Array {
-  return Float32Array.from(indices, (index) => values[index])
+export function valuesAt(values: Float32Array, indices: Uint32Array): Float32Array {
+  const found = new Float32Array(indices.length)
+  for (let k = 0; k < indices.length; k++) found[k] = values[indices[k]]
+  return found
 }

@@ -57,7 +57,8 @@ export function ruleAlgorithm(program: Program, { model, memory, compressor }: A
           transfers.forEach(({ into }, i) => {
             messages[into] = mixed[i]
           })
-        } else for (const { of, into } of transfers) messages[into] = await context.averageMessage(messages[of])
+        } else
+          for (const { of, into, overSenders } of transfers) messages[into] = await context.averageMessage(messages[of], { overSenders })
         return gradient
       }
     }

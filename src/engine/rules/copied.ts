@@ -51,7 +51,7 @@ function inWholeLines(lines: readonly string[]): string[] {
 
 const ENDING = /^(.*?)((?:_i)?(?:_(?:before|start|mean))?)$/
 /** What has a meaning without a line that sets it. */
-const given = ['x', 'g', 'eta', 'N', 'mix', 'average', 'compress', 'grad']
+const given = ['x', 'g', 'eta', 'N', 'mix', 'average', 'senderAverage', 'compress', 'grad']
 
 /** Phones begin a line with a capital, and papers print matrices so. A name that no line sets means the one that differs only in that. */
 function withTwins(lines: readonly string[]): string[] {

@@ -29,7 +29,7 @@ export type Node = { readonly line: number /** the name that it gets */; name?: 
   | { kind: 'gradient'; at: Node }
   | { kind: 'combination'; terms: readonly Term[] }
   | { kind: 'compressed'; of: Node }
-  | { kind: 'exchanged'; how: 'mix' | 'average'; of: Node }
+  | { kind: 'exchanged'; how: 'mix' | 'average'; of: Node; overSenders?: true }
 )
 
 /** The lines of a step, or of what follows at the end of a round. */
@@ -246,7 +246,7 @@ class Analysis {
       }
       case 'call':
         if (!block) throw new RuleError(line, `“${expression.name}” gives a vector, and here stands a number`)
-        return block.called(expression.name, expression.of, line)
+        return block.called(expression, line)
       case 'sum': {
         const values = expression.parts.map((part) => scaled(this.value(part.of, line, block), part.sign))
         if (values.every((value) => 'factor' in value))
@@ -364,12 +364,17 @@ class BlockReader implements Block {
     return { terms: [{ factor: 1, of: this.keep(slot, line) }] }
   }
 
-  called(name: 'mix' | 'average' | 'compress' | 'grad', of: Expression, line: number): Value {
+  called({ name, of, overSenders }: Extract<Expression, { kind: 'call' }>, line: number): Value {
     if (of.kind === 'name' && !of.moment && !['x', 'g'].includes(of.name) && !this.analysis.isKnown(of.name))
       throw new RuleError(line, `“${of.name}” is ${name === 'grad' ? 'used' : 'sent'}, but never changes`)
     const value = this.analysis.value(of, line, this)
     if ('factor' in value) throw new RuleError(line, `“${name}” takes a vector, such as ${name}(x)`)
     const node = this.single(value, line)
+    if (overSenders) {
+      if (node.kind !== 'compressed')
+        throw new RuleError(line, '“senderAverage” takes a compressed vector, such as senderAverage(compress(v))')
+      return { terms: [{ factor: 1, of: { kind: 'exchanged', how: 'average', of: node, line, overSenders } }] }
+    }
     return { terms: [{ factor: 1, of: name === 'grad' ? this.gradientAt(node, line) : this.applied(name, node, line) }] }
   }
 

@@ -18,6 +18,7 @@ export type Operation =
   | { kind: 'exchange'; how: 'mix' | 'average'; vectors: readonly number[]; model: number | null; messages: readonly Transfer[] }
 
 interface Transfer {
+  overSenders?: true
   of: number
   into: number
 }
@@ -156,7 +157,7 @@ class Schedule {
       const source = this.sourceOf(node.of)
       if (source.in === 'message') {
         const into = this.messages++
-        messages.push({ of: source.at, into })
+        messages.push({ of: source.at, into, overSenders: node.overSenders })
         this.release(node.of)
         this.sources.set(node, { in: 'message', at: into })
         continue

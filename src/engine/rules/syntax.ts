@@ -43,7 +43,7 @@ export type Expression =
   /** unclear if it is written as 1.000, which can also mean a thousand */
   | { kind: 'number'; value: number; isUnclear?: true }
   | { kind: 'name'; name: string; moment?: MomentName }
-  | { kind: 'call'; name: FunctionName; of: Expression }
+  | { kind: 'call'; name: FunctionName; of: Expression; overSenders?: true }
   /** each part with its sign */
   | { kind: 'sum'; parts: { sign: 1 | -1; of: Expression }[] }
   /** factors, and what the product is divided by */
@@ -240,6 +240,9 @@ class Reader {
     if (token.kind === 'sign') this.fail(this.unexpected())
     this.at++
     if (token.kind === 'number') return this.number(token.text)
+    // Without brackets it is a name like any other, as in rules of earlier releases.
+    if (token.text === 'senderAverage' && this.next?.text === '(')
+      return { kind: 'call', name: 'average', of: this.factor(), overSenders: true }
     const name = functionNames.find((known) => known === token.text)
     if (!name) return named(token.text)
     if (this.next?.text !== '(') this.fail(`“${name}” needs brackets: ${name}(x)`)

@@ -102,8 +102,14 @@ class Swarm {
       average: (vectors) => replace(vectors, averaged, (count) => (size + 1) * dimension * count),
       mixMessages: (sent) =>
         messages(sent, this.mixed, (all) => this.links().reduce((sum, receivers, i) => sum + receivers.length * entries(all[i]), 0)),
-      averageMessage: async (sent) =>
-        (await messages([sent], averaged, (all) => all.reduce((sum, rows) => sum + entries(rows), entries(averaged(all)[0]))))[0],
+      averageMessage: async (sent, how) =>
+        (
+          await messages(
+            [sent],
+            (all) => averaged(all, how?.overSenders),
+            (all) => all.reduce((sum, rows) => sum + entries(rows), entries(averaged(all)[0])),
+          )
+        )[0],
     }
     return context as StepContext
   }
@@ -140,9 +146,10 @@ class Swarm {
   }
 }
 
-/** The mean over all workers, for each of them. */
-const averaged = (all: Rows[]): Rows[] => {
-  const mean = all[0].map((row, v) => row.map((_, d) => all.reduce((sum, rows) => sum + rows[v][d], 0) / all.length))
+/** The mean over all workers, or over those with an entry, for each of them. */
+const averaged = (all: Rows[], overSenders = false): Rows[] => {
+  const count = (v: number, d: number) => (overSenders ? all.filter((rows) => rows[v][d] !== 0).length || 1 : all.length)
+  const mean = all[0].map((row, v) => row.map((_, d) => all.reduce((sum, rows) => sum + rows[v][d], 0) / count(v, d)))
   return all.map(() => mean)
 }
 

@@ -102,6 +102,7 @@ class Typesetter {
         if (name === 'grad') return String.raw`\nabla F_${index}(${this.draw(of, index)})`
         const inner = of.kind === 'sum' ? `(${this.draw(of, 'j')})` : this.draw(of, 'j')
         if (name === 'mix') return String.raw`\textstyle\sum_j W_{${index}j}\, ${inner}`
+        if (expression.overSenders) return String.raw`\tfrac{1}{\text{senders}} \textstyle\sum_j ${inner}`
         return this.style.isWeighted
           ? String.raw`\textstyle\sum_j \tfrac{n_j}{n}\, ${inner}`
           : String.raw`\tfrac{1}{\workers} \textstyle\sum_j ${inner}`

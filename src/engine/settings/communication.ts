@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, type AlgorithmDefinition, algorithms, findAlgorithm, stepsPerRound } from '../algorithms/index.ts'
-import { compressorSchema, resetCompressorSchema } from '../compressors/index.ts'
 import { participationProblem, type Sampled } from '../participation.ts'
 import { isChanging, type TopologyName, topologyNames } from '../topology/index.ts'
+import { compression } from './compression.ts'
 import { type Setting, unlessAlgorithm } from './setting.ts'
 
 export const DEFAULT_ALGORITHM = 'd-sum'
@@ -37,20 +37,7 @@ export const communication = {
     isBasic: true,
     wrong: (run: WithAlgorithm) => definitionOf(run).wrong?.(run.algorithm) ?? null,
   },
-  compressor: {
-    schema: compressorSchema.prefault({ id: 'top-k' }).describe('Gradient compression: what is kept of a vector before it is sent'),
-    group: 'Communication',
-    whyIdle: unlessAlgorithm(({ compressors }) => compressors > 0, 'sends without compression'),
-  },
-  resetCompressor: {
-    schema: resetCompressorSchema
-      .prefault({ id: 'matching' })
-      .describe(
-        'What is kept of the residuals at an error reset; matching: the share sent at each step, times the number of steps between resets',
-      ),
-    group: 'Communication',
-    whyIdle: unlessAlgorithm(({ compressors }) => compressors > 1, 'has no error reset'),
-  },
+  ...compression,
   aggregation: {
     schema: z
       .enum(aggregationNames)

@@ -26,7 +26,7 @@ export { datasetNames, isDrawnAnew } from './data.ts'
 export { canLearn, extrasOf, modelsFor } from './model.ts'
 export { fastParts, leftToRecipe, modelRecipe, modelsWithRecipe, recipeFields } from './model-recipes.ts'
 export { type Chosen, groupNames, type Setting } from './setting.ts'
-export { backendNames, imagesPerWorker } from './training.ts'
+export { backendNames, calibratedByEach, imagesPerWorker } from './training.ts'
 
 const all = { ...data, ...model, ...communication, ...clients, ...protection, ...training }
 

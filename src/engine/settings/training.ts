@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
 import { optimizerSchema } from '../algorithms/local-step.ts'
+import { differentialPrivacyOf } from '../privacy.ts'
 import { viewCounts } from '../trainer/test-time-augmentation.ts'
 import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
 import { titlesWith } from './communication.ts'
@@ -47,6 +48,13 @@ export function stepsOf(run: Length): number {
 
 const unlessAugmented = (chosen: Chosen): string | null =>
   unlessImages(chosen) ?? (chosen('augment') === 'true' ? null : '--augment false leaves images as they are')
+
+const unlessBatchNorm = (chosen: Chosen) =>
+  /-bn$|^own-layers$/.test(chosen('model')) ? null : `--model ${chosen('model')} has no BatchNorm; allowed: 0`
+
+/** Number of images on which each worker calibrates BatchNorm, if its shard has so many. */
+export const calibratedByEach = (run: { calibrationImages: number; workers: number }): number =>
+  Math.ceil(run.calibrationImages / run.workers)
 
 export const training = {
   steps: {
@@ -175,8 +183,34 @@ export const training = {
     group: 'Training',
     label: 'Freeze BatchNorm',
     unit: 'share',
-    whyIdle: (chosen) => (/-bn$|^own-layers$/.test(chosen('model')) ? null : `--model ${chosen('model')} has no BatchNorm; allowed: 0`),
+    whyIdle: unlessBatchNorm,
     idleValues: ['0'],
+  },
+  calibrationImages: {
+    schema: z
+      .int()
+      .min(0)
+      .max(50_000)
+      .default(0)
+      .describe(
+        'BatchNorm calibration: on so many training images in all, workers measure the statistics again, at the end of the run or before they are frozen. They share sums, never images; 0: never',
+      ),
+    group: 'Training',
+    label: 'Calibrate BatchNorm',
+    unit: 'images',
+    whyIdle: unlessBatchNorm,
+    idleValues: ['0'],
+    wrong: (run: Parameters<typeof differentialPrivacyOf>[0] & { calibrationImages: number; clients: number }) => {
+      if (run.calibrationImages === 0) return null
+      if (differentialPrivacyOf(run)) return 'allowed with differential privacy: 0. The sums follow from the images, and get no noise'
+      return run.clients > 0 ? 'allowed with clients: 0, because it takes a round of everybody for each layer' : null
+    },
+  },
+  calibrateEvaluations: {
+    schema: z.boolean().default(false).describe('Calibrate BatchNorm for every evaluation of the averaged model, not only for the last'),
+    group: 'Training',
+    whyIdle: (chosen) => (Number(chosen('calibrationImages')) > 0 && !unlessBatchNorm(chosen) ? null : '--calibration-images is 0'),
+    idleValues: ['false'],
   },
   clipNorm: {
     schema: z

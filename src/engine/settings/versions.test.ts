@@ -83,6 +83,12 @@ it('DiLoCo weighs workers by their images in new settings only', () => {
   expect([1, 3, CONFIG_VERSION].map(weighted)).toEqual([false, false, true])
 })
 
+it('SparseLoCo averages over the senders in new settings only', () => {
+  const configs = [1, 5, CONFIG_VERSION].map((version) => parseRunConfig(upToDate({ version, algorithm: { id: 'sparse-loco' } })))
+  expect(configs.map(({ algorithm }) => algorithm.overSenders)).toEqual([false, false, true])
+  expect(configs.map((config) => storedConfig(config).version)).toEqual([3, 3, 6])
+})
+
 it('FedAdagrad has no momentum in new settings only', () => {
   const momentum = (version: number) => parseRunConfig(upToDate({ version, algorithm: { id: 'fedadagrad' } })).algorithm.outerBeta
   expect([1, 4, CONFIG_VERSION].map(momentum)).toEqual([0.9, 0.9, 0])

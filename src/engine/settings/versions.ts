@@ -47,8 +47,9 @@ const upgrades: readonly ((settings: WrittenConfig) => void)[] = [
     if (isObject(algorithm) && algorithm.id === 'fedadagrad') leftOut(algorithm, 'outerBeta', 0.9)
     if (String(sizeAlpha) !== '0' || String(candidates) !== '0') leftOut(settings, 'drawVersion', 4)
   },
-  // In version 5, models had no recipes, and user data was prepared in another way.
+  // In version 5, models had no recipes, user data was prepared in another way, and SparseLoCo averaged over all workers.
   (settings) => {
+    if (isObject(settings.algorithm) && settings.algorithm.id === 'sparse-loco') leftOut(settings.algorithm, 'overSenders', false)
     if (userDataOf(settings)) leftOut(settings, 'pipelineVersion', 5)
     for (const name of Object.keys(leftToRecipe(settings))) settings[name] = configFields.shape[name as keyof Recipe].parse(undefined)
   },
@@ -65,7 +66,7 @@ export const RECIPES_VERSION = 6
  */
 export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
-  if (userDataOf(config) && config.pipelineVersion > 5) return 6
+  if ((userDataOf(config) && config.pipelineVersion > 5) || algorithm.overSenders) return 6
   if ((algorithm.id === 'fedadagrad' && algorithm.outerBeta === 0) || (drawVersion === 5 && isDrawnAnew(config))) return 5
   return (algorithm.id === 'diloco' && algorithm.weighted) || (defence !== 'none' && defendAgainst !== 'fixed-share') ? 4 : 3
 }

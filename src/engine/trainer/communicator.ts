@@ -4,7 +4,7 @@
 
 import type { Counted, Exchanged } from '../algorithms/types.ts'
 import type { PayloadByKind, VectorKind } from '../events.ts'
-import type { Message } from '../message.ts'
+import type { Averaging, Message } from '../message.ts'
 import type { Vector } from '../vector.ts'
 
 /** An array on the host that takes part in a round, and the kind of vector in it, by which bytes are counted. */
@@ -72,7 +72,7 @@ export interface Communicator {
    * sparse one at the union of their positions. Blocks, which all have the same start and length, give a block. All others give a dense message.
    * Rejects like mix.
    */
-  averageMessage(kind: VectorKind, message: Message): Promise<Message>
+  averageMessage(kind: VectorKind, message: Message, how?: Averaging & { of?: readonly number[] }): Promise<Message>
   /**
    * Returns sum_j W_ij m_j for each message, summed in rank order. The result is sparse if all are sparse, a block if all are the same block,
    * and otherwise dense. All of them travel in one round. Rejects like mix.

@@ -104,21 +104,34 @@ export class Evaluator {
    * All workers in the roster must call this after the same step. Rejects with RosterChanged.
    * @param sent what this worker has sent since the run began: the averaged model is left out if evaluations would send too much in comparison.
    * null: never left out
+   * @param calibrate as in `OnDevice`. All models are then tested with the new statistics of the averaged one, and keep them
    */
-  async evaluate(algorithm: Algorithm, communicator: Communicator, sent: SentBytes | null): Promise<JointEvaluation> {
+  async evaluate(
+    algorithm: Algorithm,
+    communicator: Communicator,
+    sent: SentBytes | null,
+    calibrate?: (at: Vector) => Promise<void>,
+  ): Promise<JointEvaluation> {
     // Workers with the same model test a part of the images each.
-    const alone = this.parts.isCommon && communicator.size > 1 ? null : await this.testAlone(algorithm.model)
+    const testsAlone = !this.parts.isCommon || communicator.size === 1
     const vectors = await this.vectorsOf(algorithm)
     const { own, mean } = vectors
     const distanceFromStart = this.parts.start ? Math.sqrt(squaredDistance(own.model, this.parts.start)) : null
-    const arrays = [mean.model, mean.point, mean.state, mean.correction].filter((array) => array !== null)
-    if (!(await averageWhatDiffers(arrays, communicator, alone && sent)) && alone)
+    const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter((array) => array !== null)
+    let alone = testsAlone && !calibrate ? await this.testAlone(algorithm.model) : null
+    const isAveraged = await averageWhatDiffers(arrays, communicator, testsAlone ? sent : null)
+    const parameters = (mean.point ?? mean.model).values
+    if (calibrate && isAveraged) {
+      own.state = await this.calibrated(parameters, calibrate)
+      mean.state = own.state && toAverage(own.state)
+    }
+    if (testsAlone) alone ??= await this.testAlone(algorithm.model)
+    if (!isAveraged && alone)
       return {
         scores: { ...alone.scores, ...notAveraged, distanceFromStart },
         predictions: this.classifies ? { ...alone.predictions, averagedConfusion: null, averagedStrip: null } : null,
         averaged: null,
       }
-    const parameters = (mean.point ?? mean.model).values
     const together = await this.testTogether(parameters, vectors, communicator, alone?.score)
     const { confusion, strip, consensusDistance, distanceToMean, correctionSize } = together
     const scores = this.scoresOf(together)
@@ -149,6 +162,19 @@ export class Evaluator {
         models: { own: joinedWeights(own.model, own.state), averaged: joinedWeights(parameters, mean.state?.values ?? null) },
       },
     }
+  }
+
+  /** Returns the state after a calibration for these parameters. */
+  private async calibrated(parameters: Float32Array, calibrate: (at: Vector) => Promise<void>): Promise<Float32Array | null> {
+    const { space, state } = this.parts.runner
+    const at = space.zeros()
+    try {
+      at.write(parameters)
+      await calibrate(at)
+    } finally {
+      at.dispose()
+    }
+    return state?.read() ?? null
   }
 
   /** Tests this worker's own model. */

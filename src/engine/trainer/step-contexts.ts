@@ -83,11 +83,27 @@ export class StepContexts {
           return this.timed(() => shared.device.average(shared.rounds, vectors, weight, of))
         return this.exchangeWith(step, vectors, numbers, (arrays) => weightedAverage(communicator, arrays, weight, of))
       },
-      averageMessage: async (message) => {
-        const mean = await communicate(() => communicator.averageMessage('residual', message))
-        this.tally.countAtServer(scalarCount(message), this.parts.denseDown ? message.size : scalarCount(mean))
+      averageMessage: async (message, { kind = 'residual', ...how } = {}) => {
+        const mean = await communicate(() => communicator.averageMessage(kind, message, { ...how, of: participation?.ranks }))
+        this.tally.countAtServer(
+          participation?.own === false ? 0 : scalarCount(message),
+          this.parts.denseDown ? message.size : scalarCount(mean),
+        )
         return mean
       },
+      averageRest: async (numbers = new Float32Array()) => {
+        const { weight } = this.parts
+        const state = config.calibrationImages > 0 ? null : this.device.now.runner.state
+        if (!state && numbers.length === 0 && weight === undefined) return 1
+        // The weighted mean of 1 / weight is 1 over the mean weight.
+        const all = Float32Array.of(1 / (weight ?? 1), ...numbers)
+        const vectors = this.countedAtServer(state ? { state } : {}, participation?.own)
+        await this.exchangeWith(step, vectors, all, (arrays) => weightedAverage(communicator, arrays, weight, participation?.ranks))
+        numbers.set(all.subarray(1))
+        return weight === undefined ? 1 : weight * all[0]
+      },
+      // Statistics that will be measured again are not worth their bytes.
+      mixRest: async () => (config.calibrationImages > 0 ? undefined : this.mixState(step)),
       mixMessages: (messages) => communicate(() => communicator.mixMessages('residual', messages)),
       neighbors: () => communicator.neighbors(),
       weights: () => communicator.weights(),

@@ -22,6 +22,7 @@ import type { Insight } from './insight.ts'
 import { Losses } from './losses.ts'
 import { RecoverableDevice } from './recoverable-device.ts'
 import { Reports } from './reports.ts'
+import { isFrozenAt } from './schedule.ts'
 import type { SharedDevice } from './shared-device.ts'
 import { StepContexts } from './step-contexts.ts'
 import { Tally } from './tally.ts'
@@ -127,6 +128,7 @@ export class Trainer {
       }
       const done = await this.surviving(async () => {
         if (this.step === 0) await this.parts.begin?.(this.device.now.runner)
+        await this.calibrateBeforeFreezing()
         await this.trainStep()
         if (nextEvaluation(config, this.step - 1) === this.step)
           await this.evaluate(config.evaluateAveraged === 'always' ? null : this.tally.sent())
@@ -217,6 +219,15 @@ export class Trainer {
     this.tally.otherMs += performance.now() - start
   }
 
+  /** Frozen statistics are part of the model from then on, so they must be right, and the same for all. */
+  private async calibrateBeforeFreezing(): Promise<void> {
+    const { algorithm, calibrate } = this.device.now
+    const { config } = this.parts
+    if (!calibrate || !isFrozenAt(config, this.step) || isFrozenAt(config, this.step - 1)) return
+    await this.contexts.endMix()
+    await calibrate(algorithm.model)
+  }
+
   private async trainStep(): Promise<void> {
     const { device, losses, step, contexts } = this
     const startedMs = performance.now()
@@ -254,12 +265,14 @@ export class Trainer {
 
   /** @param sent as in Evaluator.evaluate */
   private async evaluate(sent: SentBytes | null): Promise<JointEvaluation> {
-    const { algorithm, evaluator } = this.device.now
+    const { algorithm, evaluator, calibrate } = this.device.now
+    const { config, communicator } = this.parts
+    const isCalibrated = (config.calibrateEvaluations || this.step >= config.steps) && !isFrozenAt(config, this.step - 1)
     await this.losses.report()
     await this.contexts.endMix()
     const start = performance.now()
     await this.beginCopy(this.step)()
-    const evaluation = await evaluator.evaluate(algorithm, this.parts.communicator, sent)
+    const evaluation = await evaluator.evaluate(algorithm, communicator, sent, isCalibrated ? calibrate : undefined)
     this.reports.evaluation(this.step, evaluation)
     this.tally.otherMs += performance.now() - start
     return evaluation
@@ -272,7 +285,10 @@ export class Trainer {
       const settled = await this.surviving(async () => {
         await this.parts.communicator.settle(this.step)
         const context = await this.settlingContext()
-        await this.device.now.algorithm.onRosterChange(context)
+        const { algorithm, calibrate, runner } = this.device.now
+        await algorithm.onRosterChange(context)
+        // Whoever has missed the calibration would keep wrong statistics for good.
+        if (calibrate && runner.state && isFrozenAt(this.parts.config, this.step)) await context.makeCommon({ state: runner.state })
         this.standing = 'stayed'
         return true
       })

@@ -2,6 +2,7 @@ import type { Memory, Remembered } from '../algorithms/memory.ts'
 import type { Algorithm } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import type { BatchPosition } from '../data/batches.ts'
+import type { Vector } from '../vector.ts'
 import type { EvaluatedModels } from './drift.ts'
 import type { Evaluator } from './evaluation.ts'
 import type { Totals } from './tally.ts'
@@ -13,6 +14,8 @@ export interface OnDevice {
   memory: Memory
   algorithm: Algorithm
   evaluator: Evaluator
+  /** Measures BatchNorm's statistics for a model again, with all other workers (calibration.ts). Absent if the run does not. */
+  calibrate?(at: Vector): Promise<void>
   /** as in `Backend` */
   usable(): boolean
 }

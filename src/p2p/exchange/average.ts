@@ -3,10 +3,10 @@
  * workers.
  */
 
-import type { Message } from '../../engine/index.ts'
+import type { Averaging, Message } from '../../engine/index.ts'
 import { asReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
-import { mean } from './combine.ts'
+import { mean, meanOverSenders } from './combine.ts'
 import { gather } from './gather.ts'
 import type { Guard } from './guard.ts'
 import { ringAverage } from './ring-all-reduce.ts'
@@ -18,7 +18,7 @@ import { averageInShares } from './shares.ts'
  * How the mean over all workers is computed.
  *  - `all-gather`: every worker receives the arrays of all others (gather.ts) and computes the mean.
  *  - `server`: all workers send to rank 0, which computes the mean and sends it back with float32 values. It is sparse if all messages were sparse.
- *    The result is bitwise equal to with all-gather.
+ *    The result is bitwise that of all-gather, unless the server compresses its answer.
  *  - `ring`: ring all-reduce for dense arrays. The result differs from the others by rounding, but is bitwise equal on all workers. All must average
  *    the same kind of message in a round. Messages that are not dense, and means over only some workers, use all-gather.
  *
@@ -31,23 +31,30 @@ import { averageInShares } from './shares.ts'
  */
 export type Aggregation = 'all-gather' | 'server' | 'ring'
 
+/** Which mean a round computes. */
+export interface Mean extends Averaging {
+  form?: ExpectedArray['form']
+  /** the ranks that take part; absent: all */
+  of?: readonly number[]
+}
+
 /** Returns the mean of each array over all workers. The results share no memory with what was sent or received. */
 export async function averageArrays(
   round: Round,
   arrays: FrameArray[],
   aggregation: Aggregation,
   guard: Guard,
-  form?: ExpectedArray['form'],
-  of?: readonly number[],
+  how: Mean,
 ): Promise<Message[]> {
   if (arrays.some(({ kind }) => kind === 'evaluation')) return asMessages(await averageInShares(round, arrays))
   switch (aggregation) {
     case 'all-gather':
-      return allGatherAverage(round, arrays, guard, form, of)
+      return allGatherAverage(round, arrays, guard, how)
     case 'server':
-      return serverAverage(round, arrays, guard, form, of)
+      return serverAverage(round, arrays, guard, how)
     case 'ring': {
-      if (of || arrays.some(({ message }) => message.kind !== 'dense')) return allGatherAverage(round, arrays, guard, form, of)
+      if (how.of || arrays.some(({ message }) => message.kind !== 'dense' || message.bits))
+        return allGatherAverage(round, arrays, guard, how)
       return asMessages(await ringAverage(round, arrays, guard))
     }
     default:
@@ -58,28 +65,18 @@ export async function averageArrays(
 
 const asMessages = (means: Float32Array[]) => means.map((values): Message => ({ kind: 'dense', size: values.length, values }))
 
-async function allGatherAverage(
-  round: Round,
-  arrays: FrameArray[],
-  guard: Guard,
-  form?: ExpectedArray['form'],
-  of?: readonly number[],
-): Promise<Message[]> {
-  return meansOf(round, arrays, await gather(round, arrays, form, of), guard, of)
+async function allGatherAverage(round: Round, arrays: FrameArray[], guard: Guard, how: Mean): Promise<Message[]> {
+  return meansOf(round, arrays, await gather(round, arrays, how.form, how.of), guard, how)
 }
 
-async function serverAverage(
-  round: Round,
-  arrays: FrameArray[],
-  guard: Guard,
-  form?: ExpectedArray['form'],
-  of?: readonly number[],
-): Promise<Message[]> {
+async function serverAverage(round: Round, arrays: FrameArray[], guard: Guard, how: Mean): Promise<Message[]> {
+  const { form, of } = how
   const others = othersIn(round)
   if (round.rank === 0) {
     const from = of ? others.filter((rank) => of.includes(rank)) : others
     const arrived = await round.exchange({ send: new Map(), from, expect: expectLike(arrays, form) })
-    const means = meansOf(round, arrays, arrived, guard, of)
+    const exact = meansOf(round, arrays, arrived, guard, how)
+    const means = how.answer ? await Promise.all(exact.map(how.answer)) : exact
     const answer = arrays.map(({ kind }, a) => ({ kind, message: means[a] }))
     await round.exchange({ send: toEach(others, answer), from: [], expect: [] })
     return means
@@ -97,14 +94,15 @@ function meansOf(
   own: FrameArray[],
   arrived: ReadonlyMap<number, FrameArray[]>,
   guard: Guard,
-  of?: readonly number[],
+  { of, overSenders }: Mean,
 ): Message[] {
   const ownPart = own.map(({ kind, message, float16 }) => ({ kind, message: asReceived(message, float16) }))
   const ranks = of ?? Array.from({ length: size }, (_, j) => j)
   const admitted = guard.admitAll(new Map(ranks.map((j) => [j, j === rank ? ownPart : partFrom(arrived, j)])))
   return own.map(({ message }, a) => {
     const messages = admitted.map((part) => part[a].message)
-    return guard.defence ? averageRobustly(messages, message.size, guard.defence) : mean(messages, message.size)
+    if (guard.defence) return averageRobustly(messages, message.size, guard.defence)
+    return (overSenders ? meanOverSenders : mean)(messages, message.size)
   })
 }
 

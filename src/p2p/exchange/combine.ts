@@ -46,6 +46,17 @@ export function mean(messages: readonly Message[], size: number): Message {
   )
 }
 
+/** Returns the mean of each entry over the sparse messages that have it. Other messages all have the same entries. */
+export function meanOverSenders(messages: readonly Message[], size: number): Message {
+  const sparse = messages.filter((message) => message.kind === 'sparse')
+  if (sparse.length < messages.length) return mean(messages, size)
+  const sum = combineSparse(sparse, size, new Array(sparse.length).fill(1), 1)
+  const senders = new Uint16Array(size)
+  for (const { indices, values } of sparse) for (let k = 0; k < indices.length; k++) senders[indices[k]] += Number(values[k] !== 0)
+  for (let k = 0; k < sum.indices.length; k++) sum.values[k] /= senders[sum.indices[k]] || 1
+  return sum
+}
+
 /** Sets acc[k] = float32(acc[k] + weight * m[k]) for every k that the message names. */
 export function addMessage(acc: Float32Array, message: Message, weight: number): void {
   switch (message.kind) {
@@ -119,7 +130,8 @@ function combineSparse(messages: readonly Sparse[], size: number, weights: reado
   for (let word = 0; word < named.length; word++)
     for (let bits = named[word]; bits !== 0; bits &= bits - 1) union[found++] = 32 * word + 31 - Math.clz32(bits & -bits)
   const indices = union.slice(0, found)
-  const values = Float32Array.from({ length: found }, (_, k) => acc[indices[k]])
+  const values = new Float32Array(found)
+  for (let k = 0; k < found; k++) values[k] = acc[indices[k]]
   divide(values, divisor)
   return { kind: 'sparse', size, indices, values }
 }

@@ -8,7 +8,7 @@ import { asReceived } from '../wire/codec.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { PayloadByKind } from '../wire/ledger.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
-import { type Aggregation, averageArrays } from './average.ts'
+import { type Aggregation, averageArrays, type Mean } from './average.ts'
 import { combine } from './combine.ts'
 import { dryRound, placeholder, toServerAndBack } from './dry-round.ts'
 import { ExchangeError } from './exchange-errors.ts'
@@ -118,7 +118,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
    * member.
    */
   async average(arrays: RoundArray[], of?: readonly number[]): Promise<void> {
-    const means = await this.perform('average', (round) => this.averaged(round, this.toSend(arrays), undefined, of))
+    const means = await this.perform('average', (round) => this.averaged(round, this.toSend(arrays), { of }))
     replace(arrays, means)
   }
 
@@ -147,9 +147,9 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   /**
    * Returns the mean of all workers' messages (combine.ts), as described in average.ts. The bits are the same on every member. Never uses float16.
    */
-  async averageMessage(kind: VectorKind, message: Message): Promise<Message> {
+  async averageMessage(kind: VectorKind, message: Message, how: Omit<Mean, 'form'> = {}): Promise<Message> {
     const own: FrameArray[] = [{ kind, message }]
-    const [mean] = await this.perform('averageMessage', (round) => this.averaged(round, own, 'message'))
+    const [mean] = await this.perform('averageMessage', (round) => this.averaged(round, own, { ...how, form: 'message' }))
     return mean
   }
 
@@ -229,10 +229,10 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   }
 
   /** Even a worker that misbehaves averages what it sends, not its real arrays, because the result must be the same for all. */
-  private averaged(round: Round, own: FrameArray[], form?: ExpectedArray['form'], of?: readonly number[]): Promise<Message[]> {
+  private averaged(round: Round, own: FrameArray[], how: Mean): Promise<Message[]> {
     const { aggregation = 'all-gather' } = this.options
     const sent = this.disguised(own)
-    return this.masks ? this.masks.average(round, sent, aggregation, of) : averageArrays(round, sent, aggregation, this.guard, form, of)
+    return this.masks ? this.masks.average(round, sent, aggregation, how.of) : averageArrays(round, sent, aggregation, this.guard, how)
   }
 
   private disguised(arrays: FrameArray[]): FrameArray[] {

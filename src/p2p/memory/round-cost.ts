@@ -81,7 +81,7 @@ export async function roundCost(options: RoundCostOptions): Promise<RoundCost> {
     if (typeof way !== 'string') await round.exchange({ send: toEach(way[rank], arrays), from: sources[rank], expect: null })
     // Only gathers, because each worker would compute the same mean.
     else if (way === 'all-gather') await gather(round, arrays)
-    else await averageArrays(round, arrays, way, new Guard(() => {}))
+    else await averageArrays(round, arrays, way, new Guard(() => {}), {})
   }
   await Promise.all(workers.map((_, rank) => takePart(rank)))
   return {

@@ -1,10 +1,11 @@
 /* Writes the numbers of a vector in as few bytes as possible, and reads them again. Each kind of compression has its own form. */
 
-import type { Message } from '../../engine/index.ts'
+import type { FewerBits, Message } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import type { Codec } from './frame-layout.ts'
 import { FrameError } from './frame-layout.ts'
 import { type PositionCoding, positionCodingOf, readPositions, writePositions } from './positions.ts'
+import { packValues, readValues, valuesLength } from './values.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 
 /** How an array is encoded in its frame. This is its table entry without the kind and length of the vector. */
@@ -16,12 +17,23 @@ export interface ArrayCoding {
   argument: number
   /** Length without the zeros that fill it up to a multiple of four. */
   bytes: number
+  /** Bits of each quantized value (values.ts); absent for others. */
+  bits?: FewerBits
+  /** The bytes of those values, in a coding for writing. */
+  packed?: Uint8Array
 }
 
 const SCALE_BYTES = 4
 
 /** Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the message contradicts itself. */
 export function codingOf(message: Message, float16 = false): ArrayCoding {
+  const plain = plainCodingOf(message, float16)
+  if (float16 || !('values' in message) || !message.bits) return plain
+  const packed = packValues(message.values, message.bits)
+  return packed ? { ...plain, bits: message.bits, packed, bytes: plain.bytes - message.values.byteLength + packed.length } : plain
+}
+
+function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
   const { size } = message
   switch (message.kind) {
     case 'dense':
@@ -54,25 +66,25 @@ export function codingOf(message: Message, float16 = false): ArrayCoding {
 
 /** Writes a message with its coding. The bytes from `start`, a multiple of four, must be zero. */
 export function writeMessage(message: Message, coding: ArrayCoding, buffer: ArrayBuffer, start: number): void {
+  /** @returns the bytes behind the values */
+  const writeValues = (values: Float32Array) => {
+    if (coding.packed) new Uint8Array(buffer, start).set(coding.packed)
+    else new Float32Array(buffer, start, values.length).set(values)
+    return new Uint8Array(buffer, start, coding.bytes).subarray(valuesLength(values.length, coding.bits))
+  }
   switch (message.kind) {
     case 'dense':
       if (coding.codec === 'float16') new Uint16Array(buffer, start, message.size).set(toFloat16(message.values))
-      else new Float32Array(buffer, start, message.size).set(message.values)
+      else writeValues(message.values)
       break
     case 'sparse': {
-      const { values, indices } = message
-      const bytes = coding.bytes - values.byteLength
-      new Float32Array(buffer, start, values.length).set(values)
-      const name = coding.codec as PositionCoding['name']
-      writePositions({ name, shift: coding.shift, bytes }, new Uint8Array(buffer, start + values.byteLength, bytes), indices)
+      const rest = writeValues(message.values)
+      writePositions({ name: coding.codec as PositionCoding['name'], shift: coding.shift, bytes: rest.length }, rest, message.indices)
       break
     }
-    case 'blocks': {
-      const { values, edges } = message
-      new Float32Array(buffer, start, values.length).set(values)
-      writeVarints(new Uint8Array(buffer, start + values.byteLength, coding.bytes - values.byteLength), edges)
+    case 'blocks':
+      writeVarints(writeValues(message.values), message.edges)
       break
-    }
     case 'byte':
       new Float32Array(buffer, start, 1)[0] = message.scale
       new Int8Array(buffer, start + SCALE_BYTES, message.size).set(message.codes)
@@ -88,36 +100,38 @@ export function writeMessage(message: Message, coding: ArrayCoding, buffer: Arra
 
 /**
  * Reads the message at `start`, a multiple of four. All its bytes must be inside the buffer. Returns null if they do not match the entry. Values are
- * views of the buffer, except with float16. The memory used is at most a few times the length of these bytes, whatever `size` claims.
+ * views of the buffer, if they are float32. The memory used is at most 32 times the length of these bytes, whatever `size` claims.
  */
 export function readMessage(
-  { codec, shift, argument, bytes }: ArrayCoding,
+  { codec, shift, argument, bytes, bits }: ArrayCoding,
   size: number,
   buffer: ArrayBuffer,
   start: number,
 ): Message | null {
   if (codec !== 'rice' && shift !== 0) return null
+  if (bits && (codec === 'float16' || codec === 'byte' || codec === 'sign')) return null
+  const valuesOf = (count: number) => ({ values: readValues(buffer, start, count, bits), ...(bits && { bits }) })
   switch (codec) {
     case 'float32':
-      if (argument !== 0 || bytes !== 4 * size) return null
-      return { kind: 'dense', size, values: new Float32Array(buffer, start, size) }
+      if (argument !== 0 || bytes !== valuesLength(size, bits)) return null
+      return { kind: 'dense', size, ...valuesOf(size) }
     case 'float16':
       if (argument !== 0 || bytes !== 2 * size) return null
       return { kind: 'dense', size, values: fromFloat16(new Uint16Array(buffer, start, size)) }
     case 'bitmap':
     case 'varint':
     case 'rice': {
-      const valueBytes = 4 * argument
+      const valueBytes = valuesLength(argument, bits)
       if (argument > size || valueBytes > bytes) return null
       const indices = readPositions(codec, shift, new Uint8Array(buffer, start + valueBytes, bytes - valueBytes), argument, size)
-      return indices && { kind: 'sparse', size, indices, values: new Float32Array(buffer, start, argument) }
+      return indices && { kind: 'sparse', size, indices, ...valuesOf(argument) }
     }
     case 'blocks': {
-      const valueBytes = 4 * argument
+      const valueBytes = valuesLength(argument, bits)
       if (argument > size || valueBytes > bytes) return null
       const edges = readVarints(new Uint8Array(buffer, start + valueBytes, bytes - valueBytes), null, size + 1)
       if (!edges || countIn(edges) !== argument) return null
-      return { kind: 'blocks', size, edges, values: new Float32Array(buffer, start, argument) }
+      return { kind: 'blocks', size, edges, ...valuesOf(argument) }
     }
     case 'byte': {
       if (argument !== 0 || bytes !== SCALE_BYTES + size) return null

@@ -7,7 +7,7 @@ for (let byte = 0; byte < 256; byte++) {
 }
 for (let i = 256; i < TABLE.length; i++) TABLE[i] = (TABLE[i - 256] >>> 8) ^ TABLE[TABLE[i - 256] & 255]
 
-const nativeCrc32 = globalThis.process?.getBuiltinModule?.('node:zlib').crc32
+const nativeCrc32 = globalThis.process?.getBuiltinModule?.('node:zlib')?.crc32 as typeof crc32ByTable | undefined
 
 /** Returns the CRC-32 (IEEE 802.3) as an unsigned integer. To continue over further bytes, pass the result so far. */
 export function crc32(bytes: Uint8Array, soFar = 0): number {

@@ -9,7 +9,7 @@ import type { VectorKind } from '../../engine/index.ts'
  *      6  u8   operation, 0 in a settle frame  24  u32  length of the whole frame in bytes
  *      7  u8   zero                            28  u32  CRC-32 of all other bytes
  *      8  u32  hash of the run's id            32       one entry per array:
- *     12  u32  roster number                                u8 kind, u8 codec, u8 Rice shift, u8 zero,
+ *     12  u32  roster number                                u8 kind, u8 codec, u8 Rice shift, u8 bits or zero,
  *                                                         u32 elements of the whole vector,
  *                                                         u32 sparse, blocks: number of values, else zero,
  *                                                         u32 bytes, without the zeros up to a multiple of four
@@ -22,6 +22,8 @@ import type { VectorKind } from '../../engine/index.ts'
  *     2 bitmap  \                               7 sign      f32 scale, then one bit for each element
  *     3 varint   > sparse: float32 values,
  *     4 rice    /  then their positions
+ *
+ * If the entry has bits, quantized values (values.ts) take the place of the float32 ones in codecs 0 and 2 to 5.
  *
  * Values are IEEE float32 in the order of the host's memory, which is little-endian wherever browsers run; so received
  * values are a view of their message and none is ever converted (but float16): NaN payloads arrive bit for bit.

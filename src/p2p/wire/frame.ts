@@ -24,6 +24,7 @@ import {
   TYPE_CODES,
   VERSION,
 } from './frame-layout.ts'
+import { isFewerBits } from './values.ts'
 
 /** One array of a round as it is sent. */
 export interface FrameArray {
@@ -112,6 +113,7 @@ export function encodeFrame(frame: Frame): ArrayBuffer {
     view.setUint8(entry, KIND_CODES[kind])
     view.setUint8(entry + 1, CODEC_CODES[coding.codec])
     view.setUint8(entry + 2, coding.shift)
+    view.setUint8(entry + 3, coding.bits ?? 0)
     view.setUint32(entry + 4, uint('number of elements', message.size), true)
     view.setUint32(entry + 8, coding.argument, true)
     view.setUint32(entry + 12, coding.bytes, true)
@@ -124,7 +126,7 @@ export function encodeFrame(frame: Frame): ArrayBuffer {
 
 /**
  * Reads a message from the network. Never throws, checks every length against the buffer before using it, and takes no more memory than a few times
- * that of the buffer.
+ * that of the largest message.
  * @param maxElements longest vector accepted
  */
 export function decodeFrame(buffer: ArrayBuffer, maxElements = MAX_ELEMENTS): DecodedFrame {
@@ -165,6 +167,7 @@ function decodeArrays(buffer: ArrayBuffer, view: DataView, count: number, maxEle
   let start = HEADER_BYTES + ENTRY_BYTES * count
   if (start > buffer.byteLength) return 'arrays'
   const arrays: FrameArray[] = []
+  let quantized = 0
   for (let i = 0; i < count; i++) {
     const entry = HEADER_BYTES + ENTRY_BYTES * i
     const kind = kindOf(view.getUint8(entry))
@@ -173,11 +176,18 @@ function decodeArrays(buffer: ArrayBuffer, view: DataView, count: number, maxEle
     const bytes = view.getUint32(entry + 12, true)
     if (!kind) return 'kind'
     if (!codec) return 'codec'
-    if (view.getUint8(entry + 3) !== 0) return 'reserved'
+    const bits = view.getUint8(entry + 3)
+    if (bits !== 0 && !isFewerBits(bits)) return 'reserved'
     if (size > maxElements) return 'size'
     if (padded(bytes) > buffer.byteLength - start) return 'arrays'
     for (let i = bytes; i < padded(bytes); i++) if (view.getUint8(start + i) !== 0) return 'reserved'
     const coding: ArrayCoding = { codec, shift: view.getUint8(entry + 2), argument: view.getUint32(entry + 8, true), bytes }
+    if (isFewerBits(bits)) {
+      coding.bits = bits
+      // Quantized values grow when they are read, so a frame may have only as many as it could hold as float32.
+      quantized += codec === 'float32' ? size : coding.argument
+      if (4 * quantized > MAX_MESSAGE_BYTES) return 'size'
+    }
     const message = readMessage(coding, size, buffer, start)
     if (!message) return 'content'
     arrays.push(codec === 'float16' ? { kind, message, float16: true } : { kind, message })

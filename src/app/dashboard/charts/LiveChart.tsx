@@ -44,6 +44,8 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     () => earlier.map((run): EarlierLine => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
     [earlier, chart, axis, smoothing],
   )
+  const config = useLab(({ run }) => run?.config)
+  const references = useMemo(() => config && chart.referencesFor?.(config), [chart, config])
   const empty = useLab((state) => whyEmpty(chart, state))
   const before = useLab(({ run }) => run === null)
   const stale = useStaleSeconds() !== null
@@ -52,6 +54,7 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
       {...chart}
       unit={unit}
       rows={rows}
+      references={references}
       lines={lines}
       earlier={compared}
       xUnit={xUnit}

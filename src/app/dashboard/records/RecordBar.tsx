@@ -43,7 +43,7 @@ function Check({ opened }: { opened: OpenedRecord }) {
     <Claim {...record}>
       <div role="status">
         {typeof check === 'object' ? (
-          <div className={`note ${check.status === 'holds' ? 'good' : 'warn'}`}>
+          <div className={`note ${check.status === 'fails' ? 'warn' : 'good'}`}>
             <strong>{check.text}</strong>
             {check.differences.map((line) => (
               <p key={line}>{line}</p>
@@ -58,6 +58,11 @@ function Check({ opened }: { opened: OpenedRecord }) {
           <Button disabled={isBusy} onClick={() => void checkRecord(opened, actions)}>
             {words.check}
           </Button>
+          {'gpu' in navigator && (
+            <Button variant="default" disabled={isBusy} onClick={() => void checkRecord(opened, actions, 'wgsl')}>
+              {words.checkOnGpu}
+            </Button>
+          )}
           {isBusy && <span className="dim">{words.busy}</span>}
         </Group>
       )}

@@ -12,6 +12,7 @@ export const recordTexts = {
   name: 'Your name',
   save: 'Save record',
   check: 'Run it again',
+  checkOnGpu: 'Check on the GPU, without the hash',
   busy: 'Another run is under way. Stop it first.',
   running: 'Running it again with simulated workers…',
   stopped: 'The run did not finish, so nothing is known about the record.',

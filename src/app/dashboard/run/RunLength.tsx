@@ -75,7 +75,8 @@ const paces = new Map<string, Pace>()
 /** Measures in a thread of its own, but not beside a run or in a hidden tab. */
 function usePace(config: RunConfig, isSimulated: boolean): Pace {
   const { model, algorithm, compressor, aggregation, topology, float16, links, workers } = config
-  const key = JSON.stringify([speedKeyOf(config), isSimulated || [algorithm, compressor, aggregation, topology, float16, links, workers]])
+  const compression = [compressor, config.compressUpdates, config.valueBits, config.compressDownlink]
+  const key = JSON.stringify([speedKeyOf(config), isSimulated || [algorithm, compression, aggregation, topology, float16, links, workers]])
   const isBusy = useLab(({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden))
   const isUsed = useIsUsed()
   // The thread's code is a fifth of the page. A class that only opens the plain address should not load it for a run of seconds.

@@ -83,8 +83,30 @@ const ruleField = allFields(runFields).find(({ path }) => path === 'algorithm.ru
 const ownRuleIn = (draft: Draft) => String(fieldValue(draft, ruleField))
 
 /** What the equations and their letters depend on. */
-const methodIn = ({ algorithm, optimizer, compressor, resetCompressor, topology, learningRate, schedule, weightDecay }: RunConfig) =>
-  JSON.stringify([algorithm, optimizer, compressor, resetCompressor, topology, learningRate, schedule, weightDecay])
+const methodIn = ({
+  algorithm,
+  optimizer,
+  compressor,
+  resetCompressor,
+  topology,
+  learningRate,
+  schedule,
+  weightDecay,
+  ...run
+}: RunConfig) =>
+  JSON.stringify([
+    algorithm,
+    optimizer,
+    compressor,
+    resetCompressor,
+    topology,
+    learningRate,
+    schedule,
+    weightDecay,
+    run.compressUpdates,
+    run.valueBits,
+    run.compressDownlink,
+  ])
 
 function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boolean; isEdited: boolean }) {
   const [notation, setNotation] = useState<Notation>('letters')
@@ -207,7 +229,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
   const compressed = [
     { letter: 'C(v)', choice: compressor },
     { letter: "C'(v)", choice: resetCompressorOf(config) },
-  ].slice(0, definition?.compressors ?? 0)
+  ].slice(0, config.compressUpdates ? 1 : (definition?.compressors ?? 0))
   const ownMeanings: Record<string, string> = {
     learningRate: rateOfRun ? updateRuleTexts.rateNow(config.schedule) : updateRuleTexts.rate(config.schedule),
     weightDecay: decaysModel(optimizerOf(config)) ? updateRuleTexts.decoupledDecay : updateRuleTexts.weightDecay,
@@ -239,6 +261,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
       meaning: updateRuleTexts.compressor(
         optionLabel(choice.id),
         'ratio' in choice ? formatPercent(choice.ratio).replace(' ', '\u00a0') : null,
+        config,
       ),
     })),
   ]

@@ -45,6 +45,15 @@ export const updateRuleTexts = {
   loss: (config: RunConfig, who: string) =>
     `${scores[taskOf(config)].loss} on a mini-batch of ${formatCount(config.batchSize)} ${nounsOf(config.dataset).examples} from ${who} i’s own shard`,
   mixing: (topology: string) => `Weight of worker j’s vector at worker i in gossip; 0 unless they are neighbors (${topology})`,
-  compressor: (name: string, share: string | null) =>
-    share ? `What is sent of a vector v: ${name}, ${share} of its entries` : `What is sent of a vector v: ${name}`,
+  compressor: (name: string, share: string | null, { valueBits, compressUpdates, compressDownlink }: RunConfig) =>
+    [
+      compressUpdates
+        ? `Each exchange above sends only the change v of a vector, compressed: ${name}`
+        : `What is sent of a vector v: ${name}`,
+      share && `${share} of its entries`,
+      valueBits < 32 && `${valueBits}-bit values`,
+      compressDownlink && 'also from the server back',
+    ]
+      .filter(Boolean)
+      .join(', '),
 } as const

@@ -22,7 +22,11 @@ export async function saveRecord(run: WantedRecord, by: string): Promise<void> {
 }
 
 /** Runs a record again with simulated workers, as an ordinary run of this page, and shows the verdict. Problems appear in the log. */
-export async function checkRecord({ record }: OpenedRecord, { start }: Pick<LabActions, 'start'>): Promise<void> {
+export async function checkRecord(
+  { record }: OpenedRecord,
+  { start }: Pick<LabActions, 'start'>,
+  backend = record.config.backend,
+): Promise<void> {
   const isShown = () => {
     const { shown } = useRecord.getState()
     return shown?.kind === 'opened' && shown.record === record
@@ -32,10 +36,12 @@ export async function checkRecord({ record }: OpenedRecord, { start }: Pick<LabA
   try {
     const dataSha256 = await dataOf(record.config.dataset)
     if (!isShown()) return
-    await start(record.config, true)
+    await start({ ...record.config, backend }, true)
     showView('charts')
     const summary = await endOfRun()
-    show(summary ? verdictOf(record, { dataSha256, result: outcomeOf(summary) }) : 'stopped')
+    show(
+      summary ? verdictOf(record, { dataSha256, result: outcomeOf(summary), backend: summary.workers[0].backend ?? backend }) : 'stopped',
+    )
   } catch (error) {
     addToLog('error', messageOf(error))
     show('waiting')

@@ -1,4 +1,4 @@
-import type { StepOrRound, Task } from '../../../engine/index.ts'
+import type { RunConfig, StepOrRound, Task } from '../../../engine/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { workerColor } from '../../base/theme.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
@@ -22,7 +22,7 @@ import { chartTexts } from './texts.ts'
  *       summary: 'mean',
  *     }
  */
-export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'log' | 'fromZero'> {
+export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'format' | 'formatTick' | 'log' | 'logX' | 'fromZero'> {
   name: string
   /** the runs that have it; absent: all */
   of?: Task | 'clients'
@@ -30,6 +30,7 @@ export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'for
   aboutWorkers?: true
   rows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing): ChartRow[]
   lines(workers: ChartLine[]): ChartLine[]
+  referencesFor?(config: RunConfig): ChartProps['references']
   /** the line that stands for a whole run when a later one is compared with it; absent: the line of `summaryOf` */
   summary?: string
   /** the name of the chart that keeps this line */

@@ -1,11 +1,13 @@
 import { accuracy, rSquared, testBits } from './accuracy.ts'
 import { type Chart, overall } from './chart.ts'
+import { leaderboardFor } from './leaderboard.ts'
 
 /** What accuracy costs: a chart of test results over the megabytes that were sent for them. */
-const priceOf = (results: Chart, texts: Pick<Chart, 'name' | 'title' | 'help'>): Chart => ({
+const priceOf = (results: Chart, texts: Pick<Chart, 'name' | 'title' | 'help' | 'referencesFor'>): Chart => ({
   ...results,
   ...texts,
   aboutWorkers: true,
+  logX: true,
   // A single worker sends nothing, so its accuracy has no price.
   rows: (metrics, axis, smoothing) => (metrics.workers.size > 1 ? results.rows(metrics, axis, smoothing) : []),
   lines: (workers) => (workers.length > 1 ? overall(workers) : workers),
@@ -21,7 +23,8 @@ const priceOf = (results: Chart, texts: Pick<Chart, 'name' | 'title' | 'help'>):
 export const price = priceOf(accuracy, {
   name: 'price',
   title: 'Accuracy against MB',
-  help: 'What accuracy costs: accuracy against the megabytes that each worker has sent.',
+  help: 'What accuracy costs: accuracy against the megabytes that each worker has sent, on a logarithmic axis.',
+  referencesFor: leaderboardFor,
 })
 
 export const priceInBits = priceOf(testBits, {

@@ -30,6 +30,8 @@ export const LineChartCard = memo(function LineChartCard({
   format,
   formatTick = format,
   log,
+  logX,
+  references,
   fromZero,
   empty,
   stale,
@@ -42,7 +44,7 @@ export const LineChartCard = memo(function LineChartCard({
     <Card title={title} unit={unit} help={help} legend={filled && <LineLegend lines={lines} />} className={stale ? 'chart stale' : 'chart'}>
       {drawn && (
         <Suspense fallback={<div className="plot" />}>
-          <Plot {...{ title, xUnit, counted, rows, lines, earlier, format, formatTick, log, fromZero }} />
+          <Plot {...{ title, xUnit, counted, rows, lines, earlier, format, formatTick, log, logX, references, fromZero }} />
         </Suspense>
       )}
       {!filled && <p className={drawn ? 'empty beside-earlier' : 'empty'}>{empty}</p>}

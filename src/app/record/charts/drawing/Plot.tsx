@@ -4,8 +4,9 @@ import { Axes } from './Axes.tsx'
 import { ChartLines, EarlierLines } from './ChartLines.tsx'
 import type { ChartFrame } from './frame.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
+import { ReferencePoints } from './ReferencePoints.tsx'
 
-interface Props extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit'> {
+interface Props extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit' | 'format' | 'references'> {
   width: number
   height: number
   frame: ChartFrame
@@ -16,10 +17,11 @@ interface Props extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit'> {
 }
 
 /** Axes and lines of a chart, on the screen and in files. */
-export const Plot = ({ width, height, frame, xUnit, formatTick, rows, lines, earlier, children }: Props) => (
+export const Plot = ({ width, height, frame, xUnit, formatTick, rows, lines, earlier, format, references = [], children }: Props) => (
   <Axes width={width} height={height} x={frame.x} formatX={formatPlace} y={frame.y} formatY={formatTick} xUnit={xUnit}>
     <EarlierLines earlier={earlier} frame={frame} />
     <ChartLines rows={rows} lines={lines} frame={frame} />
     {children}
+    <ReferencePoints points={references} frame={frame} xUnit={xUnit} format={format} />
   </Axes>
 )

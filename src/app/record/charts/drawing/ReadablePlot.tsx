@@ -29,7 +29,7 @@ export function ReadablePlot(props: Props) {
 
   const point = ({ clientX, currentTarget }: PointerEvent) => {
     const { left, width } = currentTarget.getBoundingClientRect()
-    if (frame) setReadAt(((clientX - left) / width) * frame.x.domain[1])
+    if (frame) setReadAt(frame.placeAt((clientX - left) / width))
   }
   const press = (event: KeyboardEvent) => {
     const places = placesOf(rows, earlier)

@@ -13,7 +13,7 @@ import type { ChartProps, EarlierLine } from './props.ts'
 
 export type ChartPicture = Pick<
   ChartProps,
-  'title' | 'unit' | 'xUnit' | 'rows' | 'lines' | 'format' | 'formatTick' | 'log' | 'fromZero'
+  'title' | 'unit' | 'xUnit' | 'rows' | 'lines' | 'format' | 'formatTick' | 'log' | 'logX' | 'references' | 'fromZero'
 > & {
   earlier: EarlierLine[]
 }

@@ -38,3 +38,15 @@ test('a gap is not drawn over', () => {
   expect(linePath([null, [0, 1], [2, 3], null, null, [4, 5], [6, 7]])).toBe('M0 1L2 3M4 5L6 7')
   expect(linePath([null])).toBe('')
 })
+
+it('a logarithmic x axis gives each power of ten the same width, and has room for reference points', () => {
+  const rows = [0, 1, 10].map((x) => ({ x, step: x, mean: 20 }))
+  const lines = [{ key: 'mean', name: 'mean', rank: null, color: 'red', width: 1 }]
+  const frame = frameOf(
+    { rows, lines, earlier: [], logX: true, references: [{ name: 'best', x: 1_000, y: 80 }] },
+    { width: 300, height: 100 },
+  )
+  expect([0, 1, 10, 100].map((x) => Math.round(frame.placeOf(x)))).toEqual([0, 0, 100, 200])
+  expect(frame.point(1_000, 80)).toEqual([300, 0])
+  expect(frame.placeAt(2 / 3)).toBeCloseTo(100)
+})

@@ -5,7 +5,7 @@ import type { ChartProps, EarlierLine } from './props.ts'
 
 export type ChartPoint = readonly [x: number, y: number]
 
-export type FrameOf = Pick<ChartProps, 'rows' | 'lines' | 'log' | 'fromZero'> & { earlier: readonly EarlierLine[] }
+export type FrameOf = Pick<ChartProps, 'rows' | 'lines' | 'log' | 'logX' | 'references' | 'fromZero'> & { earlier: readonly EarlierLine[] }
 
 export interface ChartAxis extends AxisTicks {
   log: boolean
@@ -21,6 +21,8 @@ export interface ChartFrame {
   y: ChartAxis
   /** the distance of a place on the x axis from its left end */
   placeOf(place: number): number
+  /** the place at this share of the width */
+  placeAt(share: number): number
   /** Null if there is no value, or if the axis cannot show it. */
   point(place: number, value: number | undefined): ChartPoint | null
 }
@@ -29,24 +31,25 @@ export interface ChartFrame {
 const ZERO_FOOT = 1 / 7
 
 export function frameOf(
-  { rows, lines, earlier, log = false, fromZero }: FrameOf,
+  { rows, lines, earlier, log = false, logX = false, references = [], fromZero }: FrameOf,
   { width, height }: { width: number; height: number },
 ): ChartFrame {
-  const { hasZero, ...values } = extent(rows, lines, earlier, log)
+  const { hasZero, ...values } = extent(rows, lines, [...earlier, { points: references }], log)
   const {
     domain: [low, high],
     ticks,
   } = niceTicks(values, { log, count: fromZero ? 5 : 4, fromZero })
   const foot = hasZero ? low * (low / high) ** (ZERO_FOOT / (1 - ZERO_FOOT)) : low
-  const last = Math.max(0, ...[rows, ...earlier.map(({ points }) => points)].map((line) => line.at(-1)?.x ?? 0))
-  const across = niceTicks({ min: 0, max: last }, { log: false, count: 5 })
-  const end = last || 1
-  const placeOf = (place: number) => (width * place) / end
+  const x = xAxisOf([rows, references, ...earlier.map(({ points }) => points)], logX)
+  const [start, end] = x.domain
+  // What has sent nothing lies at the left end of a log axis.
+  const placeOf = (place: number) => (x.log ? width * placeOn(x.domain, true, Math.max(place, start)) : (width * place) / end)
   return {
     width,
     height,
     placeOf,
-    x: { domain: [0, end], ticks: across.ticks.filter((tick) => tick <= last), log: false },
+    placeAt: (share) => (x.log ? start * (end / start) ** share : share * end),
+    x,
     y: { domain: [foot, high], ticks: hasZero ? [foot, ...ticks] : ticks, log, zeroAt: hasZero ? foot : undefined },
     point: (place, value) => {
       const at = value === undefined ? Number.NaN : height * (1 - placeOn([foot, high], log, log ? Math.max(value, foot) : value))
@@ -55,8 +58,24 @@ export function frameOf(
   }
 }
 
+/** @param lines each ascending */
+function xAxisOf(lines: readonly (readonly { x: number }[])[], log: boolean): ChartAxis {
+  const last = Math.max(0, ...lines.map((line) => line.at(-1)?.x ?? 0))
+  if (log && last > 0) {
+    const first = Math.min(...lines.map((line) => line.find(({ x }) => x > 0)?.x ?? last))
+    return { ...niceTicks({ min: first, max: last }, { log, count: 5 }), log }
+  }
+  const { ticks } = niceTicks({ min: 0, max: last }, { log: false, count: 5 })
+  return { domain: [0, last || 1], ticks: ticks.filter((tick) => tick <= last), log: false }
+}
+
 /** The range of all values. `hasZero`: some values are 0 or less, which a log axis can show only at its bottom. */
-function extent(rows: ChartRow[], lines: FrameOf['lines'], earlier: readonly EarlierLine[], log: boolean) {
+function extent(
+  rows: ChartRow[],
+  lines: FrameOf['lines'],
+  earlier: readonly { points: readonly { y: number; raw?: number }[] }[],
+  log: boolean,
+) {
   let hasZero = false
   let min = Number.POSITIVE_INFINITY
   let max = Number.NEGATIVE_INFINITY

@@ -28,6 +28,13 @@ export interface EarlierLine {
   points: CurvePoint[]
 }
 
+/** A result to compare with, in the units of the axes. */
+export interface ReferencePoint {
+  name: string
+  x: number
+  y: number
+}
+
 /** What a chart shows and how, on the screen and in exported pictures. */
 export interface ChartProps {
   title: string
@@ -44,6 +51,8 @@ export interface ChartProps {
   format: (value: number) => string
   formatTick?: (value: number) => string
   log?: boolean
+  logX?: boolean
+  references?: readonly ReferencePoint[]
   /** the y axis begins at zero */
   fromZero?: boolean
   /** text that says what will appear here, while the chart is empty */

@@ -24,6 +24,7 @@ export function chartPicturesOf({ seats, config }: KeptRun, metrics: MetricsStor
       ...chart,
       unit,
       xUnit,
+      references: chart.referencesFor?.(config),
       rows: chart.rows(metrics, axis, smoothing),
       lines: chart.lines(workers),
       earlier: earlier.map((run) => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),

@@ -1,0 +1,46 @@
+import { z } from 'zod'
+import { countOf, largestMagnitudes, ratio, valuesAt } from './select.ts'
+import type { CompressorDefinition } from './types.ts'
+
+const hyperparameters = z.object({
+  ratio,
+  chunkSize: z
+    .int()
+    .min(16)
+    .max(2 ** 20)
+    .default(4_096)
+    .describe('Number of neighboring entries that compete with each other. A shorter tensor sends as many entries as a whole chunk'),
+})
+
+/**
+ * Sends the largest entries of each chunk, so that every layer gets its share whatever its scale. Chunks never span two tensors. Biases and other short
+ * tensors cost little and matter much, so each counts as a whole chunk.
+ */
+export const chunkTopK: CompressorDefinition<typeof hyperparameters.shape> = {
+  id: 'chunk-top-k',
+  title: 'Top-k in each chunk',
+  source: 'Sarfi et al. (2025), SparseLoCo',
+  hyperparameters,
+  create({ ratio, chunkSize }, { size, tensors }) {
+    const chunks = (tensors ?? [size]).flatMap((tensor) => {
+      const count = Math.max(1, Math.floor(tensor / chunkSize))
+      return Array.from({ length: count }, (_, i) => {
+        const length = Math.floor(((i + 1) * tensor) / count) - Math.floor((i * tensor) / count)
+        return { length, k: Math.min(length, countOf(ratio, tensors ? Math.max(length, chunkSize) : length)) }
+      })
+    })
+    const total = chunks.reduce((sum, { k }) => sum + k, 0)
+    return {
+      async compress(v) {
+        const all = await v.read()
+        const indices = new Uint32Array(total)
+        let [start, found] = [0, 0]
+        for (const { length, k } of chunks) {
+          for (const index of largestMagnitudes(all.subarray(start, start + length), k)) indices[found++] = start + index
+          start += length
+        }
+        return { kind: 'sparse', size, indices, values: valuesAt(all, indices) }
+      },
+    }
+  },
+}
