@@ -128,7 +128,8 @@ function Field({ field, draft, issue }: { field: FieldSpec; draft: Draft; issue?
       <FieldInput field={field} value={value} issue={issue} />
       {algorithm && (
         <p className="wide small">
-          <strong>{updateRuleTexts.sent}</strong> {Number(draft.clients) > 0 ? updateRuleTexts.sentByClients : algorithm.whatIsSent}{' '}
+          <strong>{updateRuleTexts.sent}</strong> {Number(draft.clients) > 0 ? updateRuleTexts.sentByClients : algorithm.whatIsSent}
+          {algorithm.compressible && String(draft.compressUpdates) === 'true' && updateRuleTexts.sentCompressed}{' '}
           <span className="dim">{algorithm.source}</span>
         </p>
       )}

@@ -159,6 +159,7 @@ function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boo
         )}
         <p>
           <strong>{updateRuleTexts.sent}</strong> {hasClients(config) ? updateRuleTexts.sentByClients : definition.whatIsSent}
+          {config.compressUpdates && updateRuleTexts.sentCompressed}
         </p>
         {rule !== null && (
           <div>

@@ -32,6 +32,7 @@ export const updateRuleTexts = {
   trialEmpty: 'The curve appears once the rule has no mistakes.',
   sends: 'exchanges',
   sent: 'Sent:',
+  sentCompressed: ' Only compressed changes travel.',
   sentByClients: 'What each client has learned, once in a round.',
   symbols: 'Symbols',
   symbolsHelp: 'What the letters stand for, and their values in this run. The learning rate changes with its schedule.',

@@ -112,7 +112,7 @@ async function fromPage(rounding: Rounding): Promise<WebAssembly.Module> {
 async function fromFile(rounding: Rounding): Promise<WebAssembly.Module> {
   // Some versions of Node only accept the fused kernels after this check, which sets a flag.
   if (rounding === 'fused') hasFusedMultiplyAdd()
-  // The command line sets this for its threads when V8 computes with 256 bits. Both modules give the same results everywhere.
-  const isWide = globalThis.process?.env.TABSWARM_WIDE_KERNELS === '1'
+  // The command line sets this for its threads when V8 computes with 256 bits. Results are the same. Deno would ask for a permission.
+  const isWide = !('Deno' in globalThis) && globalThis.process?.env.TABSWARM_WIDE_KERNELS === '1'
   return WebAssembly.compile(await readKernels(`${files[rounding]}${isWide ? '-wide' : ''}.wasm`))
 }
