@@ -250,6 +250,9 @@ const pages = readdirSync('.').filter((name) => name.endsWith('.html') && name !
 /** How long the parts of a build took says nothing to somebody who starts the lab. */
 const checks = { bundlerTimings: false }
 
+/** As twenty small chunks, the widgets and icons compress worse, and the first page would load 14 kB more. */
+const widgets = { name: 'widgets', tags: ['$initial' as const], test: /node_modules.(@mantine|lucide-react).*js$/ }
+
 export default defineConfig({
   ...plainRoot(),
   plugins: [
@@ -278,7 +281,7 @@ export default defineConfig({
     target: 'es2023',
     // of all packages in it
     license: { fileName: 'licenses.md' },
-    rolldownOptions: { checks, input: pages },
+    rolldownOptions: { checks, input: pages, output: { codeSplitting: { groups: [widgets] } } },
     // tfjs, in the training worker only, is far above the usual limit.
     chunkSizeWarningLimit: 4_000,
   },
