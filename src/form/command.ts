@@ -120,7 +120,7 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
 function flagsFor(draft: Draft): Draft {
   const own = recipeIn(draft)
   // The backbone brings its recipe along in any case.
-  const ways = (own === 'usual' || own === 'photos' ? [own] : (['usual', 'fast'] as const)).map((recipe) => ({
+  const ways = (own === 'usual' || own === 'photos' ? [own] : (['usual', own ?? 'fast'] as const)).map((recipe) => ({
     ...(recipe !== 'usual' && { recipe }),
     ...flagsBeside(recipes[recipe], draft, recipe !== 'usual'),
   }))

@@ -6,24 +6,43 @@
 import { fastParts, modalityOf, modelsWithRecipe } from '../engine/index.ts'
 import { type Draft, draftOf, leftToDefaults, recipeOf, withoutModelRecipe } from './draft.ts'
 
-export const recipeNames = ['usual', 'fast', 'photos'] as const
+export const recipeNames = ['usual', 'fast', 'slow-network', 'photos'] as const
 export type RecipeName = (typeof recipeNames)[number]
 
 const fastDraft: Draft = { model: 'fast-bn', ...draftOf(fastParts) }
 
+/** The signs of gradients go to a server, and the signs of their mean come back. */
+export const signsBothWays = {
+  compressUpdates: true,
+  compressor: { id: 'identity' },
+  valueBits: 1,
+  aggregation: 'server',
+  compressDownlink: true,
+} as const
+
+const slowDraft: Draft = { 'algorithm.id': 'd-muon', ...draftOf(signsBothWays) }
+
 /**
  * What each recipe sets, by path of the field. The fast one is for about a minute on two cores, with four workers. The backbone needs as long
- * for its thousand pictures.
+ * for its thousand pictures. The one for slow networks is the leaderboard's first entry (docs/few-bytes.md).
  */
 export const recipes: Readonly<Record<RecipeName, Draft>> = {
   usual: {},
   fast: { ...fastDraft, trainImages: '50000', steps: '160', batchSize: '64', learningRate: '0.2' },
+  'slow-network': {
+    ...fastDraft,
+    ...slowDraft,
+    'algorithm.beta': '0.85',
+    ...draftOf({ model: 'fast-narrow-bn', trainImages: 50_000, steps: 216, batchSize: 96, learningRate: 0.035 }),
+    ...draftOf({ biasRate: 1, weightDecay: 0.01, freezeBatchNorm: 0.35, calibrationImages: 512 }),
+  },
   photos: { startFrom: 'photos', model: 'logistic', trainImages: '800', testImages: '200' },
 }
 
 /** Returns the recipe that a draft follows, whatever its length and size; null if it has only some of the fast one's parts, as other models' recipes do. */
 export function recipeIn(draft: Draft): RecipeName | null {
   if (modalityOf({ startFrom: draft.startFrom }).needsBackbone) return 'photos'
+  if (Object.entries(slowDraft).every(([path, value]) => String(draft[path]) === String(value))) return 'slow-network'
   const filled = { ...recipeOf(draft), ...draft }
   const parts = Object.entries(fastDraft)
   if (parts.every(([path, value]) => String(filled[path]) === String(value))) return 'fast'
@@ -33,10 +52,7 @@ export function recipeIn(draft: Draft): RecipeName | null {
 /** Returns the draft with another recipe. What the earlier one has set goes with it, and so does a model that has its own. */
 export function withRecipe(draft: Draft, name: RecipeName): Draft {
   const { dataset } = draft
-  const before = {
-    ...withoutModelRecipe({ ...recipes.fast, dataset }),
-    ...(modalityOf({ startFrom: draft.startFrom }).needsBackbone && recipes.photos),
-  }
+  const before = { ...withoutModelRecipe({ ...recipes.fast, dataset }), ...recipes[recipeIn(draft) ?? 'usual'] }
   const isBefore = ([path, value]: [string, string | boolean]) =>
     path === 'model' ? value === before.model || hasRecipe(value) : path !== 'dataset' && String(value) === String(before[path])
   const others = Object.entries(leftToDefaults(draft)).filter((entry) => !isBefore(entry))

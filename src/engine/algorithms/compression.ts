@@ -7,7 +7,7 @@ import type { VectorKind } from '../events.ts'
 import type { Message } from '../message.ts'
 import type { Vector } from '../vector.ts'
 import { mixedCopies, separateCopies } from './public-copies.ts'
-import type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './types.ts'
+import type { Algorithm, AlgorithmDefinition, AlgorithmParts, SettlingContext, StepContext } from './types.ts'
 
 /** The settings of a run that ask for it. */
 export interface Compression {
@@ -58,7 +58,7 @@ function compressedAverages(algorithm: Algorithm, kinds: readonly VectorKind[], 
     async step(context) {
       let hasAveraged = false
       const average: StepContext['average'] = async (vectors, numbers) => {
-        const weight = (await context.averageRest?.(numbers)) ?? 1
+        const weight = (vectors.model && (await context.averageRest?.(numbers))) ?? 1
         for (const { kind, residual } of residuals) {
           const vector = vectors[kind]
           if (!vector) continue
@@ -118,34 +118,69 @@ function compressedDownlink(algorithm: Algorithm, { memory, compressor }: Algori
   }
 }
 
-/** Gossip over public copies (public-copies.ts), as in CHOCO-SGD. It preserves the sum over all workers, so trackers stay valid. */
+/** Compressed gossip preserves the sum over all workers, so trackers stay valid. */
 function compressedGossip(algorithm: Algorithm, kinds: readonly VectorKind[], parts: AlgorithmParts, gamma: number): Algorithm {
-  const { memory, compressor, isGraphChanging } = parts
-  const copiesOf = isGraphChanging ? separateCopies : mixedCopies
-  const all = kinds.map((kind) => ({ kind, copies: copiesOf(memory, ` of ${kind}`, kind === 'model' ? algorithm.model : undefined) }))
-  const difference = memory.scratch()
+  const difference = parts.memory.scratch()
+  const all = kinds.map((kind) => ({
+    kind,
+    ...(kind === 'tracker' && !parts.isGraphChanging
+      ? withErrorFeedback(parts, gamma)
+      : overPublicCopies(parts, gamma, kind, difference, kind === 'model' ? algorithm.model : undefined)),
+  }))
   return {
     ...algorithm,
     step: (context) =>
       algorithm.step({
         ...context,
         async mix(vectors) {
-          for (const { kind, copies } of all) {
-            const vector = vectors[kind]
-            if (!vector) continue
-            const increment = await compressor.compress(difference.set(vector).add(-1, copies.own), context.step)
-            await copies.gossip(vector, gamma, increment, context)
-          }
+          for (const { kind, mix } of all) if (vectors[kind]) await mix(vectors[kind], context)
           await context.mixRest?.()
         },
       }),
     async onRosterChange(context) {
       await algorithm.onRosterChange(context)
-      for (const { kind, copies } of all) {
-        if (kind === 'model') await context.makeCommon({ residual: difference.set(algorithm.model) })
-        else difference.zero()
-        copies.restart(difference)
-      }
+      for (const { restart } of all) await restart(context)
     },
+  }
+}
+
+/** How one kind of vector is gossiped. */
+interface Gossip {
+  mix(vector: Vector, context: StepContext): Promise<void>
+  restart(context: SettlingContext): Promise<unknown>
+}
+
+/** Sends how a vector has changed, as in CHOCO-SGD (public-copies.ts). @param start what the copies begin with; default zero */
+function overPublicCopies(parts: AlgorithmParts, gamma: number, kind: VectorKind, difference: Vector, start?: Vector): Gossip {
+  const copies = (parts.isGraphChanging ? separateCopies : mixedCopies)(parts.memory, ` of ${kind}`, start)
+  return {
+    async mix(vector, context) {
+      const increment = await parts.compressor.compress(difference.set(vector).add(-1, copies.own), context.step)
+      await copies.gossip(vector, gamma, increment, context)
+    },
+    async restart(context) {
+      if (start) await context.makeCommon({ residual: difference.set(start) })
+      else difference.zero()
+      copies.restart(difference)
+    },
+  }
+}
+
+/**
+ * A tracker changes entirely with each batch, so a copy of the last one says nothing. Its sum over the steps changes slowly, and is what moves the model.
+ * CHOCO's gossip on that sum is error feedback on the tracker, if the graph is fixed:
+ *
+ *     e = e + v,   c = compress(e),   e = e - c,   v = v + gamma (mix(c) - c)
+ */
+function withErrorFeedback({ memory, compressor }: AlgorithmParts, gamma: number): Gossip {
+  const residual = memory.vector('residual of tracker')
+  return {
+    async mix(vector, context) {
+      const sent = await compressor.compress(residual.add(1, vector), context.step)
+      const [mixed] = await context.mixMessages([sent])
+      residual.addMessage(-1, sent)
+      vector.addMessage(gamma, mixed).addMessage(-gamma, sent)
+    },
+    restart: async () => residual.zero(),
   }
 }

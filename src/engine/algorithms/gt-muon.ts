@@ -1,14 +1,8 @@
-import { z } from 'zod'
-import { localStep, type OptimizerConfig, optimizerSchema } from './local-step.ts'
-import { exchange, line } from './notation.ts'
+import { localStep } from './local-step.ts'
+import { exchange } from './notation.ts'
+import { hyperparameters, muonBox, muonLines, muonWith } from './own-muon.ts'
 import type { AlgorithmDefinition } from './types.ts'
 import { center } from './vector-algebra.ts'
-
-const hyperparameters = z.object({
-  beta: z.number().min(0).lt(1).default(0.8).describe('Momentum coefficient: how much of the old momentum is kept at each step'),
-})
-
-const muonWith = ({ beta }: { beta?: unknown }): OptimizerConfig => optimizerSchema.parse({ id: 'muon', matrixBeta: beta })
 
 /**
  * GT-Muon: gradient tracking with a preconditioned step. Muon orthogonalizes the momentum of each weight matrix, so the mean of the workers' own
@@ -27,18 +21,13 @@ export const gtMuon: AlgorithmDefinition<typeof hyperparameters.shape> = {
   bytesPerStep: '8D deg',
   box: () => `
       v = mix(v + g - g_before)
-      x = mix(x) (1 - eta weightDecay)
-      b = beta b + v
-      x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(v + beta b)   for each inner matrix
-      x = x - eta adam(v)                                               for the other weights`,
+      x = mix(x) (1 - eta weightDecay)${muonBox}`,
   equations: () => ({
     point: 'x_i',
     step: [
       exchange`v_i \leftarrow \textstyle\sum_j W_{ij}\, (v_j + g_j - g_j^{\text{before}})`,
       exchange`x_i \leftarrow (1 - \learningRate\, \weightDecay) \textstyle\sum_j W_{ij}\, x_j`,
-      line`b_i \leftarrow \beta\, b_i + v_i`,
-      line`x_i \leftarrow x_i - \learningRate\, \tfrac{1}{5} \sqrt{\max(\text{rows}, \text{columns})}\, \text{orthogonal}(v_i + \beta\, b_i) \quad (\text{matrices})`,
-      line`x_i \leftarrow x_i - \learningRate\, \text{Adam}(v_i) \quad (\text{other weights})`,
+      ...muonLines,
     ],
   }),
   partners: 'neighbors',

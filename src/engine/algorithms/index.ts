@@ -3,6 +3,7 @@
 import { centralized } from './centralized.ts'
 import { chocoSgd } from './choco-sgd.ts'
 import { cser } from './cser.ts'
+import { dMuon } from './d-muon.ts'
 import { dPsgd } from './d-psgd.ts'
 import { dPsgdM } from './d-psgd-m.ts'
 import { dSum } from './d-sum.ts'
@@ -58,6 +59,7 @@ export const algorithms = [
   qgDsum,
   qgtDsum,
   gtMuon,
+  dMuon,
   prSgdM,
   gossipMsgd,
   gmc,

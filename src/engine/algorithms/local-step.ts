@@ -50,7 +50,7 @@ export const optimizerSchema = z.discriminatedUnion('id', [
 
 export type OptimizerConfig = z.output<typeof optimizerSchema>
 type AdamConfig = Exclude<OptimizerConfig, { id: 'sgd' | 'momentum' | 'muon-sgd' }>
-type MuonConfig = Extract<OptimizerConfig, { id: 'muon' }>
+export type MuonConfig = Extract<OptimizerConfig, { id: 'muon' }>
 type MuonSgdConfig = Extract<OptimizerConfig, { id: 'muon-sgd' }>
 
 /** whether weight decay shrinks the model itself, and is no part of the gradients */
@@ -74,15 +74,21 @@ export function localStep(
   }
 
   function stepOf(): Step {
-    if (optimizer.id === 'muon') return muon(optimizer, matrices, weightDecay, memory)
+    if (optimizer.id === 'muon') return muon(optimizer, matrices, weightDecay, memory).step
     if (optimizer.id === 'muon-sgd') return muonSgd(optimizer, matrices, weightDecay, memory)
     if (optimizer.id === 'momentum') return momentumSgd({ beta: optimizer.beta1 }, memory)
-    if (optimizer.id !== 'sgd') return adam(optimizer, weightDecay, memory)
+    if (optimizer.id !== 'sgd') return adam(optimizer, weightDecay, memory).step
     return momentum ? momentumSgd(momentum, memory) : plainSgd
   }
 }
 
 type Step = (x: Vector, g: Vector, eta: number) => void | Promise<void>
+
+interface Restartable {
+  step: Step
+  /** Forgets all earlier gradients. */
+  restart(): void
+}
 
 const plainSgd: Step = (x, g, eta) => {
   x.add(-eta, g)
@@ -100,12 +106,12 @@ function momentumSgd({ beta, nesterov = false }: { beta: number; nesterov?: bool
  * Adam, and AdamW with its decoupled weight decay, as in `ADAM_BOX`, in step t = 1, 2, ... of this worker. Kingma, Ba: Adam (ICLR 2015), Algorithm 1. Loshchilov, Hutter: Decoupled weight decay regularization
  * (ICLR 2019), Algorithm 2, with the decay multiplied by the learning rate, as in PyTorch.
  */
-function adam({ id, beta1, beta2, epsilon }: AdamConfig, weightDecay: number, memory: Memory): (x: Vector, g: Vector, eta: number) => void {
+function adam({ id, beta1, beta2, epsilon }: AdamConfig, weightDecay: number, memory: Memory): Restartable {
   const m = memory.vector('first moment')
   const v = memory.vector('second moment')
   /** beta1^t and beta2^t */
   const powers = memory.value('powers of beta', [1, 1])
-  return (x, g, eta) => {
+  const step: Step = (x, g, eta) => {
     if (id !== 'adam') x.scale(1 - eta * weightDecay)
     powers.value = [powers.value[0] * beta1, powers.value[1] * beta2]
     const [first, second] = powers.value.map((power) => 1 - power)
@@ -114,6 +120,12 @@ function adam({ id, beta1, beta2, epsilon }: AdamConfig, weightDecay: number, me
     // The same ratio, with both corrections taken out of the vectors.
     x.addRatio((-eta * Math.sqrt(second)) / first, m, v, Math.max(epsilon * Math.sqrt(second), MIN_EPSILON))
   }
+  const restart = () => {
+    m.zero()
+    v.zero()
+    powers.value = [1, 1]
+  }
+  return { step, restart }
 }
 
 /**
@@ -121,12 +133,12 @@ function adam({ id, beta1, beta2, epsilon }: AdamConfig, weightDecay: number, me
  * momentum. The length of a step is that of Liu et al., "Muon is scalable for LLM training" (arXiv 2502.16982): about as long as AdamW's, so that both go
  * with the same learning rate and weight decay.
  */
-function muon(config: MuonConfig, matrices: readonly Matrix[], weightDecay: number, memory: Memory): Step {
+export function muon(config: MuonConfig, matrices: readonly Matrix[], weightDecay: number, memory: Memory): Restartable {
   const b = memory.vector('momentum of matrices')
   const ahead = memory.scratch()
   const others = adam(config, weightDecay, memory)
   const factorOf = ({ rows, columns }: Matrix) => 0.2 * Math.sqrt(Math.max(rows, columns))
-  return async (x, g, eta) => {
+  const step: Step = async (x, g, eta) => {
     b.scale(config.matrixBeta).add(1, g)
     ahead.set(g).add(config.matrixBeta, b)
     if (ahead.gpu) ahead.gpu.orthogonalize(matrices, factorOf, 5)
@@ -142,9 +154,14 @@ function muon(config: MuonConfig, matrices: readonly Matrix[], weightDecay: numb
     }
     // Without a gradient, Adam leaves them alone.
     for (const { offset, rows, columns } of matrices) g.scalePart(0, offset, rows * columns)
-    others(x, g, eta)
+    others.step(x, g, eta)
     x.add(-eta, ahead)
   }
+  const restart = () => {
+    b.zero()
+    others.restart()
+  }
+  return { step, restart }
 }
 
 /**

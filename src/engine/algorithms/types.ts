@@ -48,7 +48,7 @@ export interface StepContext {
   /** Returns the mean of the messages of all workers that take part. Their bytes are counted by their kind; default `residual`. */
   averageMessage(message: Message, how?: Averaging & { kind?: VectorKind }): Promise<Message>
   /**
-   * For a model that is sent compressed: averages what would have traveled with it, its running statistics and these numbers. Resolves with this worker's
+   * For a model that is not sent as it is: averages what would have traveled with it, its running statistics and these numbers. Resolves with this worker's
    * weight in the average, which is 1 in the mean over those that take part. Absent where nothing travels with a model.
    */
   averageRest?(numbers?: Float32Array): Promise<number>

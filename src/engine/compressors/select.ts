@@ -39,6 +39,38 @@ function medianOfThree(a: number, b: number, c: number): number {
 
 /** Returns the positions of the k largest magnitudes, ascending. Of equal magnitudes, the first ones are taken. */
 export function largestMagnitudes(values: Float32Array, k: number): Uint32Array {
+  const candidates = inTopBins(values, k)
+  if (!candidates) return selectLargest(values, k)
+  const indices = selectLargest(valuesAt(values, candidates), k)
+  for (let i = 0; i < k; i++) indices[i] = candidates[indices[i]]
+  return indices
+}
+
+/** A histogram of magnitudes, by their exponent and the first two bits of their mantissa. The last four bins have infinity and NaN. */
+const bins = new Int32Array(1_024)
+
+/**
+ * Returns the positions in the fewest top bins that hold k magnitudes, which is several times as fast as quickselect on all. Null for short vectors and for
+ * those that are not finite.
+ */
+function inTopBins(values: Float32Array, k: number): Uint32Array | null {
+  if (values.length < bins.length) return null
+  const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
+  bins.fill(0)
+  for (let i = 0; i < bits.length; i++) bins[(bits[i] >> 21) & 1_023]++
+  if (bins.subarray(-4).some(Boolean)) return null
+  let [lowest, count] = [bins.length, 0]
+  while (count < k && lowest > 0) count += bins[--lowest]
+  const positions = new Uint32Array(count)
+  for (let i = 0, found = 0; found < count; i++) {
+    positions[found] = i
+    // This adds 1 from the lowest bin on, without a branch.
+    found += (lowest - 1 - ((bits[i] >> 21) & 1_023)) >>> 31
+  }
+  return positions
+}
+
+function selectLargest(values: Float32Array, k: number): Uint32Array {
   const magnitudes = new Float32Array(values.length)
   for (let i = 0; i < values.length; i++) magnitudes[i] = Math.abs(values[i])
   const threshold = kthLargest(magnitudes, k)

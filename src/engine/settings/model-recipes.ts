@@ -109,6 +109,7 @@ const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   'fast-gn': fast,
   'fast-bn': fast,
   'fast-wide-bn': fast,
+  'fast-narrow-bn': fast,
 }
 
 /** The CNNs of published benchmarks. With the plain learning rate, Adam leaves them at or near chance, so they get the one of its paper. */

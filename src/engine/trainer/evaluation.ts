@@ -1,27 +1,18 @@
 /* Measures how good the models are. Every worker tests its own, and all of them together test the mean of their models. */
 
-import { sha256 } from '@noble/hashes/sha2.js'
 import type { Algorithm } from '../algorithms/types.ts'
-import type { ModelRunner } from '../backends/types.ts'
 import type { ClientSample } from '../data/clients.ts'
-import { stretchesIn, wholePassages } from '../data/passages.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
-import { charactersIn } from '../data/vocabulary.ts'
 import type { EvaluationEvent } from '../events.ts'
 import { sum } from '../sums.ts'
 import { joinedWeights } from '../trained/trained-model.ts'
 import type { Vector } from '../vector.ts'
-import { yieldToMessages } from '../yield.ts'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
 import type { JointPredictions, Predictions } from './insight.ts'
-import { balancedAccuracyOf, errorSums, explainedIn, regressionMetrics } from './metrics.ts'
-import { evaluateViews, type ViewCount } from './test-time-augmentation.ts'
-
-/** Evaluations may send this share of the training bytes. */
-const MAX_SHARE = 0.1
-/** Bytes that each worker sends for every value of a mean (p2p/exchange/shares.ts). */
-const bytesPerValue = (workers: number) => ((workers <= 8 ? 2 : workers <= 64 ? 3 : 4) * 4 * (workers - 1)) / workers
+import { balancedAccuracyOf, explainedIn, regressionMetrics } from './metrics.ts'
+import { RIGHT, type Score, type ScoringParts, scoreOf } from './scoring.ts'
+import { averageWhatDiffers, toAverage } from './sparing-average.ts'
 
 /** The result of an evaluation that all workers do together. */
 export interface JointEvaluation {
@@ -37,23 +28,15 @@ export interface JointEvaluation {
   } | null
 }
 
-export interface EvaluatorParts {
-  runner: ModelRunner
-  test: Examples
+export interface EvaluatorParts extends ScoringParts {
   /** whether each worker has test images of its own */
   testIsOwn?: boolean
-  /** as in `StoredImages` */
-  table: Float32Array
-  /** how often the network sees each test image, and whether it may be mirrored; absent: once */
-  views?: { count: ViewCount; canFlip: boolean }
   /** whether all workers always have the same model */
   isCommon?: boolean
   /** on how many of the first test images a worker tests its own model; absent: on all */
   mostAlone?: number
   /** with clients: images of some of them */
   clients?: ClientSample
-  /** number of classes; for text, of authors */
-  classes: number
   /** for regression: by what the targets were divided */
   targetDeviation?: number
   /** positions of the test images whose predictions are reported one by one */
@@ -180,11 +163,11 @@ export class Evaluator {
   /** Tests this worker's own model. */
   private async testAlone(model: Vector) {
     const { test, mostAlone = test.labels.length } = this.parts
-    const score = await this.score(model, 0, Math.min(mostAlone, test.labels.length))
+    const score = await scoreOf(this.parts, model, 0, Math.min(mostAlone, test.labels.length))
     // The images of the strip may not be among those.
     const { classes, probabilities } =
       mostAlone < test.labels.length
-        ? await this.score(model, 0, this.strip.length, examplesAt(test, this.strip))
+        ? await scoreOf(this.parts, model, 0, this.strip.length, examplesAt(test, this.strip))
         : predictionsAt(score, this.strip)
     return { score, scores: this.scoresOf(score), predictions: { confusion: score.confusion, strip: { classes, probabilities } } }
   }
@@ -286,7 +269,7 @@ export class Evaluator {
       try {
         averaged.write(parameters)
         if (mean.state) runner.state?.write(mean.state.values)
-        const score = await this.score(averaged, start, end)
+        const score = await scoreOf(this.parts, averaged, start, end)
         if (own.state) runner.state?.write(own.state)
         return score
       } finally {
@@ -302,7 +285,7 @@ export class Evaluator {
     const { labels, owners } = clients
     const { rank, size } = communicator
     const [first, end] = [rank, rank + 1].map((place) => Math.floor((place * labels.length) / size))
-    const { classes } = await this.score(model, first, end, clients)
+    const { classes } = await scoreOf(this.parts, model, first, end, clients)
     const right = new Float32Array(owners[owners.length - 1] + 1)
     for (let i = first; i < end; i++) if (classes[i - first] === labels[i]) right[owners[i]]++
     await communicator.average([toAverage(right)])
@@ -324,58 +307,6 @@ export class Evaluator {
         vector.dispose()
       }
     })
-  }
-
-  /** Tests a model on images from `start` up to `end`. */
-  private async score(at: Vector, start: number, end: number, test = this.parts.test): Promise<Score> {
-    if (this.context) return this.scoreText(at, start, end, this.context)
-    const { runner, table, classes, views } = this.parts
-    const confusion = new Uint32Array(classes * classes)
-    const predicted = new Uint8Array(end - start)
-    const probabilities = new Float32Array(end - start)
-    const each = test.images.length / test.labels.length
-    let lossSum = 0
-    for (let first = start; first < end; first += runner.evaluationBatch) {
-      await yieldToMessages()
-      const size = Math.min(runner.evaluationBatch, end - first)
-      const bytes = test.images.subarray(first * each, (first + size) * each)
-      const images = { bytes, crops: new Int8Array(size * 3), table }
-      const labels = test.labels.subarray(first, first + size)
-      const result = await (views && views.count > 1
-        ? evaluateViews(runner, at, { images, labels }, views)
-        : runner.evaluate(at, { images, labels, targets: test.targets?.subarray(first, first + size) }))
-      labels.forEach((label, i) => {
-        confusion[label * classes + result.predictions[i]]++
-      })
-      predicted.set(result.predictions, first - start)
-      probabilities.set(result.probabilities, first - start)
-      lossSum += result.lossSum
-    }
-    const errors = test.targets ? errorSums(test.targets.subarray(start, end), probabilities) : []
-    return { confusion, errors, lossSum, tested: end - start, classes: predicted, probabilities }
-  }
-
-  /** Does the same with passages of text. */
-  private async scoreText(at: Vector, start: number, end: number, context: number): Promise<Score> {
-    const { runner, test, classes } = this.parts
-    const confusion = new Uint32Array(classes * 2)
-    const each = test.images.length / test.labels.length
-    const together = Math.max(1, Math.floor(runner.evaluationBatch / stretchesIn(context)))
-    let [lossSum, tested] = [0, 0]
-    for (let first = start; first < end; first += together) {
-      await yieldToMessages()
-      const next = Math.min(first + together, end)
-      const batch = wholePassages(test.images.subarray(first * each, next * each), context)
-      const result = await runner.evaluate(at, batch)
-      const predicted = batch.labels.length / (next - first)
-      for (const [i, token] of batch.labels.entries()) {
-        const author = test.labels[first + Math.floor(i / predicted)]
-        confusion[2 * author + (result.predictions[i] === token ? RIGHT : WRONG)]++
-      }
-      lossSum += result.lossSum
-      tested += charactersIn(batch.labels)
-    }
-    return { confusion, errors: [], lossSum, tested, classes: new Uint8Array(), probabilities: new Float32Array() }
   }
 }
 
@@ -413,48 +344,6 @@ const notAveraged = {
   ...notTested,
 }
 
-/** Number of bytes of each vector's sha256 that workers compare. */
-const PRINT_BYTES = 8
-
-/**
- * Replaces each array by its mean over all workers. Arrays that are the same on all workers, like models after a global average, are not sent.
- * To find them, workers average a few bytes of each array's hash: N whole numbers x are equal if N (sum of x^2) = (sum of x)^2. Resolves with
- * false, without averaging, if evaluations would send too much; all workers decide by the mean of what they have `sent`.
- */
-async function averageWhatDiffers(arrays: RoundArray[], communicator: Communicator, sent: SentBytes | null): Promise<boolean> {
-  const { size } = communicator
-  const prints = arrays.flatMap(({ values }) => [
-    ...sha256(new Uint8Array(values.buffer, values.byteOffset, values.byteLength)).subarray(0, PRINT_BYTES),
-  ])
-  const shared = Float32Array.from([...prints, ...prints.map((byte) => byte * byte), sent?.payload ?? 0, sent?.control ?? 0])
-  await communicator.average([toAverage(shared)])
-  // Sums of up to 128 squared bytes are whole numbers below 2^24, so float32 means keep them exactly.
-  const sums = Array.from(shared, (mean) => Math.round(mean * size))
-  const isSame = prints.map((_, i) => size * sums[prints.length + i] === sums[i] * sums[i])
-  const different = arrays.filter((_, a) => !isSame.slice(a * PRINT_BYTES, (a + 1) * PRINT_BYTES).every(Boolean))
-  if (different.length === 0) return true
-  const [payload, control] = shared.subarray(2 * prints.length)
-  // The last evaluation always sends its models, so its bytes are counted in advance: hence the factor 2.
-  const expectedBytes = 2 * bytesPerValue(size) * different.reduce((sum, { values }) => sum + values.length, 0)
-  if (sent && control + expectedBytes > MAX_SHARE * payload) return false
-  await communicator.average(different)
-  return true
-}
-
-/** The columns of a text's `confusion`: how many tokens of each author were predicted correctly, and how many were not. */
-const [RIGHT, WRONG] = [0, 1]
-
-/** A model's predictions for some images, their confusion matrix as in JointPredictions, and the sum of their cross-entropies in nats. */
-interface Score extends Predictions {
-  /** for text, with the columns RIGHT and WRONG */
-  confusion: Uint32Array
-  /** for regression, as from `errorSums`; otherwise empty */
-  errors: number[]
-  lossSum: number
-  /** number of images, or of characters */
-  tested: number
-}
-
 /** Returns the predictions at these positions; 0 where there is none. */
 function predictionsAt({ classes, probabilities }: Predictions, positions: number[]): Predictions {
   return {
@@ -464,8 +353,6 @@ function predictionsAt({ classes, probabilities }: Predictions, positions: numbe
 }
 
 const relativeTo = (value: number, whole: number) => (whole === 0 ? 0 : value / whole)
-
-const toAverage = (values: Float32Array): RoundArray => ({ kind: 'evaluation', values })
 
 const squaredNorm = (a: Float32Array) => a.reduce((sum, value) => sum + value * value, 0)
 

@@ -38,6 +38,18 @@ it('keeps the pretrained backbone for other images, and drops it for text', () =
   expect(withRecipe(photos, 'usual')).toEqual({ dataset: 'cifar10' })
 })
 
+it('keeps the recipe for slow networks with other images and models, and takes all of it back', () => {
+  const slow = withRecipe({ workers: '6' }, 'slow-network')
+  for (const model of ['resnet20-bn', 'vit', 'cnn']) {
+    const other = withField(withField(slow, 'dataset', 'cifar10'), 'model', model)
+    expect(recipeIn(other)).toBe('slow-network')
+    expect(checkDraft(other).config).toMatchObject({ model, valueBits: 1, steps: 216 })
+  }
+  expect(withRecipe(slow, 'usual')).toEqual({ workers: '6' })
+  expect(withRecipe(slow, 'fast')).toEqual(withRecipe({ workers: '6' }, 'fast'))
+  expect(withField(slow, 'dataset', 'speeches')).toEqual(withField({ workers: '6' }, 'dataset', 'speeches'))
+})
+
 it('leaves other settings alone while the kind of data stays the same', () => {
   expect(withField({ learningRate: '0.05' }, 'dataset', 'mnist')).toEqual({ learningRate: '0.05', dataset: 'mnist' })
   expect(withField({ ...textSettings, steps: '7' }, 'dataset', 'speeches').steps).toBe('7')
