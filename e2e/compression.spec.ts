@@ -19,9 +19,10 @@ test('tabs with compressed updates and a calibration end as the simulation does,
     return { hash: summary?.parametersSha256, accuracy: summary?.accuracy, payload: summary?.sentBytes.payload }
   }
   for (const config of [
+    { algorithm: { id: 'd-muon' }, steps: 2, freezeBatchNorm: 0.5, valueBits: 1, aggregation: 'server', compressDownlink: true },
     { algorithm: { id: 'diloco', localSteps: 2 }, valueBits: 1, aggregation: 'server', compressDownlink: true },
     { algorithm: { id: 'qg-dsum', localSteps: 2 }, valueBits: 2 },
-  ] as const) {
+  ] as RunConfigInput[]) {
     const inTabs = await ended(config, false)
     // A single dense model has 2 MB.
     expect(inTabs.payload).toBeLessThan(400_000)

@@ -9,7 +9,10 @@ const throwing = (why: string) => `throw new Error(${JSON.stringify(why)})`
 
 /** Modules in whose place the library has something smaller. */
 const replaced: [RegExp, string][] = [
-  [/\/tfjs\/backend\.ts$/, throwing('backend: the library has no TensorFlow.js in browsers; allowed: auto, wgsl, wgsl-f16, simd, fma')],
+  [
+    /\/tfjs\/backend\.ts$/,
+    throwing('backend: the library has no TensorFlow.js in browsers; allowed: auto, wgsl, wgsl-f16, simd, fma, int16'),
+  ],
   [/^(chardet|saxen|csv-parse\/|@zip\.js\/)|\/examples\/|\/(csv|workbook)\.ts$/, throwing('the library reads no files')],
   [/\/kernels-file\.ts$/, `export function readKernels() { ${throwing('this build of the library is for browsers')} }`],
   // Few runs need it. The name of a worker ends with the address of the lab's data sets.

@@ -60,7 +60,7 @@ const tasks: Record<string, RunConfigInput> = {
 }
 /** If Ray fails to start, Flower waits forever. */
 const MAX_RUN_MS = 600_000
-const engines = ['simd', 'narrow', 'fma']
+const engines = ['simd', 'narrow', 'fma', 'int16']
 const rivals = ['pytorch', 'blazefl', 'pfl', 'flower']
 const ENVIRONMENT = { FLWR_TELEMETRY_ENABLED: '0', FLWR_DISABLE_UPDATE_CHECK: '1', RAY_USAGE_STATS_ENABLED: '0', GLOO_SOCKET_IFNAME: 'lo' }
 

@@ -1,47 +1,31 @@
 /*
- * Draws what accuracy costs in bytes: runs that differ in their local steps, beside one worker that sends nothing.
+ * Draws what accuracy costs in bytes: the leaderboard's entries, beside other runs on its task.
  *
- *     npx tsx scripts/tools/price-figure.mts ONE-WORKER RUN RUN RUN     each a folder of `lab simulate`
+ *     npx tsx scripts/tools/price-figure.mts records/d-muon.json results/RUN > docs/figures/price.svg
  */
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { readRecordFile } from '../../src/cli/records.ts'
+import { outcomeOf } from '../../src/cluster/records/index.ts'
+import { findAlgorithm, isCompressed, partnersOf, readPastConfig } from '../../src/engine/index.ts'
 import { drawFigure, type Figure, figureWidths, svgOf } from '../../src/export/index.ts'
 
-interface Run {
-  config: { workers: number; algorithm: { localSteps: number } }
-  accuracy: { averaged: number }
-  sentBytes: { payload: number }
+async function runIn(place: string) {
+  if (place.endsWith('.json')) return readRecordFile(place)
+  const summary = JSON.parse(await readFile(path.join(place, 'summary.json'), 'utf8'))
+  return { config: readPastConfig(summary.config), result: outcomeOf(summary) }
 }
 
-const FIGURE = 'docs/figures/price.svg'
-const folders = process.argv.slice(2)
-if (folders.length < 3) throw new Error('name the folder of a run with one worker, and those of two or more runs with several')
-const [alone, ...runs]: Run[] = await Promise.all(
-  folders.map(async (folder) => JSON.parse(await readFile(path.join(folder, 'summary.json'), 'utf8'))),
-)
-const gigabytes = runs.map(({ sentBytes }) => sentBytes.payload / 1e9)
+const runs = await Promise.all(process.argv.slice(2).map(runIn))
+if (runs.length < 2) throw new Error('name two or more records, or folders of runs')
 const figure: Figure = {
   title: 'Accuracy on CIFAR-10 against the bytes that all workers sent',
-  x: { label: 'GB sent by all workers together, for the whole training', log: true },
-  y: { label: 'Accuracy on CIFAR-10 (%)' },
-  lines: [
-    {
-      name: `${runs[0].config.workers} workers on a ring`,
-      points: runs
-        .map(({ config, accuracy }, i) => ({
-          x: gigabytes[i],
-          y: 100 * accuracy.averaged,
-          label: `every ${config.algorithm.localSteps} steps`,
-        }))
-        .sort((a, b) => a.x - b.x),
-    },
-    {
-      name: 'one worker with all images',
-      // A little beyond the others, so that their texts have room.
-      points: [Math.min(...gigabytes) / 1.5, 1.5 * Math.max(...gigabytes)].map((x) => ({ x, y: 100 * alone.accuracy.averaged })),
-    },
-  ],
+  x: { label: 'MB sent by all 16 workers together', log: true },
+  y: { label: 'Test accuracy on CIFAR-10 (%)' },
+  lines: runs.map(({ config, result }) => {
+    const how = `${isCompressed(config) ? 'compressed' : 'dense'}${partnersOf(config) === 'neighbors' ? ' gossip' : ''}`
+    const title = findAlgorithm(config.algorithm)?.title.replace(/ \(.*/, '')
+    return { name: `${title}, ${how}, ${config.model}`, points: [{ x: result.bytes / 1e6, y: 100 * result.accuracy }] }
+  }),
 }
-await writeFile(fileURLToPath(new URL(`../../${FIGURE}`, import.meta.url)), svgOf(drawFigure(figure, figureWidths.page)))
-console.log(runs.map(({ accuracy }, i) => `${gigabytes[i].toFixed(2)} GB: ${(100 * accuracy.averaged).toFixed(2)} %`).join('\n'))
+process.stdout.write(svgOf(drawFigure(figure, figureWidths.page)))

@@ -7,6 +7,7 @@ import { CONFIG_VERSION, parseRunConfig, type RunConfig } from '../engine/index.
 import { checkDraft, withRecipe } from '../form/index.ts'
 import { addConfigFlags, configOfFlags, refuseChanges } from './config-flags.ts'
 import { styled } from './help-style.ts'
+import { readRecordFile } from './records.ts'
 
 async function parse(...args: string[]): Promise<RunConfig> {
   const command = addConfigFlags(new Command('run').exitOverride().configureOutput({ writeErr: () => {} }))
@@ -65,6 +66,12 @@ describe('flags', () => {
     expect(await vit('--recipe', 'fast')).toEqual({ ...(await parse('--dataset', 'cifar10', '--recipe', 'fast')), model: 'vit' })
     expect(said).toHaveBeenCalledTimes(1)
     said.mockRestore()
+  })
+
+  it('give the leaderboard’s first entry with the recipe for slow networks', async () => {
+    const task = '--dataset cifar10 --test-images 10000 --workers 16 --alpha 0.1 --backend simd --evaluate-every 0 --own-model-tests 100'
+    const { config } = await readRecordFile('records/d-muon.json')
+    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual(config)
   })
 
   it('take a recipe for what they leave out', async () => {
@@ -162,7 +169,7 @@ describe('flags', () => {
     expect(help).toMatch(/--momentum-changes <name> .*; in gt-dsum: each-step, each-round \(default each-round\)/)
     expect(help).toMatch(/--lambda <number> .*; 0 to 10; in gmc-plus, def-a \(default 0.5; in def-a 0.3\)/)
     expect(help).toMatch(/--optimizer-matrix-beta <number> .*; muon-sgd takes 0.6 unless given \(default 0.95\)/)
-    expect(help).toMatch(/--beta <number> .*; in most algorithms .*\(default 0.9; in gt-muon 0.8\)/)
+    expect(help).toMatch(/--beta <number> .*; in most algorithms .*\(default 0.9; in gt-muon 0.8; in d-muon 0.8\)/)
   })
 
   it('may name an exchange that the algorithm has no use for, as in a table of many algorithms', async () => {

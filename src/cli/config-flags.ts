@@ -55,7 +55,7 @@ export function addConfigFlags(command: Command): Command {
   addDefaultsFlag(command)
   const recipe = new Option(
     '--recipe <name>',
-    'settings that belong together, for what other flags leave out. Without this flag, ResNets, ViTs and the fast CNNs bring a recipe of their own; usual: the plain defaults; fast: most accuracy in little time, on images; slow-network: most accuracy for few bytes, by D-Muon with 1-bit gradients; linear-probe: a linear head on a pretrained backbone, which --start-from backbone also chooses',
+    'settings that belong together, for what other flags leave out. Without this flag, ResNets, ViTs and the fast CNNs bring a recipe of their own; usual: the plain defaults; fast: most accuracy in little time, on images; slow-network: most accuracy for few bytes, by D-Muon with sparse 1-bit gradients; linear-probe: a linear head on a pretrained backbone, which --start-from backbone also chooses',
   )
   command.addOption(withValueAliases('recipe', offering(recipe.default(undefined, recipeNames[0]), [...recipeNames])))
   const seen = new Set<string>()

@@ -49,10 +49,11 @@ async function entriesIn(folder: string): Promise<Entry[]> {
 /** Names come from strangers, and must not become links, markup or columns. */
 const plain = (text: string) => text.replace(/[\\`*_[\]<>|&]/g, (sign) => `&#${sign.charCodeAt(0)};`)
 
-function rowOf({ name, by, config: { algorithm }, result }: Entry): string[] {
+function rowOf({ name, by, config: { algorithm, model }, result }: Entry): string[] {
   const method = nameOfRule(String(algorithm.rule ?? '')).trim() || (findAlgorithm(algorithm)?.title ?? algorithm.id)
   return [
     `[${plain(method)}](../records/${encodeURIComponent(name)})`,
+    model,
     Math.round(result.bytes / 1e6).toLocaleString('en-US'),
     result.images.toLocaleString('en-US'),
     (100 * result.accuracy).toFixed(2),
@@ -69,14 +70,14 @@ export async function recordsPage(folder: string): Promise<string> {
       .filter(({ config }) => admits(config))
       .sort((a, b) => a.result[least] - b.result[least])
       .map(rowOf)
-    return `## ${title}\n\n${rows.length > 0 ? markdownTable(['algorithm', 'MB', 'images', '%', 'by'], rows).trim() : 'No entry yet.'}\n`
+    return `## ${title}\n\n${rows.length > 0 ? markdownTable(['algorithm', 'model', 'MB', 'images', '%', 'by'], rows).trim() : 'No entry yet.'}\n`
   })
   return `# Leaderboard
 
 Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm and hyperparameters are yours to choose; [all else is fixed](../src/cluster/records/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](reference/communication.md#batchnorm-calibration).
 
 \`\`\`sh
-npm run -s lab -- simulate --recipe fast --model fast-gn ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
+npm run -s lab -- simulate --recipe slow-network ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
 npm run -s lab -- record results/RUN --by NAME --out records/METHOD.json
 npm run -s lab -- record records/METHOD.json    # runs it again: does it hold?
 npm run -s lab -- record records --markdown > docs/records.md
@@ -85,6 +86,6 @@ npm run -s lab -- record records --markdown > docs/records.md
 The dashboard exports and opens records too.
 
 ${sections.join('\n')}
-Entries by Tabswarm are barely tuned. They were made with [a copy of CIFAR-10](results.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
+[Few bytes](few-bytes.md) explains the entries with Muon, and has them with other seeds. The others are barely tuned. All were made with [a copy of CIFAR-10](results.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
 `
 }

@@ -23,10 +23,10 @@ it('is used on x86 with a tested Node, unless it is turned off', () => {
 })
 
 // A Node without wide vectors still runs the kernels that are unrolled for them.
-it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid'])('changes no bit of %s', async (model) => {
+it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid', 'vit --backend int16'])('changes no bit of %s', async (model) => {
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
   onTestFinished(() => rm(out, { recursive: true }))
-  const flags = `--model ${model} --backend simd --workers 2 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
+  const flags = `--backend simd --model ${model} --workers 2 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
   const trained = async (TABSWARM_WIDE_VECTORS: string) => {
     const env = { ...process.env, TABSWARM_WIDE_VECTORS, TABSWARM_WIDE_KERNELS: TABSWARM_WIDE_VECTORS }
     const { stdout } = await promisify(execFile)(process.execPath, [labScript, 'simulate', ...flags.split(' '), '--out', out], { env })

@@ -131,6 +131,14 @@ describe('on quadratics whose optima differ', () => {
   })
 })
 
+it('D-Muon is GT-Muon on the complete graph, where the tracker is the mean gradient', async () => {
+  const modelOf = async (input: RunConfigInput) =>
+    (await trained(smallRun({ ...withBatchNorm, workers: 4, steps: 6, learningRate: 0.02, freezeBatchNorm: 0.5, ...input }), backend)).model
+  const found = await modelOf({ algorithm: { id: 'd-muon' } })
+  expect(distance(found, await modelOf({ algorithm: { id: 'gt-muon' }, topology: 'complete' }))).toBeLessThan(1e-3)
+  expect(distance(found, await modelOf({ algorithm: { id: 'gt-muon' }, topology: 'ring' }))).toBeGreaterThan(1e-2)
+})
+
 it('the server answers with no more bytes than a worker sends', async () => {
   const sentBy = async (compressDownlink: boolean) => {
     const compression = { compressUpdates: true, compressor: { id: 'top-k', ratio: 0.05 }, valueBits: 1, compressDownlink } as const

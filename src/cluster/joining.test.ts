@@ -95,11 +95,11 @@ it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
   if (['dmsgd', 'gmc', 'ef21-sgdm'].includes(algorithm.id)) expect(last.consensusDistance).toBe(0)
 })
 
-it.each(['fedavg', 'diloco', 'scaffold', 'gt-dsum'])(
+it.each(['fedavg', 'diloco', 'scaffold', 'd-muon', 'gt-dsum'])(
   '%s with compressed updates survives workers who leave, return and arrive',
   async (id) => {
     const server = id !== 'gt-dsum' && ({ aggregation: 'server', compressDownlink: true } as const)
-    const input = { algorithm: { id, localSteps: 2 }, compressUpdates: true, valueBits: 2, ...server } as const
+    const input = { algorithm: { id, ...(id !== 'd-muon' && { localSteps: 2 }) }, compressUpdates: true, valueBits: 2, ...server } as const
     const { finished, events } = await runWithArrivals(input, 'with its state')
     expect(finished).toEqual([true, true, true, true])
     const last = events.findLast((event) => event.type === 'evaluation')

@@ -11,16 +11,16 @@ export type RecipeName = (typeof recipeNames)[number]
 
 const fastDraft: Draft = { model: 'fast-bn', ...draftOf(fastParts) }
 
-/** The signs of gradients go to a server, and the signs of their mean come back. */
-export const signsBothWays = {
+/** The signs of a gradient's largest entries go to a server, and those of the mean come back. */
+export const forSlowNetworks = {
+  algorithm: { id: 'd-muon', beta: 0.9 },
+  learningRate: 0.025,
   compressUpdates: true,
-  compressor: { id: 'identity' },
+  compressor: { id: 'chunk-top-k', ratio: 0.1, chunkSize: 4_096 },
   valueBits: 1,
   aggregation: 'server',
   compressDownlink: true,
 } as const
-
-const slowDraft: Draft = { 'algorithm.id': 'd-muon', ...draftOf(signsBothWays) }
 
 /**
  * What each recipe sets, by path of the field. The fast one is for about a minute on two cores, with four workers. The backbone needs as long
@@ -31,10 +31,9 @@ export const recipes: Readonly<Record<RecipeName, Draft>> = {
   fast: { ...fastDraft, trainImages: '50000', steps: '160', batchSize: '64', learningRate: '0.2' },
   'slow-network': {
     ...fastDraft,
-    ...slowDraft,
-    'algorithm.beta': '0.85',
-    ...draftOf({ model: 'fast-narrow-bn', trainImages: 50_000, steps: 216, batchSize: 96, learningRate: 0.035 }),
-    ...draftOf({ biasRate: 1, weightDecay: 0.01, freezeBatchNorm: 0.35, calibrationImages: 512 }),
+    ...draftOf(forSlowNetworks),
+    ...draftOf({ model: 'fast-narrow-bn', trainImages: 50_000, steps: 384, batchSize: 48 }),
+    ...draftOf({ biasRate: 1, weightDecay: 0.01, freezeBatchNorm: 0.65, calibrationImages: 512 }),
   },
   photos: { startFrom: 'photos', model: 'logistic', trainImages: '800', testImages: '200' },
 }
@@ -42,7 +41,7 @@ export const recipes: Readonly<Record<RecipeName, Draft>> = {
 /** Returns the recipe that a draft follows, whatever its length and size; null if it has only some of the fast one's parts, as other models' recipes do. */
 export function recipeIn(draft: Draft): RecipeName | null {
   if (modalityOf({ startFrom: draft.startFrom }).needsBackbone) return 'photos'
-  if (Object.entries(slowDraft).every(([path, value]) => String(draft[path]) === String(value))) return 'slow-network'
+  if (draft['algorithm.id'] === 'd-muon' && String(draft.compressUpdates) === 'true') return 'slow-network'
   const filled = { ...recipeOf(draft), ...draft }
   const parts = Object.entries(fastDraft)
   if (parts.every(([path, value]) => String(filled[path]) === String(value))) return 'fast'

@@ -42,7 +42,7 @@ export interface SchemaSettings {
   /** The older name of `canaryShare` */
   secretShare?: number
   /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe */
-  model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet20-evonorm' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'logistic' | 'mlp' | 'mlp-ple' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
+  model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet20-evonorm' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'fast-narrow-bn' | 'logistic' | 'mlp' | 'mlp-ple' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
   /** The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add */
   layers?: string
   /** Patch whitening: a first layer that decorrelates neighboring pixels. It is not trained: workers average the second moments of their pixels before they start, and no image is sent */
@@ -54,12 +54,13 @@ export interface SchemaSettings {
   /** Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained */
   startFrom?: 'cifar10' | 'scratch' | 'backbone' | 'photos'
   /** Learning algorithm */
-  algorithm?: 'd-sum' | 'gt-dsum' | 'qg-dsum' | 'qgt-dsum' | 'gt-muon' | 'pr-sgd-m' | 'gossip-msgd' | 'gmc' | 'gmc-plus' | 'gmc-server-momentum' | 'gmc-lr-residual' | 'dmsgd' | 'dgc' | 'cser' | 'def-a' | 'ef21-sgdm' | 'd-psgd' | 'd-psgd-m' | 'qg-dsgdm' | 'gt-dsgd' | 'momentum-tracking' | 'd2' | 'edm' | 'gut' | 'qg-gutm' | 'dpa' | 'dpa-1g' | 'k-gt' | 'oldsgd' | 'slowmo' | 'diloco' | 'noloco' | 'sparse-loco' | 'choco-sgd' | 'motef' | 'relay-sgd' | 'fedavg' | 'fedprox' | 'fedavgm' | 'fedadam' | 'fedyogi' | 'fedadagrad' | 'fednova' | 'scaffold' | 'feddyn' | 'local' | 'centralized' | 'own-rule'
+  algorithm?: 'd-sum' | 'gt-dsum' | 'qg-dsum' | 'qgt-dsum' | 'gt-muon' | 'd-muon' | 'pr-sgd-m' | 'gossip-msgd' | 'gmc' | 'gmc-plus' | 'gmc-server-momentum' | 'gmc-lr-residual' | 'dmsgd' | 'dgc' | 'cser' | 'def-a' | 'ef21-sgdm' | 'd-psgd' | 'd-psgd-m' | 'qg-dsgdm' | 'gt-dsgd' | 'momentum-tracking' | 'd2' | 'edm' | 'gut' | 'qg-gutm' | 'dpa' | 'dpa-1g' | 'k-gt' | 'oldsgd' | 'slowmo' | 'diloco' | 'noloco' | 'sparse-loco' | 'choco-sgd' | 'motef' | 'relay-sgd' | 'fedavg' | 'fedprox' | 'fedavgm' | 'fedadam' | 'fedyogi' | 'fedadagrad' | 'fednova' | 'scaffold' | 'feddyn' | 'local' | 'centralized' | 'own-rule'
     | { id: 'd-sum'; beta?: number; s?: number; localSteps?: number; mixMomentum?: boolean }
     | { id: 'gt-dsum'; beta?: number; s?: number; localSteps?: number; momentumChanges?: 'each-step' | 'each-round'; trackingStrength?: number }
     | { id: 'qg-dsum'; beta?: number; s?: number; localSteps?: number }
     | { id: 'qgt-dsum'; beta?: number; s?: number; localSteps?: number; trackerGain?: number; trackerDecay?: number }
     | { id: 'gt-muon'; beta?: number }
+    | { id: 'd-muon'; beta?: number }
     | { id: 'pr-sgd-m'; beta?: number; option?: 'heavy-ball' | 'nesterov'; localSteps?: number }
     | { id: 'gossip-msgd'; beta?: number; option?: 'heavy-ball' | 'nesterov' }
     | { id: 'gmc'; beta?: number }
@@ -348,8 +349,8 @@ export interface SchemaSettings {
   evaluateAveraged?: 'sparing' | 'always'
   /** Determines every random choice; 0 to 4,294,967,295 */
   seed?: number
-  /** What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) on the CPU. These two are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU */
-  backend?: 'auto' | 'wgsl' | 'wgsl-f16' | 'simd' | 'fma' | 'wasm' | 'webgpu' | 'webgl' | 'cpu'
+  /** What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) on the CPU. These two are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. int16 is simd with integer dot products in large dense layers: faster for transformers, and just as reproducible. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU */
+  backend?: 'auto' | 'wgsl' | 'wgsl-f16' | 'simd' | 'fma' | 'int16' | 'wasm' | 'webgpu' | 'webgl' | 'cpu'
   /** Secure aggregation: pairwise masks hide what each worker sends, and cancel in the sum */
   secureAggregation?: boolean
   /** Differential privacy (DP-SGD): gradients of single examples are clipped, and their sum gets Gaussian noise */

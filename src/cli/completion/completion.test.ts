@@ -61,7 +61,7 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
     ],
     [
       ['bench', 'kernels', '--engine', ''],
-      ['wgsl', 'wgsl-f16', 'simd', 'fma'],
+      ['wgsl', 'wgsl-f16', 'simd', 'fma', 'int16'],
     ],
     [
       ['bench', 'engine', '--models', 'cnn,vit'],

@@ -31,13 +31,13 @@ export async function chooseBackend(wish: (typeof backendNames)[number], autoSee
   const refuse = (why: string) =>
     new LabError(
       'backend',
-      `backend: got ${wish}, ${why}; allowed here: auto, ${adapter ? 'wgsl, ' : ''}simd, ${hasFusedMultiplyAdd() ? 'fma, ' : ''}wasm, ${inBrowser() ? 'webgl, ' : ''}cpu`,
+      `backend: got ${wish}, ${why}; allowed here: auto, ${adapter ? 'wgsl, ' : ''}simd, ${hasFusedMultiplyAdd() ? 'fma, ' : ''}int16, wasm, ${inBrowser() ? 'webgl, ' : ''}cpu`,
     )
   if (onGpu && !adapter) throw refuse(`but ${missing}`)
   if (wish === 'wgsl-f16' && !halves) throw refuse(`but there are no 16-bit floats in the shaders of ${adapter}`)
   if (wish === 'webgpu' && !inBrowser()) throw refuse('which is tfjs on WebGPU and needs a browser (wgsl does not)')
   if (wish === 'webgl' && !inBrowser()) throw refuse('which needs a browser')
-  if (wish === 'simd' && !hasSimd()) throw refuse('but there is no SIMD in the WebAssembly of this browser')
+  if ((wish === 'simd' || wish === 'int16') && !hasSimd()) throw refuse('but there is no SIMD in the WebAssembly of this browser')
   if (wish === 'fma' && !hasFusedMultiplyAdd()) throw refuse('but this browser or its CPU has no fused multiply-add')
   return choice(wish, onGpu ? `${wish} on ${adapter}, as asked` : `${wish}, as asked`)
 }

@@ -7,7 +7,7 @@ import type { Kernels } from './wgsl/tiles.ts'
 /** Starts the chosen backend, and loads its code only then. @throws LabError `backend` */
 export async function openBackend(choice: BackendChoice): Promise<Backend> {
   if (isWgsl(choice.name)) return (await import('./wgsl/backend.ts')).openWgsl(choice)
-  if (choice.name === 'simd' || choice.name === 'fma') return (await import('./simd/backend.ts')).openSimd(choice)
+  if (['simd', 'fma', 'int16'].includes(choice.name)) return (await import('./simd/backend.ts')).openSimd(choice)
   const { openTfjs } = await import('./tfjs/backend.ts')
   return openTfjs(choice)
 }

@@ -5,7 +5,7 @@ import type { Mode, Model } from '../models/types.ts'
 import type { Vector, VectorSpace } from '../vector.ts'
 
 /** the backends of the lab's own engine, which runs compiled plans */
-export const compiledNames = ['wgsl', 'wgsl-f16', 'simd', 'fma'] as const
+export const compiledNames = ['wgsl', 'wgsl-f16', 'simd', 'fma', 'int16'] as const
 export type CompiledName = (typeof compiledNames)[number]
 /** those that compute on a WebGPU adapter */
 export type WgslName = Extract<CompiledName, `wgsl${string}`>

@@ -33,6 +33,18 @@ describe('selection', () => {
     )
   })
 
+  it('takes what a stable sort takes from long vectors, whose candidates come from a histogram', () => {
+    fc.assert(
+      fc.property(fc.array(fc.float({ noNaN: true }), { minLength: 1, maxLength: 200, size: 'max' }), fc.nat(), (some, n) => {
+        const values = Float32Array.from({ length: 1_500 }, (_, i) => some[i % some.length] / (1 + (i % 7) / 9)).subarray(1)
+        const k = 1 + (n % values.length)
+        const sorted = [...values.keys()].sort((a, b) => Math.abs(values[b]) - Math.abs(values[a]) || a - b)
+        expect([...largestMagnitudes(values, k)]).toEqual(sorted.slice(0, k).sort((a, b) => a - b))
+      }),
+      { seed: 1, numRuns: 50 },
+    )
+  })
+
   it('takes exactly k positions, ascending, of the largest magnitudes, ties and zeros included', () => {
     fc.assert(
       fc.property(fc.array(fc.constantFrom(0, 1, -1, 2, -3, 0.5), { minLength: 1, maxLength: 60 }), fc.nat(), (list, n) => {

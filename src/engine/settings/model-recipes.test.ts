@@ -41,6 +41,13 @@ it('a length or size that somebody gives is not replaced by an epoch of all CIFA
   expect(run({ dataset: 'mnist' })).toMatchObject({ steps: 200, trainImages: 10_000 })
 })
 
+it('the fast CNNs calibrate BatchNorm on all of CIFAR, unless workers train alone or as clients', () => {
+  const images = (settings: object) => parseRunConfig({ dataset: 'cifar10', model: 'fast-bn', ...settings }).calibrationImages
+  expect(images({})).toBe(512)
+  const others = [{ model: 'fast-gn' }, { trainImages: 200 }, { algorithm: { id: 'local' } }, { algorithm: { id: 'fedavg' }, clients: 100 }]
+  expect(others.map(images)).toEqual([0, 0, 0, 0])
+})
+
 it('images are not whitened where that would share something that is protected or private', () => {
   const whitens = (settings: object) => parseRunConfig({ model: 'resnet20-gn', algorithm: { id: 'fedavg' }, ...settings }).whitening
   expect(whitens({})).toBe(true)

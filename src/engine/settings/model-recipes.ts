@@ -30,6 +30,7 @@ export const recipeFields = [
   'labelSmoothing',
   'biasRate',
   'freezeBatchNorm',
+  'calibrationImages',
   'clipNorm',
   'weightDecay',
   'cropBy',
@@ -98,6 +99,8 @@ const fast: ModelRecipe = {
   'muon-sgd': { learningRate: 0.3 },
 }
 
+const fastBn: ModelRecipe = { ...fast, all: { ...fast.all, calibrationImages: 512 } }
+
 const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   'resnet20-gn': resnetGn,
   'resnet20-bn': resnetBn,
@@ -107,9 +110,9 @@ const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   vit,
   'vit-sl': vit,
   'fast-gn': fast,
-  'fast-bn': fast,
-  'fast-wide-bn': fast,
-  'fast-narrow-bn': fast,
+  'fast-bn': fastBn,
+  'fast-wide-bn': fastBn,
+  'fast-narrow-bn': fastBn,
 }
 
 /** The CNNs of published benchmarks. With the plain learning rate, Adam leaves them at or near chance, so they get the one of its paper. */
@@ -130,9 +133,9 @@ export function modelRecipe(given: Given): Recipe {
   const known = modelsWithRecipe.find((name) => name === model)
   const table = known && recipes[known]
   const family = familyOf(given)
-  const own = findAlgorithm(String(given('algorithm.id')))?.recipe
+  const { recipe: own, partners } = findAlgorithm(String(given('algorithm.id'))) ?? {}
   if (!table) return withoutNormalization.includes(model) && family.startsWith('adam') ? { learningRate: 0.001 } : { ...own?.plain }
-  const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, ...always } = { ...table.all, ...table[family] }
+  const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, calibrationImages, ...always } = { ...table.all, ...table[family] }
   // Workers share moments of their pixels to whiten them, which neither secure aggregation nor noise covers.
   const mayWhiten = !userDataOf({ dataset }) && (given('privacy.id') ?? 'none') === 'none'
   const recipe: Recipe = {
@@ -140,6 +143,8 @@ export function modelRecipe(given: Given): Recipe {
     ...(own && always.learningRate && { learningRate: own.rateFactor * always.learningRate, schedule: own.schedule ?? always.schedule }),
     ...(isWholeCifar(given) ? oneEpoch(given, batchSize) : { batchSize: Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS) }),
     ...(mayWhiten && { whitening }),
+    // It takes a round of everybody, and is worth its time only in a run of some length.
+    ...(isWholeCifar(given) && !String(given('privacy.id')).includes('noise') && partners !== 'nobody' && { calibrationImages }),
     // A setting that the run has no use for keeps its plain default.
     ...(['momentum', 'sgd', 'muon-sgd'].includes(family) && { biasRate }),
     ...(String(given('augment')) !== 'false' && { cropBy, cropFill, mirroring }),

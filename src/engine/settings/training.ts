@@ -14,7 +14,7 @@ export const MAX_STEPS = 1_000_000
 /** Most clients times rounds for which a page can count in a second who took part. */
 const MAX_COUNTED = 20_000_000
 const averagedChoices = ['sparing', 'always'] as const
-export const backendNames = ['auto', 'wgsl', 'wgsl-f16', 'simd', 'fma', 'wasm', 'webgpu', 'webgl', 'cpu'] as const
+export const backendNames = ['auto', 'wgsl', 'wgsl-f16', 'simd', 'fma', 'int16', 'wasm', 'webgpu', 'webgl', 'cpu'] as const
 
 interface Length extends Clients {
   rounds: number
@@ -332,7 +332,7 @@ export const training = {
       .enum(backendNames)
       .default('auto')
       .describe(
-        'What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) on the CPU. These two are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU',
+        'What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) on the CPU. These two are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. int16 is simd with integer dot products in large dense layers: faster for transformers, and just as reproducible. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU',
       ),
     group: 'Training',
   },

@@ -76,6 +76,7 @@ const optionLabels: Record<string, string> = {
   'wgsl-f16': 'compiled engine on WebGPU with 16-bit floats (wgsl-f16)',
   simd: 'compiled engine on the CPU (simd)',
   fma: 'compiled engine on the CPU with fused multiply-add (fma)',
+  int16: 'compiled engine on the CPU with integer dot products (int16)',
   wasm: 'tfjs on WebAssembly (wasm)',
   webgpu: 'tfjs on WebGPU',
   webgl: 'tfjs on WebGL',

@@ -43,7 +43,7 @@ it('keeps the recipe for slow networks with other images and models, and takes a
   for (const model of ['resnet20-bn', 'vit', 'cnn']) {
     const other = withField(withField(slow, 'dataset', 'cifar10'), 'model', model)
     expect(recipeIn(other)).toBe('slow-network')
-    expect(checkDraft(other).config).toMatchObject({ model, valueBits: 1, steps: 216 })
+    expect(checkDraft(other).config).toMatchObject({ model, valueBits: 1, steps: 384 })
   }
   expect(withRecipe(slow, 'usual')).toEqual({ workers: '6' })
   expect(withRecipe(slow, 'fast')).toEqual(withRecipe({ workers: '6' }, 'fast'))

@@ -122,8 +122,7 @@ export function withField(draft: Draft, path: string, value: string | boolean): 
   const next = changed(leavesFast ? { ...withRecipe(draft, 'usual'), model: draft.model } : draft, path, value)
   if (path !== 'dataset') return next
   const needsImages = recipeIn(draft) === 'photos' || recipeIn(draft) === 'slow-network'
-  if (needsImages && modalityOf({ dataset: value }).whyNot.backbone)
-    return withField(withRecipe(draft, 'usual'), path, value)
+  if (needsImages && modalityOf({ dataset: value }).whyNot.backbone) return withField(withRecipe(draft, 'usual'), path, value)
   const before = settingsFor(draft.dataset, draft)
   const kept = Object.fromEntries(Object.entries(next).filter(([name, typed]) => name === 'dataset' || typed !== before[name]))
   // A model that somebody has chosen stays.

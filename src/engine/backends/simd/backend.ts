@@ -2,7 +2,7 @@ import type { NetworkPlan } from '../../plan/index.ts'
 import { Plans } from '../plans.ts'
 import type { Backend, BackendChoice, BackendName } from '../types.ts'
 import { compileForCpu, type PlanInMemory } from './compiled.ts'
-import { Heap, loadModule } from './heap.ts'
+import { type Heap, openHeap } from './heap.ts'
 import { Helper } from './helpers.ts'
 import { simdRunner } from './runner.ts'
 import { simdVectors } from './vector.ts'
@@ -24,8 +24,8 @@ export async function openSimd(choice: BackendChoice): Promise<Backend> {
   }
 }
 
-/** Creates the parts of simd or fma, with memory of their own. @throws LabError `backend` if the kernels cannot be loaded */
+/** Creates the parts of a backend on the CPU, with memory of their own. @throws LabError `backend` if the kernels cannot be loaded */
 export async function openParts(name: BackendName): Promise<{ heap: Heap; plans: Plans<PlanInMemory> }> {
-  const heap = new Heap(await loadModule(name))
+  const heap = await openHeap(name)
   return { heap, plans: new Plans((plan: NetworkPlan) => compileForCpu(plan, heap)) }
 }

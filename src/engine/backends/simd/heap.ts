@@ -22,7 +22,11 @@ export class Heap {
   private readonly memory: WebAssembly.Memory
   private taken = 0
 
-  constructor(module: WebAssembly.Module) {
+  /** @param usesIntegers whether plans in this memory are those of the backend int16 */
+  constructor(
+    module: WebAssembly.Module,
+    readonly usesIntegers = false,
+  ) {
     const abort = () => {
       throw new Error('the kernels gave up')
     }
@@ -87,8 +91,11 @@ const files = { plain: 'kernels', fused: 'kernels-fused' }
 type Rounding = keyof typeof files
 const compiled = new Map<Rounding, Promise<WebAssembly.Module>>()
 
-/** Returns the compiled kernels of simd or fma, loaded once for this thread. @throws LabError `backend` if they cannot be loaded */
-export function loadModule(name: BackendName): Promise<WebAssembly.Module> {
+/** @throws LabError `backend` if the kernels cannot be loaded */
+export const openHeap = async (name: BackendName): Promise<Heap> => new Heap(await loadModule(name), name === 'int16')
+
+/** Returns the compiled kernels, loaded once for this thread. */
+function loadModule(name: BackendName): Promise<WebAssembly.Module> {
   const rounding = name === 'fma' ? 'fused' : 'plain'
   const module =
     compiled.get(rounding) ??

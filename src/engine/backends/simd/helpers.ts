@@ -9,7 +9,7 @@ import { type BatchPart, partOf } from '../parts.ts'
 import { Plans } from '../plans.ts'
 import type { BackendName, Batch, ThreadPort } from '../types.ts'
 import { compileForCpu } from './compiled.ts'
-import { Heap, loadModule } from './heap.ts'
+import { openHeap } from './heap.ts'
 import { PartComputer } from './part-computer.ts'
 import { computeLayer, type LayerHelper, type LayerJob } from './shared-layers.ts'
 import { SimdVector } from './vector.ts'
@@ -107,7 +107,7 @@ export function shareOut(
 
 /** Runs in another thread: reports that it is ready, and from then on computes what a `Helper` asks for. */
 export async function helpWithBatches(port: ThreadPort, backend: BackendName): Promise<void> {
-  const heap = new Heap(await loadModule(backend))
+  const heap = await openHeap(backend)
   const plans = new Plans((plan) => compileForCpu(plan, heap))
   const computers = new Map<Model, PartComputer>()
 

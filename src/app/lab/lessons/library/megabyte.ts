@@ -1,3 +1,4 @@
+import { forSlowNetworks } from '../../../../form/index.ts'
 import type { LessonInput } from '../schema.ts'
 
 export const megabyte: LessonInput = {
@@ -59,7 +60,18 @@ export const megabyte: LessonInput = {
         { label: 'CHOCO-SGD, top 1 %', config: { algorithm: { id: 'choco-sgd' } } },
       ],
     },
+    {
+      title: 'The recipe for slow networks',
+      text: [
+        'The leaderboard’s best entry combines two savings. Sparsification keeps the largest 10 % of a gradient, and quantization keeps only their signs. A server averages these messages, and compresses its answer in the same way.',
+        'Its algorithm, D-Muon, takes larger and better steps than momentum SGD, so each round buys more. On CIFAR-10, choose “Slow network” as the recipe to see it beside the leaderboard’s entries.',
+      ],
+      watch: 'where this curve ends, compared with GMC and with the first run.',
+      seen: 'D-Muon reaches about 99 % for 0.32 MB per worker, a fortieth of the full price.',
+      axis: 'megabytes',
+      config: { ...forSlowNetworks, schedule: 'triangle' },
+    },
   ],
   conclusion:
-    'Most of the bytes buy little. Ten local steps reached about 95 % for a tenth of the full price, and GMC for about a fiftieth. 16-bit values halved the bytes and cost no accuracy. Which saving is best depends on the data: compare again with a smaller α.',
+    'Most of the bytes buy little. Ten local steps reached about 95 % for a tenth of the full price, and GMC for about a fiftieth. Sparse signs with D-Muon reached about 99 % for little more. 16-bit values halved the bytes and cost no accuracy. Which saving is best depends on the data: compare again with a smaller α.',
 }
