@@ -25,8 +25,8 @@ export const runTexts = {
   },
   recipe: {
     label: 'Recipe',
-    options: { usual: 'Simple', fast: 'Fast CNN', 'slow-network': 'Slow network', photos: 'Linear probe' },
-    help: 'Sets the network and how it is trained. The fast CNN reaches the most accuracy in little time; the simple one is easier to understand and to compare. For a slow network, workers train with D-Muon, and send only the signs of their gradients’ largest entries. With a linear probe, a frozen pretrained backbone (DINOv2 by Meta AI, Apache License 2.0) embeds the images, and workers train only a linear head. You can change each of the settings afterwards',
+    options: { usual: 'Simple', fast: 'Fast CNN', 'slow-network': 'Few bytes', photos: 'Linear probe' },
+    help: 'Sets the network and how it is trained. The fast CNN reaches the most accuracy in little time; the simple one is easier to understand and to compare. “Few bytes” is for slow links: workers train with D-Muon, and send only the signs of their gradients’ largest entries. With a linear probe, a frozen pretrained backbone (DINOv2 by Meta AI, Apache License 2.0) embeds the images, and workers train only a linear head. You can change each of the settings afterwards',
   },
   length: {
     label: 'Length of the run',

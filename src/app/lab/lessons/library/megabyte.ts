@@ -22,7 +22,18 @@ export const megabyte: LessonInput = {
     alpha: 1,
     backend: 'simd',
   },
-  controls: ['algorithm', 'compressor', 'float16', 'seed'],
+  controls: [
+    'algorithm',
+    'learningRate',
+    'schedule',
+    'compressUpdates',
+    'compressor',
+    'valueBits',
+    'aggregation',
+    'compressDownlink',
+    'float16',
+    'seed',
+  ],
   steps: [
     {
       title: 'The full price',
@@ -64,10 +75,10 @@ export const megabyte: LessonInput = {
       title: 'The recipe for slow networks',
       text: [
         'The leaderboard’s best entry combines two savings. Sparsification keeps the largest 10 % of a gradient, and quantization keeps only their signs. A server averages these messages, and compresses its answer in the same way.',
-        'Its algorithm, D-Muon, takes larger and better steps than momentum SGD, so each round buys more. On CIFAR-10, choose “Slow network” as the recipe to see it beside the leaderboard’s entries.',
+        'Its algorithm, D-Muon, takes larger and better steps than momentum SGD, so each round buys more. On CIFAR-10, choose “Few bytes” as the recipe to see it beside the leaderboard’s entries.',
       ],
       watch: 'where this curve ends, compared with GMC and with the first run.',
-      seen: 'D-Muon reaches about 99 % for 0.32 MB per worker, a fortieth of the full price.',
+      seen: 'D-Muon reaches about 99 % for 0.33 MB per worker, less than a thirtieth of the full price.',
       axis: 'megabytes',
       config: { ...forSlowNetworks, schedule: 'triangle' },
     },
