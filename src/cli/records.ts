@@ -86,6 +86,6 @@ npm run -s lab -- record records --markdown > docs/records.md
 The dashboard exports and opens records too.
 
 ${sections.join('\n')}
-[Few bytes](few-bytes.md) explains the entries with Muon, and has them with other seeds. The others are barely tuned. All were made with [a copy of CIFAR-10](results.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
+[Few bytes](few-bytes.md) explains the entries with Muon. The others are barely tuned. All were made with [a copy of CIFAR-10](results.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
 `
 }

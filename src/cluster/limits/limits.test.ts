@@ -104,7 +104,10 @@ describe('the advice', () => {
   it('is a smaller model where no setting is left, and never what the run cannot do', async () => {
     const workers = [0, 1].map((rank) => pace(rank, 10, 990))
     const config = parseRunConfig({ workers: 2, algorithm: { id: 'd-psgd' }, float16: true, model: 'resnet20-gn' })
-    expect((await findLimit({ config, workers }))?.advice).toMatchObject({ change: 'With the smaller model cnn', config: { model: 'cnn' } })
+    expect((await findLimit({ config, workers }))?.advice).toMatchObject({
+      change: 'With the smaller model fast-narrow-bn',
+      config: { model: 'fast-narrow-bn' },
+    })
     const smallest = parseRunConfig({ workers: 2, algorithm: { id: 'd-psgd' }, float16: true })
     expect((await findLimit({ config: smallest, workers }))?.advice).toBeNull()
   })
