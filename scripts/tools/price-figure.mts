@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { readRecordFile } from '../../src/cli/records.ts'
-import { outcomeOf } from '../../src/cluster/records/index.ts'
+import { GOAL, outcomeOf } from '../../src/cluster/records/index.ts'
 import { findAlgorithm, isCompressed, partnersOf, readPastConfig } from '../../src/engine/index.ts'
 import { drawFigure, type Figure, figureWidths, svgOf } from '../../src/export/index.ts'
 
@@ -18,14 +18,18 @@ async function runIn(place: string) {
 
 const runs = await Promise.all(process.argv.slice(2).map(runIn))
 if (runs.length < 2) throw new Error('name two or more records, or folders of runs')
+const lines = runs.map(({ config, result }) => {
+  const how = `${isCompressed(config) ? 'compressed' : 'dense'}${partnersOf(config) === 'neighbors' ? ' gossip' : ''}`
+  const label = findAlgorithm(config.algorithm)?.title.replace(/ \(.*/, '')
+  return { name: `${label}, ${how}, ${config.model}`, points: [{ x: result.bytes / 1e6, y: 100 * result.accuracy, label }] }
+})
+const megabytes = lines.map(({ points }) => points[0].x)
+// A little beyond the others, so that their texts have room.
+const goal = [Math.min(...megabytes) / 1.5, 1.5 * Math.max(...megabytes)].map((x) => ({ x, y: 100 * GOAL }))
 const figure: Figure = {
   title: 'Accuracy on CIFAR-10 against the bytes that all workers sent',
   x: { label: 'MB sent by all 16 workers together', log: true },
   y: { label: 'Test accuracy on CIFAR-10 (%)' },
-  lines: runs.map(({ config, result }) => {
-    const how = `${isCompressed(config) ? 'compressed' : 'dense'}${partnersOf(config) === 'neighbors' ? ' gossip' : ''}`
-    const title = findAlgorithm(config.algorithm)?.title.replace(/ \(.*/, '')
-    return { name: `${title}, ${how}, ${config.model}`, points: [{ x: result.bytes / 1e6, y: 100 * result.accuracy }] }
-  }),
+  lines: [...lines, { name: 'the goal', points: goal }],
 }
 process.stdout.write(svgOf(drawFigure(figure, figureWidths.page)))
