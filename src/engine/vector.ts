@@ -86,7 +86,16 @@ export interface VectorSpace {
   zeros(): Vector
   /** Present if this backend computes them faster than JavaScript. The bits are the same. */
   products?: Products
+  /** Present if this backend has a faster way, which rounds differently. */
+  newtonSchulz?: NewtonSchulz
 }
+
+/** Scales a matrix by `before`, iterates as in algorithms/orthogonal.ts, and scales it by `after`. Returns false for a shape that it leaves alone. */
+export type NewtonSchulz = (
+  values: Float32Array,
+  shape: { rows: number; columns: number },
+  how: { coefficients: readonly [number, number, number]; iterations: number; before: number; after: number },
+) => boolean
 
 /**
  * Returns [n, m]: the products of the n lines of a with the m lines of b, each added up in order. If the result is known to be symmetric, about half

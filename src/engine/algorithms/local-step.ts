@@ -148,7 +148,7 @@ export function muon(config: MuonConfig, matrices: readonly Matrix[], weightDeca
       for (const matrix of matrices) {
         const { offset, rows, columns } = matrix
         steps.set(values.subarray(offset, offset + rows * columns), offset)
-        orthogonalize(steps, matrix, factorOf(matrix), { iterations: 5, products: memory.space.products })
+        orthogonalize(steps, matrix, factorOf(matrix), { ...memory.space, iterations: 5 })
       }
       ahead.write(steps)
     }
@@ -190,7 +190,7 @@ function muonSgd({ matrixBeta, matrixRate, beta1 }: MuonSgdConfig, matrices: rea
       const { offset, rows, columns } = matrix
       const end = offset + rows * columns
       const factor = Math.sqrt(columns) / (lengthOf(weights.subarray(offset, end)) || 1)
-      orthogonalize(steps, matrix, eta * matrixRate, { iterations: 3, products: memory.space.products })
+      orthogonalize(steps, matrix, eta * matrixRate, { ...memory.space, iterations: 3 })
       for (let k = offset; k < end; k++) weights[k] = factor * weights[k] - steps[k]
     }
     x.write(weights)

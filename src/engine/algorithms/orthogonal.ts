@@ -2,10 +2,10 @@
  * The nearest thing to an orthogonal matrix, as Muon needs it (Jordan 2024). With G = U S V' it is about U V': all directions of the gradient count
  * alike, however small they are. Keller Jordan's iteration X = a X + b (X X') X + c (X X')^2 X, begun with G / |G|, brings singular values to between 0.7 and
  * 1.2. It multiplies X by polynomials of X X', so it can be done with that small square matrix alone. Everything is computed in float64, so that
- * every engine on the CPU gets bitwise equal results. WebGPU has its own kernels for it.
+ * every engine on the CPU gets bitwise equal results. WebGPU and int16 have their own kernels for it.
  */
 
-import type { Matrix, Products } from '../vector.ts'
+import type { Matrix, Products, VectorSpace } from '../vector.ts'
 import { lengthOf } from './vector-algebra.ts'
 
 export type { Matrix }
@@ -19,11 +19,12 @@ export function orthogonalize(
   vector: Float32Array,
   { offset, rows, columns }: Matrix,
   length: number,
-  { iterations = 5, products = plainProducts }: { iterations?: number; products?: Products } = {},
+  { iterations = 5, products = plainProducts, newtonSchulz }: { iterations?: number } & Pick<VectorSpace, 'products' | 'newtonSchulz'> = {},
 ): void {
   const values = vector.subarray(offset, offset + rows * columns)
   const norm = lengthOf(values)
   if (norm === 0) return
+  if (newtonSchulz?.(values, { rows, columns }, { coefficients: NEWTON_SCHULZ, iterations, before: 1 / norm, after: length })) return
   const ofRows = new Float64Array(values.length)
   const ofColumns = new Float64Array(values.length)
   for (let k = 0; k < values.length; k++) ofRows[k] = values[k] / norm

@@ -1,6 +1,5 @@
 import type { NetworkPlan, Operation } from '../../plan/index.ts'
 import type { Heap } from './heap.ts'
-import { int16StepOf } from './int16-steps.ts'
 import { type BoundOperation, type Layout, stepOf } from './steps.ts'
 
 /** A plan with its own memory. Running it allocates nothing. */
@@ -42,9 +41,7 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
     }
     // A plan can run with fewer images than it has room for, and the labels of the others must be valid.
     heap.bytes(layout.labels, labelBytes).fill(0)
-    const bind = (operation: Operation) =>
-      (heap.usesIntegers && int16StepOf(operation, heap.kernels, layout)) || stepOf(operation, heap.kernels, layout)
-    const steps = plan.operations.map((operation) => ({ operation, ...bind(operation) }))
+    const steps = plan.operations.map((operation) => ({ operation, ...stepOf(operation, heap.kernels, layout) }))
     const scratch = take(Math.max(0, ...steps.map((step) => step.scratch ?? 0)))
     return { plan, layout, steps, scratch, bytes, destroy }
   } catch (error) {

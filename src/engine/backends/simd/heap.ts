@@ -33,6 +33,7 @@ export class Heap {
     const { memory, ...kernels } = new WebAssembly.Instance(module, { env: { abort } }).exports
     this.memory = memory as WebAssembly.Memory
     this.kernels = kernels as Kernels
+    if (usesIntegers) this.kernels.enableIntegers()
   }
 
   /** number of allocated blocks, for leak tests */

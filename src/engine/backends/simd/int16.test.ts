@@ -1,11 +1,13 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { orthogonalize } from '../../algorithms/orthogonal.ts'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel, initialParameters } from '../../models/index.ts'
 import { randomStream } from '../../random.ts'
 import { backendOf } from '../contract/target.fixture.ts'
 import { trialBatch } from '../trial-data.ts'
-import { openHeap } from './heap.ts'
+import { type Heap, type Kernels, openHeap } from './heap.ts'
+import { simdVectors } from './vector.ts'
 
 const heap = await openHeap('int16')
 type Matrix = (row: number, column: number) => number
@@ -25,7 +27,7 @@ function product(layout: (typeof layouts)[number], [m, k, n]: number[], a: Matri
     stored(k, n, b, turnsB),
     new Float32Array(n).fill(1),
     dirty(m * n),
-    dirty(heap.kernels.int16Scratch(n)),
+    dirty(heap.kernels.int16Scratch(n, k)),
   ]
   const places = arrays.map((values) => {
     const address = heap.allocate(values.length + GUARD)
@@ -45,15 +47,16 @@ function product(layout: (typeof layouts)[number], [m, k, n]: number[], a: Matri
   return c
 }
 
-it.each(layouts)('%s: is exact for any shape, if the values have 12 bits', (layout) => {
-  const eights = fc.integer({ min: 1, max: 18 }).map((count) => 8 * count)
-  const shapes = fc.tuple(fc.integer({ min: 1, max: 140 }), eights, eights)
+it.each(layouts)('%s: is exact for any shape, if the values are whole multiples of their scale', (layout) => {
+  const sixteens = fc.integer({ min: 1, max: 10 }).map((count) => 16 * count)
+  const shapes = fc.tuple(fc.integer({ min: 1, max: 140 }), sixteens, sixteens)
   fc.assert(
     fc.property(shapes, ([rows, inputs, n]) => {
       const [m, k] = layout === 'weight gradient' ? [inputs, rows] : [rows, inputs]
+      const most = k <= 32 ? 8191 : k <= 128 ? 4095 : 2047
       // Rows and columns have scales of their own, which are powers of two.
-      const a: Matrix = (i, p) => (p === i % k ? 2047 : ((i * 733 + p * 389) % 4095) - 2047) * (1 << (i % 5))
-      const b: Matrix = (p, j) => (p === j % k ? -2047 : ((j * 577 + p * 911) % 4095) - 2047) / (1 << (j % 7))
+      const a: Matrix = (i, p) => (p === i % k ? most : ((i * 733 + p * 389) % 4095) - 2047) * (1 << (i % 5))
+      const b: Matrix = (p, j) => (p === j % k ? -most : ((j * 577 + p * 911) % 4095) - 2047) / (1 << (j % 7))
       const isWrong = (found: number, at: number) => {
         let sum = 0
         for (let p = 0; p < k; p++) sum += a(Math.floor(at / n), p) * b(p, at % n)
@@ -67,15 +70,15 @@ it.each(layouts)('%s: is exact for any shape, if the values have 12 bits', (layo
 
 it.each(layouts)('%s: does not overflow if every product is the largest', (layout) => {
   const random = randomStream(1, 'rehearsal')
-  for (const k of [504, 512, 520, 1_024, 1_032, 4_096]) {
+  for (const k of [32, 36, 128, 132, 504, 512, 520, 1_024, 1_032, 4_096]) {
     const rows = [1e-20, -1e-20, 1e20, -1e20, 1, -1, 3, 0].map((size) => Math.fround(size * (1 + random.uniform())))
     const found = product(
       layout,
-      [8, k, 8],
+      [8, k, 16],
       (i) => rows[i],
       (_, j) => (j - 3.5) * 1e10,
     )
-    for (const [at, value] of found.entries()) expect(value / (k * rows[at >> 3] * ((at % 8) - 3.5) * 1e10 + 1)).toBeCloseTo(1, 5)
+    for (const [at, value] of found.entries()) expect(value / (k * rows[at >> 4] * ((at % 16) - 3.5) * 1e10 + 1)).toBeCloseTo(1, 5)
   }
 })
 
@@ -83,16 +86,16 @@ it.each(layouts)('%s: passes NaN and infinity on to their row and column, and to
   for (const wrong of [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]) {
     const found = product(
       layout,
-      [8, 600, 8],
+      [8, 600, 16],
       (i, p) => (i === 2 && p === 5 ? wrong : 1),
       (p, j) => (j === 7 && p === 599 ? wrong : j),
     )
-    expect(Array.from(found, Number.isFinite)).toEqual(Array.from(found, (_, at) => at >> 3 !== 2 && at % 8 !== 7))
+    expect(Array.from(found, Number.isFinite)).toEqual(Array.from(found, (_, at) => at >> 4 !== 2 && at % 16 !== 7))
   }
 })
 
-it('gives the ViT’s gradient within half a percent of simd’s, in every tensor', async () => {
-  const model = buildModel('vit', shapes10.manifest)
+it.each(['vit', 'vit-sl'] as const)('gives the gradient of %s within half a percent of simd’s, in every tensor', async (network) => {
+  const model = buildModel(network, shapes10.manifest)
   const gradientOn = async (name: 'simd' | 'int16') => {
     const runner = (await backendOf(name)).runner(model)
     const [x, g] = [runner.space.zeros(), runner.space.zeros()]
@@ -107,4 +110,111 @@ it('gives the ViT’s gradient within half a percent of simd’s, in every tenso
     expect(lengthOf(errors) / lengthOf(exact), name).toBeLessThan(0.005)
     expect(lengthOf(errors), name).toBeGreaterThan(0)
   }
+})
+
+const floats = await openHeap('simd')
+
+function noise(length: number, seed: number): Float32Array {
+  const random = randomStream(seed, 'test')
+  return Float32Array.from({ length }, () => random.uniform() - 0.5)
+}
+
+/** An error of 0 would mean that no integers were used. */
+function expectRounded(found: Float32Array, exact: Float32Array, most: number): void {
+  const squares = (values: Float32Array) => values.reduce((sum, value) => sum + value * value, 0)
+  const error = Math.sqrt(squares(found.map((value, i) => value - exact[i])) / squares(exact))
+  expect(error).toBeLessThan(most)
+  expect(error).toBeGreaterThan(0)
+}
+
+/** Runs a kernel on both backends, with random inputs of these sizes, and NaN in the result, in the scratch and behind everything. */
+function expectAsFloats(inputs: number[], size: number, scratchOf: (k: Kernels) => number, run: (k: Kernels, at: number[]) => void): void {
+  const resultIn = (heap: Heap) => {
+    const sizes = [...inputs, size, scratchOf(heap.kernels)]
+    const places = sizes.map((count) => heap.allocate(count + GUARD))
+    for (const [i, at] of places.entries())
+      heap
+        .floats(at, sizes[i] + GUARD)
+        .fill(Number.NaN)
+        .set(noise(inputs[i] ?? 0, i))
+    run(heap.kernels, places)
+    const result = heap.floats(places[inputs.length], size).slice()
+    for (const [i, at] of places.entries()) {
+      expect(heap.floats(at + 4 * sizes[i], GUARD).every(Number.isNaN)).toBe(true)
+      heap.release(at)
+    }
+    return result
+  }
+  expectRounded(resultIn(heap), resultIn(floats), 0.01)
+}
+
+const between = (min: number, max: number, times = 1) => fc.integer({ min, max }).map((count) => times * count)
+const few = { seed: 1, numRuns: 12 }
+
+it('convolves by Winograd’s method within a percent, forward and in both gradients', () => {
+  const shapes = fc.tuple(between(1, 5), between(1, 3, 4), between(6, 36, 4), between(2, 5, 16), between(0, 1))
+  fc.assert(
+    fc.property(shapes, ([batch, side, from, to, border]) => {
+      const [x, w, y] = [batch * (side + 2 - 2 * border) ** 2 * from, 9 * from * to, batch * side * side * to]
+      const shape = [batch, side, side, from, to, border]
+      const scratch = (k: Kernels) => k.winogradConvScratch(side, from, to)
+      for (const turned of [0, 1])
+        expectAsFloats([x, w], y, scratch, (k, [a, b, c, s]) => k.winogradConv(a, b, turned, 0, 0, c, ...shape, s))
+      expectAsFloats(
+        [x, y],
+        w,
+        (k) => k.winogradFilterScratch(side, from, to),
+        (k, [a, b, c, s]) => k.winogradFilterGradient(a, b, c, ...shape, s),
+      )
+      expectAsFloats([x, w], batch * (side + 2) ** 2 * to, scratch, (k, [a, b, c, s]) =>
+        k.winogradInputGradient(a, b, 0, c, batch, side, side, to, from, s),
+      )
+    }),
+    few,
+  )
+})
+
+it('convolves with any kernel, stride and border within a percent, forward and in both gradients', () => {
+  const shapes = fc.tuple(between(1, 5), between(5, 13), between(1, 3, 16), between(4, 6, 16), between(2, 5), between(1, 2), between(0, 2))
+  fc.assert(
+    fc.property(shapes, ([batch, side, from, to, kernel, stride, border]) => {
+      const out = Math.floor((side + 2 * border - kernel) / stride) + 1
+      const [x, w, y] = [batch * side * side * from, kernel * kernel * from * to, batch * out * out * to]
+      const shape = [batch, side, side, from, out, out, to, kernel, stride, border]
+      const scratch = (k: Kernels) => k.convScratch(side, side, from, to, kernel, border)
+      expectAsFloats([x, w, to], y, scratch, (k, at) => k.conv(...at.slice(0, -1), ...shape, at[4]))
+      expectAsFloats([y, w, x], x, scratch, (k, at) => k.convInputGradient(...at.slice(0, -1), ...shape, at[4]))
+      expectAsFloats([x, y], w, scratch, (k, at) => k.convFilterGradient(...at.slice(0, -1), ...shape, at[3]))
+    }),
+    few,
+  )
+})
+
+it('attends within a percent, with any number of tokens', () => {
+  fc.assert(
+    fc.property(between(32, 140), between(1, 4, 16), between(0, 1), (tokens, size, mask) => {
+      const y = tokens * 2 * size
+      const shape = [1, tokens, 2 * size, 2]
+      const scratch = (k: Kernels) => k.attentionScratch(tokens, size)
+      expectAsFloats([3 * y, 2 * tokens], y, scratch, (k, [x, sums, to, s]) => k.attention(x, 0, mask, to, sums, ...shape, s))
+      expectAsFloats([3 * y, 2 * tokens, y], 3 * y, scratch, (k, [x, sums, dy, dx, s]) =>
+        k.attentionGradient(x, 0, mask, sums, dy, dx, 0, ...shape, s),
+      )
+    }),
+    few,
+  )
+})
+
+it.each([
+  [192, 576, 1],
+  [576, 64, 1e20],
+  [48, 48, 1e-41],
+])('orthogonalizes %i x %i values of size %d for Muon within two percent', (rows, columns, size) => {
+  const [rounded, exact] = [heap, floats].map((memory) => {
+    const values = noise(rows * columns, 1).map((value) => size * value)
+    orthogonalize(values, { offset: 0, rows, columns }, 3, simdVectors(1, memory))
+    return values
+  })
+  expectRounded(rounded, exact, 0.02)
+  expect(heap.blocks).toBe(0)
 })

@@ -1,7 +1,8 @@
 import { eachValue, type Message } from '../../message.ts'
-import type { Entries, Products, Vector, VectorSpace } from '../../vector.ts'
+import type { Entries, Vector, VectorSpace } from '../../vector.ts'
 import { sampleOf } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
+import { int16NewtonSchulz, productsIn } from './matrices.ts'
 
 /** A vector in the kernels' memory. */
 export class SimdVector implements Vector {
@@ -115,19 +116,10 @@ export class SimdVector implements Vector {
 }
 
 export function simdVectors(size: number, heap: Heap): VectorSpace {
-  return { size, zeros: () => new SimdVector(size, heap), products: productsIn(heap) }
-}
-
-const productsIn =
-  (heap: Heap): Products =>
-  (a, b, { n, m, length, isSymmetric }) => {
-    const ofA = heap.allocate(2 * (a.length + b.length + n * m + heap.kernels.productsScratch(length)))
-    const ofB = ofA + 8 * a.length
-    const result = ofB + 8 * b.length
-    heap.doubles(ofA, a.length).set(a)
-    heap.doubles(ofB, b.length).set(b)
-    heap.kernels.products(ofA, ofB, result, n, m, length, Number(isSymmetric), result + 8 * n * m)
-    const found = heap.doubles(result, n * m).slice()
-    heap.release(ofA)
-    return found
+  return {
+    size,
+    zeros: () => new SimdVector(size, heap),
+    products: productsIn(heap),
+    ...(heap.usesIntegers && { newtonSchulz: int16NewtonSchulz(heap) }),
   }
+}

@@ -2,6 +2,8 @@
 // image are a matrix in scratch, whose rows are padded to whole panels.
 
 import { exponentials } from './exp'
+import { BLOCK as MAX_SUMMED, multiplyPanels, usesIntegers } from './int16-matmul'
+import { packColumns, packRows } from './int16-pack'
 import { lanesBelow, largestOfLanes, multiplyAdd, storeLanes, sumOfLanes } from './lanes'
 import { multiply, multiplyTransposed, pack, packedSize, packTransposed } from './matmul'
 
@@ -94,7 +96,7 @@ export function attentionGradient(
       scores(q, 3 * width, q + third, 3 * width, tokens, size, mask, packed, given)
       weigh(given, weights, temperature, mask, tokens, logSums)
       // dv = weights' dy
-      sumQueries(weights, from, width, dq + 2 * third, 3 * width, tokens, size, mask)
+      sumQueries(weights, from, width, dq + 2 * third, 3 * width, tokens, size, mask, packed)
       // dy v' is the gradient of the weights. Passing it back through the softmax gives the gradient of the scores.
       scores(from, width, q + 2 * third, 3 * width, tokens, size, mask, packed, gradients)
       const sum = softmaxGradient(given, weights, gradients, temperature, mask, tokens)
@@ -104,7 +106,7 @@ export function attentionGradient(
       }
       // dq = dscores k, dk = dscores' q
       sumKeys(gradients, q + third, 3 * width, dq, 3 * width, tokens, size, mask, packed)
-      sumQueries(gradients, q, 3 * width, dq + third, 3 * width, tokens, size, mask)
+      sumQueries(gradients, q, 3 * width, dq + third, 3 * width, tokens, size, mask, packed)
       logSums += (<usize>tokens) << 2
     }
 }
@@ -118,10 +120,20 @@ function blockOf(tokens: i32, mask: i32): i32 {
   return mask === LATER ? BLOCK : tokens
 }
 
+/** Whether the products use integers. Not with a causal mask: through a common scale, later tokens would affect earlier ones. */
+function isQuantized(tokens: i32, size: i32, mask: i32): bool {
+  return usesIntegers && mask !== LATER && size % 16 === 0 && tokens >= 32 && max(tokens, size) <= MAX_SUMMED
+}
+
 /** Computes to [tokens, row] = q k'. Rows of q are `ldq` floats apart, and those of k `ldk`. */
 function scores(q: usize, ldq: i32, k: usize, ldk: i32, tokens: i32, size: i32, mask: i32, packed: usize, to: usize): void {
-  packTransposed(k, ldk, size, tokens, packed)
   const row = rowOf(tokens)
+  if (isQuantized(tokens, size, mask)) {
+    packRows(k, ldk, tokens, size, packed)
+    multiplyPanels(q, ldq, false, packed, to, row, tokens, size, row)
+    return
+  }
+  packTransposed(k, ldk, size, tokens, packed)
   const block = blockOf(tokens, mask)
   for (let i = 0; i < tokens; i += block) {
     const seen = min(row, i + rowOf(block))
@@ -131,8 +143,13 @@ function scores(q: usize, ldq: i32, k: usize, ldk: i32, tokens: i32, size: i32, 
 
 /** Computes to [tokens, size] = weights v, with weights [tokens, row]. */
 function sumKeys(weights: usize, v: usize, ldv: i32, to: usize, ldTo: i32, tokens: i32, size: i32, mask: i32, packed: usize): void {
-  pack(v, ldv, tokens, size, packed)
   const row = rowOf(tokens)
+  if (isQuantized(tokens, size, mask)) {
+    packColumns(v, ldv, tokens, size, packed)
+    multiplyPanels(weights, row, false, packed, to, ldTo, tokens, tokens, size)
+    return
+  }
+  pack(v, ldv, tokens, size, packed)
   const block = blockOf(tokens, mask)
   for (let i = 0; i < tokens; i += block) {
     const from = weights + ((<usize>(i * row)) << 2)
@@ -145,8 +162,13 @@ function sumKeys(weights: usize, v: usize, ldv: i32, to: usize, ldTo: i32, token
 }
 
 /** Computes to [tokens, size] = weights' q, with weights [tokens, row]. */
-function sumQueries(weights: usize, q: usize, ldq: i32, to: usize, ldTo: i32, tokens: i32, size: i32, mask: i32): void {
+function sumQueries(weights: usize, q: usize, ldq: i32, to: usize, ldTo: i32, tokens: i32, size: i32, mask: i32, packed: usize): void {
   const row = rowOf(tokens)
+  if (isQuantized(tokens, size, mask)) {
+    packColumns(q, ldq, tokens, size, packed)
+    multiplyPanels(weights, row, true, packed, to, ldTo, tokens, tokens, size)
+    return
+  }
   const block = blockOf(tokens, mask)
   for (let i = 0; i < tokens; i += block) {
     const from = weights + ((<usize>(i * row + i)) << 2)

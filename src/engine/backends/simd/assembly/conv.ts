@@ -1,6 +1,7 @@
 // Convolutions of any shape, as matrix products over windows of a padded image. With a 1x1 kernel, stride 1 and no border (a dense layer), the
 // convolution is a matrix product already.
 
+import { BLOCK, int16Multiply, int16Scratch, usesIntegers } from './int16-matmul'
 import { addTo, copyTo } from './lanes'
 import {
   multiply,
@@ -29,10 +30,25 @@ const INPUTS: i32 = 32
 /** number of inputs for which the gradient of the weights is written at once */
 const WRITTEN: i32 = 64
 
+/** Whether a dense layer uses integers. Quantizing a value pays if it takes part in this many products. */
+function isQuantized(rows: i32, inputs: i32, outputs: i32): bool {
+  return usesIntegers && inputs % 16 === 0 && outputs % 16 === 0 && min(rows, min(inputs, outputs)) >= 32
+}
+
+/** number of patches that are copied into a matrix at once (im2col), to be quantized */
+const PATCHES: i32 = 256
+
+/** The same for a convolution. It must not depend on the batch, which threads divide as they like (shared-layers.ts). */
+function hasQuantizedPatches(kernel: i32, inputs: i32, outputs: i32): bool {
+  return kernel > 1 && outputs >= 64 && isQuantized(PATCHES, inputs, outputs)
+}
+
 /** Returns the number of floats of scratch for each of the three functions below. */
 export function convScratch(height: i32, width: i32, channels: i32, outChannels: i32, kernel: i32, border: i32): i32 {
   const inputs = kernel * kernel * channels
   return (
+    int16Scratch(outChannels, BLOCK) +
+    (hasQuantizedPatches(kernel, inputs, outChannels) ? PATCHES * inputs : 0) +
     max(packedSize(inputs, outChannels), packedSize(outChannels, inputs)) +
     max(PIXELS * (inputs + outChannels + 2 * ROW_PADDING), paddedSize(height, width, channels, border))
   )
@@ -59,11 +75,25 @@ export function conv(
   const inputs = kernel * kernel * channels
   const count = batch * outHeight * outWidth
   const asItIs = kernel === 1 && stride === 1 && border === 0
+  if (asItIs && isQuantized(count, inputs, outChannels)) {
+    int16Multiply(x, false, weight, false, y, count, inputs, outChannels, bias, 0, scratch)
+    return
+  }
   if (asItIs && count <= PIXELS && inputs * outChannels > MANY_WEIGHTS) {
     for (let first = 0; first < inputs; first += INPUTS) {
       const many = min(INPUTS, inputs - first)
       const weights = weight + ((<usize>(first * outChannels)) << 2)
       multiplyUnpacked(x + ((<usize>first) << 2), inputs, weights, y, count, many, outChannels, first ? y : bias, first ? outChannels : 0)
+    }
+    return
+  }
+  if (hasQuantizedPatches(kernel, inputs, outChannels)) {
+    const packed = scratch + ((<usize>(PATCHES * inputs)) << 2)
+    for (let first = 0; first < count; first += PATCHES) {
+      const many = min(PATCHES, count - first)
+      const at = (<usize>(first * outChannels)) << 2
+      movePatches(true, scratch, x, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
+      int16Multiply(scratch, false, weight, false, y + at, many, inputs, outChannels, bias, 0, packed)
     }
     return
   }
@@ -114,11 +144,15 @@ export function convInputGradient(
   const patches = scratch + ((<usize>packedSize(outChannels, inputs)) << 2)
   const size = (<usize>(batch * height * width * channels)) << 2
   const asItIs = kernel === 1 && stride === 1 && border === 0
+  if (asItIs && isQuantized(count, inputs, outChannels)) {
+    int16Multiply(dy, false, weight, true, dx, count, outChannels, inputs, addend, inputs, scratch)
+    return
+  }
   if (asItIs && count <= PIXELS && outChannels % 4 === 0 && channels % 4 === 0 && channels * outChannels > MANY_WEIGHTS) {
     multiplyRows(dy, weight, dx, count, outChannels, channels, addend)
     return
   }
-  packTransposed(weight, outChannels, outChannels, inputs, scratch)
+  if (!hasQuantizedPatches(kernel, inputs, outChannels)) packTransposed(weight, outChannels, outChannels, inputs, scratch)
   if (asItIs) {
     for (let first = 0; first < count; first += PIXELS) {
       const from = dy + ((<usize>(first * outChannels)) << 2)
@@ -130,11 +164,21 @@ export function convInputGradient(
   }
   if (addend) memory.copy(dx, addend, size)
   else memory.fill(dx, 0, size)
+  if (hasQuantizedPatches(kernel, inputs, outChannels)) {
+    const packed = scratch + ((<usize>(PATCHES * inputs)) << 2)
+    for (let first = 0; first < count; first += PATCHES) {
+      const many = min(PATCHES, count - first)
+      const at = (<usize>(first * outChannels)) << 2
+      int16Multiply(dy + at, false, weight, true, scratch, many, outChannels, inputs, 0, 0, packed)
+      movePatches(false, scratch, dx, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
+    }
+    return
+  }
   for (let first = 0; first < count; first += PIXELS) {
     const many = min(PIXELS, count - first)
     const from = dy + ((<usize>(first * outChannels)) << 2)
     multiply(from, outChannels, scratch, patches, inputs, many, outChannels, inputs)
-    scatter(patches, dx, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
+    movePatches(false, patches, dx, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
   }
 }
 
@@ -155,8 +199,23 @@ export function convFilterGradient(
   border: i32,
   scratch: usize,
 ): void {
+  const inputs = kernel * kernel * channels
+  const count = batch * outHeight * outWidth
+  if (hasQuantizedPatches(kernel, inputs, outChannels)) {
+    const packed = scratch + ((<usize>(PATCHES * inputs)) << 2)
+    for (let first = 0; first < count; first += PATCHES) {
+      const many = min(PATCHES, count - first)
+      const at = (<usize>(first * outChannels)) << 2
+      movePatches(true, scratch, x, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
+      int16Multiply(scratch, true, dy + at, false, gradient, inputs, many, outChannels, first ? gradient : 0, outChannels, packed)
+    }
+    return
+  }
   if (kernel === 1 && stride === 1 && border === 0) {
-    const count = batch * outHeight * outWidth
+    if (isQuantized(count, channels, outChannels)) {
+      int16Multiply(x, true, dy, false, gradient, channels, count, outChannels, 0, 0, scratch)
+      return
+    }
     const row = channels + ROW_PADDING
     const dRow = outChannels + ROW_PADDING
     const dRows = scratch + ((<usize>(PIXELS * row)) << 2)
@@ -215,11 +274,12 @@ function spread(rows: usize, count: i32, columns: i32, to: usize): void {
 
 /**
  * Adds patches [many, kernel, kernel, channels], which belong to the output pixels from `first` on, to the input pixels that they came from.
- * Pixels in the border are skipped.
+ * With `gathers`, it fills the patches from those pixels instead. Pixels in the border count as zeros.
  */
-function scatter(
+function movePatches(
+  gathers: bool,
   patches: usize,
-  dx: usize,
+  pixels: usize,
   first: i32,
   many: i32,
   height: i32,
@@ -240,13 +300,14 @@ function scatter(
     const begin = max(0, -left)
     const end = min(kernel, width - left)
     const skipped = <usize>begin * pixel
+    if (gathers && (end - begin < kernel || top < 0 || top + kernel > height)) memory.fill(patches, 0, <usize>kernel * line)
     if (begin < end)
-      for (let ky = max(0, -top); ky < min(kernel, height - top); ky++)
-        addTo(
-          dx + <usize>((image + top + ky) * width + left) * pixel + skipped,
-          patches + <usize>ky * line + skipped,
-          (end - begin) * channels,
-        )
+      for (let ky = max(0, -top); ky < min(kernel, height - top); ky++) {
+        const inImage = pixels + <usize>((image + top + ky) * width + left) * pixel + skipped
+        const inPatch = patches + <usize>ky * line + skipped
+        if (gathers) memory.copy(inPatch, inImage, <usize>(end - begin) * pixel)
+        else addTo(inImage, inPatch, (end - begin) * channels)
+      }
     patches += <usize>kernel * line
   }
 }

@@ -3,7 +3,7 @@ export { conv, convFilterGradient, convInputGradient, convScratch, rowSum } from
 export { crossEntropy } from './cross-entropy'
 export { embedding, embeddingGradient } from './embedding'
 export { images as pictures, whiten } from './images'
-export { int16Multiply, int16Scratch } from './int16-dense'
+export { enableIntegers, int16Multiply, int16Scratch } from './int16-matmul'
 export { layerNorm, layerNormGradient } from './layer-norm'
 export { allocate, release } from './memory'
 export { moveRunning, normApply, normGradient, normScratch, normStatistics, runningStatistics } from './normalization'

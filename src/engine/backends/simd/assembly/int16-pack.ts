@@ -1,10 +1,14 @@
-// Rounds floats to 12-bit integers for int16-dense.ts. All values that are summed together share a scale: their largest magnitude over LIMIT. Two neighbors
-// along the sum make a pair of 32 bits. A panel is [pairs][8]: eight rows of a left factor, or eight columns of a right one.
+// Quantizes floats for int16-matmul.ts. The k values that are summed together share a scale: their largest magnitude over the limit L. Two neighbors along
+// the sum make a pair of 32 bits. A panel has 16 rows of a left factor, or 16 columns of a right one: [pairs][16], followed by their 16 scales.
 //
-// No value exceeds LIMIT: |x| <= largest, and two roundings of float32 make |x (LIMIT / largest)| at most LIMIT (1 + 2^-22), which rounds to LIMIT.
+// No sum overflows. |x| <= largest, and two roundings of float32 make |x (L / largest)| at most L (1 + 2^-22), which rounds to L. And k L^2 < 2^31, because
+// L < 2^11 for k <= 2^9, L < 2^12 for k <= 2^7, and L < 2^13 for k <= 2^5.
+//
 // Magnitudes are compared by their bits, so NaN and infinity are the largest. They become the scale, and with it no result is finite.
 
-const LIMIT: f32 = 2047
+function limitOf(k: i32): f32 {
+  return k <= 32 ? 8191 : k <= 128 ? 4095 : 2047
+}
 
 /** Constants are in memory for the same reason as in exp.ts. */
 const numbers: usize = memory.data<u32>([
@@ -15,79 +19,111 @@ const numbers: usize = memory.data<u32>([
   // 1.5 x 2^23. Adding it rounds to a whole number, which is then in the last 16 bits.
   0x4b400000,
 ])
+const zeros: usize = memory.data(64, 16)
 
-/** Packs the columns of matrix [k, n], whose rows are `row` bytes apart, and writes scales [n]. Zeros fill k up to a multiple of 4. */
-export function packColumns(matrix: usize, row: usize, k: i32, n: i32, panels: usize, scales: usize): void {
+/** Packs the columns of matrix [k, n], which is read in whole panels. Zeros fill k up to a multiple of 4. */
+export function packColumns(matrix: usize, ld: i32, k: i32, n: i32, panels: usize): void {
   const magnitude = v128.load32_splat(numbers)
   const magic = v128.load32_splat(numbers + 8)
-  for (let j = 0; j < n; j += 8) {
-    const first = matrix + ((<usize>j) << 2)
-    const end = first + <usize>k * row
-    let left = v128.load32_splat(numbers + 4)
-    let right = left
-    for (let at = first; at < end; at += row) {
-      left = i32x4.max_s(left, v128.and(v128.load(at), magnitude))
-      right = i32x4.max_s(right, v128.and(v128.load(at, 16), magnitude))
-    }
-    left = factorsFor(left, scales)
-    right = factorsFor(right, scales + 16)
-    let at = first
-    let to = panels
-    for (; at + row < end; at += 2 * row) {
-      const next = at + row
-      const a = paired(rounded(v128.load(at), left, magic), rounded(v128.load(next), left, magic))
-      const b = paired(rounded(v128.load(at, 16), right, magic), rounded(v128.load(next, 16), right, magic))
-      v128.store(to, a)
-      v128.store(to, b, 16)
-      to += 32
-    }
-    if (k & 1) {
-      v128.store(to, paired(rounded(v128.load(at), left, magic), magic))
-      v128.store(to, paired(rounded(v128.load(at, 16), right, magic), magic), 16)
-      to += 32
-    }
-    panels += panelBytes(k)
-    if (to < panels) memory.fill(to, 0, 32)
-    scales += 32
+  const limit = f32x4.splat(limitOf(k))
+  const row = (<usize>ld) << 2
+  for (let j = 0; j < n; j += 16) {
+    let at = matrix + ((<usize>j) << 2)
+    const end = at + <usize>k * row
+    let most0 = v128.load32_splat(numbers + 4)
+    let most1 = most0
+    let most2 = most0
+    let most3 = most0
+    let from = at
+    do {
+      most0 = i32x4.max_s(most0, v128.and(v128.load(from, 0), magnitude))
+      most1 = i32x4.max_s(most1, v128.and(v128.load(from, 16), magnitude))
+      most2 = i32x4.max_s(most2, v128.and(v128.load(from, 32), magnitude))
+      most3 = i32x4.max_s(most3, v128.and(v128.load(from, 48), magnitude))
+      from += row
+    } while (from !== end)
+    const factor0 = f32x4.div(limit, most0)
+    const factor1 = f32x4.div(limit, most1)
+    const factor2 = f32x4.div(limit, most2)
+    const factor3 = f32x4.div(limit, most3)
+    const scales = panels + panelBytes(k) - 64
+    do {
+      const first = at < end ? at : zeros
+      const second = at + row < end ? at + row : zeros
+      const pairs0 = inline.always(paired(v128.load(first, 0), v128.load(second, 0), factor0, magic))
+      const pairs1 = inline.always(paired(v128.load(first, 16), v128.load(second, 16), factor1, magic))
+      const pairs2 = inline.always(paired(v128.load(first, 32), v128.load(second, 32), factor2, magic))
+      const pairs3 = inline.always(paired(v128.load(first, 48), v128.load(second, 48), factor3, magic))
+      v128.store(panels, pairs0, 0)
+      v128.store(panels, pairs1, 16)
+      v128.store(panels, pairs2, 32)
+      v128.store(panels, pairs3, 48)
+      at += 2 * row
+      panels += 64
+    } while (panels !== scales)
+    v128.store(scales, f32x4.div(most0, limit), 0)
+    v128.store(scales, f32x4.div(most1, limit), 16)
+    v128.store(scales, f32x4.div(most2, limit), 32)
+    v128.store(scales, f32x4.div(most3, limit), 48)
+    panels += 64
   }
 }
 
-/** Packs the rows of matrix [m, k], and writes scales [m]. k must be a multiple of 8. The last row is repeated up to a multiple of 4. */
-export function packRows(matrix: usize, row: usize, m: i32, k: i32, panels: usize, scales: usize): void {
+/** Packs the rows of matrix [m, k]. Zeros must follow each row up to a multiple of 4. The last row is repeated up to a multiple of 4, and the rest of its panel gets scale 0. */
+export function packRows(matrix: usize, ld: i32, m: i32, k: i32, panels: usize): void {
   const magic = v128.load32_splat(numbers + 8)
-  const bytes = (<usize>k) << 2
+  const limit = f32x4.splat(limitOf(k))
+  const row = (<usize>ld) << 2
+  const bytes = (<usize>((k + 3) & ~3)) << 2
+  const last = matrix + <usize>(m - 1) * row
+  if (m & 15) memory.fill(placeOf(panels, m & ~15, k) + 8 * bytes, 0, 64)
+  // This is a loop of its own, so that no row waits for its division.
   for (let i = 0; i < m; i += 4) {
     const a = matrix + <usize>i * row
-    const b = matrix + <usize>min(i + 1, m - 1) * row
-    const c = matrix + <usize>min(i + 2, m - 1) * row
-    const d = matrix + <usize>min(i + 3, m - 1) * row
-    const factors = factorsFor(largestOfRows(a, b, c, d, bytes), scales + ((<usize>i) << 2))
-    const ofA = v128.shuffle<f32>(factors, factors, 0, 0, 0, 0)
-    const ofB = v128.shuffle<f32>(factors, factors, 1, 1, 1, 1)
-    const ofC = v128.shuffle<f32>(factors, factors, 2, 2, 2, 2)
-    const ofD = v128.shuffle<f32>(factors, factors, 3, 3, 3, 3)
+    v128.store(
+      placeOf(panels, i, k) + 8 * bytes,
+      largestOfRows(a, min(a + row, last), min(a + 2 * row, last), min(a + 3 * row, last), bytes),
+    )
+  }
+  for (let i = 0; i < m; i += 4) {
+    const a = matrix + <usize>i * row
+    const b = min(a + row, last)
+    const c = min(b + row, last)
+    const d = min(c + row, last)
     let to = placeOf(panels, i, k)
-    for (let at: usize = 0; at < bytes; at += 32) {
-      const w = inline.always(fourPairs(a + at, ofA, magic))
-      const x = inline.always(fourPairs(b + at, ofB, magic))
-      const y = inline.always(fourPairs(c + at, ofC, magic))
-      const z = inline.always(fourPairs(d + at, ofD, magic))
-      v128.store(to, v128.shuffle<f64>(low(w, x), low(y, z), 0, 2))
-      v128.store(to, v128.shuffle<f64>(low(w, x), low(y, z), 1, 3), 32)
-      v128.store(to, v128.shuffle<f64>(high(w, x), high(y, z), 0, 2), 64)
-      v128.store(to, v128.shuffle<f64>(high(w, x), high(y, z), 1, 3), 96)
+    const largest = v128.load(to + 8 * bytes)
+    const factors = f32x4.div(limit, largest)
+    let at: usize = 0
+    do {
+      const w = v128.load(a + at)
+      const x = v128.load(b + at)
+      const y = v128.load(c + at)
+      const z = v128.load(d + at)
+      v128.store(
+        to,
+        inline.always(paired(v128.shuffle<f64>(low(w, x), low(y, z), 0, 2), v128.shuffle<f64>(low(w, x), low(y, z), 1, 3), factors, magic)),
+      )
+      v128.store(
+        to,
+        inline.always(
+          paired(v128.shuffle<f64>(high(w, x), high(y, z), 0, 2), v128.shuffle<f64>(high(w, x), high(y, z), 1, 3), factors, magic),
+        ),
+        64,
+      )
       to += 128
-    }
+      at += 16
+    } while (at !== bytes)
+    v128.store(to, f32x4.div(largest, limit))
   }
 }
 
 export function panelBytes(k: i32): usize {
-  return (<usize>((k + 3) & ~3)) << 4
+  return ((<usize>((k + 3) & ~3)) << 5) + 64
 }
 
 /** Returns the address of the first pair of row or column i. */
 export function placeOf(panels: usize, i: i32, k: i32): usize {
-  return panels + <usize>(i >> 3) * panelBytes(k) + ((<usize>(i & 7)) << 2)
+  return panels + <usize>(i >> 4) * panelBytes(k) + ((<usize>(i & 15)) << 2)
 }
 
 function largestOfRows(a: usize, b: usize, c: usize, d: usize, bytes: usize): v128 {
@@ -107,23 +143,9 @@ function largestOfRows(a: usize, b: usize, c: usize, d: usize, bytes: usize): v1
   return i32x4.max_s(v128.shuffle<f64>(wx, yz, 0, 2), v128.shuffle<f64>(wx, yz, 1, 3))
 }
 
-/** Writes four scales, and returns their inverses. */
-function factorsFor(largest: v128, scales: usize): v128 {
-  v128.store(scales, f32x4.div(largest, f32x4.splat(LIMIT)))
-  return f32x4.div(f32x4.splat(LIMIT), largest)
-}
-
-function rounded(values: v128, factors: v128, magic: v128): v128 {
-  return f32x4.add(f32x4.mul(values, factors), magic)
-}
-
-function paired(first: v128, second: v128): v128 {
-  return v128.shuffle<i16>(first, i32x4.shl(second, 16), 0, 9, 2, 11, 4, 13, 6, 15)
-}
-
-function fourPairs(at: usize, factors: v128, magic: v128): v128 {
-  const first = i32x4.sub(rounded(v128.load(at), factors, magic), magic)
-  return i16x8.narrow_i32x4_s(first, i32x4.sub(rounded(v128.load(at, 16), factors, magic), magic))
+function paired(first: v128, second: v128, factors: v128, magic: v128): v128 {
+  const upper = i32x4.shl(f32x4.add(f32x4.mul(second, factors), magic), 16)
+  return v128.shuffle<i16>(f32x4.add(f32x4.mul(first, factors), magic), upper, 0, 9, 2, 11, 4, 13, 6, 15)
 }
 
 function low(a: v128, b: v128): v128 {

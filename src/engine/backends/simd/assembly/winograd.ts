@@ -3,6 +3,8 @@
 // multiplications for each tile. `height` and `width` are those of the outputs. They and the numbers of channels must be multiples of 4. With a
 // border of 1, the inputs have the same size, and with a border of 0 they are 2 pixels higher and wider.
 
+import { BLOCK, int16Multiply, int16Scratch, multiplyPanels, usesIntegers } from './int16-matmul'
+import { packColumns, placeOf } from './int16-pack'
 import { multiply, multiplyTransposed, packedSize } from './matmul'
 import { transformFilterGradient, transformFilters, transposeFilters } from './winograd-filters'
 import {
@@ -36,7 +38,13 @@ export function winogradConvScratch(width: i32, channels: i32, outChannels: i32)
 
 /** Returns the number of floats of scratch for `winogradFilterGradient`. */
 export function winogradFilterScratch(width: i32, channels: i32, outChannels: i32): i32 {
-  return POINTS * (channels * outChannels + MATRIX_PADDING) + blockSize(channels) + blockSize(outChannels) + stripSize(width, channels)
+  return (
+    POINTS * (channels * outChannels + MATRIX_PADDING) +
+    blockSize(channels) +
+    blockSize(outChannels) +
+    stripSize(width, channels) +
+    int16Scratch(outChannels, TILES)
+  )
 }
 
 /**
@@ -73,11 +81,7 @@ export function winogradConv(
     const many = min(TILES, count - first)
     for (let t = 0; t < many; t++)
       transformInput(x, border, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
-    for (let i = 0; i < POINTS; i++) {
-      const from = tiles + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
-      const to = products + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
-      multiply(from, channels, filters + ((<usize>(i * panel)) << 2), to, outChannels, many, channels, outChannels)
-    }
+    multiplyPoints(tiles, filters, first === 0, products, many, channels, outChannels)
     for (let t = 0; t < many; t++)
       transformOutput(products + ((<usize>(t * outChannels)) << 2), first + t, height, width, outChannels, addend, isBias, y)
   }
@@ -113,11 +117,7 @@ export function winogradInputGradient(
     const many = min(TILES, count - first)
     for (let t = 0; t < many; t++)
       transformOutputGradient(dy, first + t, height, width, outChannels, tiles + ((<usize>(t * outChannels)) << 2))
-    for (let i = 0; i < POINTS; i++) {
-      const from = tiles + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
-      const to = products + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
-      multiply(from, outChannels, filters + ((<usize>(i * panel)) << 2), to, channels, many, outChannels, channels)
-    }
+    multiplyPoints(tiles, filters, first === 0, products, many, outChannels, channels)
     for (let t = 0; t < many; t++) transformInputGradient(products + ((<usize>(t * channels)) << 2), first + t, height, width, channels, dx)
   }
 }
@@ -139,7 +139,8 @@ export function winogradFilterGradient(
   const size = channels * outChannels
   const tiles = sums + ((<usize>(POINTS * (size + MATRIX_PADDING))) << 2)
   const dTiles = tiles + ((<usize>blockSize(channels)) << 2)
-  const strip = dTiles + ((<usize>blockSize(outChannels)) << 2)
+  const packed = dTiles + ((<usize>blockSize(outChannels)) << 2)
+  const strip = packed + ((<usize>int16Scratch(outChannels, TILES)) << 2)
   memory.fill(strip, 0, (<usize>stripSize(width, channels)) << 2)
 
   const count = batch * tilesOf(height, width)
@@ -153,8 +154,28 @@ export function winogradFilterGradient(
       const a = tiles + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
       const b = dTiles + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)
       const to = sums + ((<usize>(i * (size + MATRIX_PADDING))) << 2)
-      multiplyTransposed(a, channels, b, outChannels, to, outChannels, channels, many, outChannels, first > 0)
+      if (isQuantized(channels, outChannels))
+        int16Multiply(a, true, b, false, to, channels, many, outChannels, first ? to : 0, outChannels, packed)
+      else multiplyTransposed(a, channels, b, outChannels, to, outChannels, channels, many, outChannels, first > 0)
     }
   }
   transformFilterGradient(sums, size, gradient)
+}
+
+/** Whether the products use integers. This must not depend on the batch, which threads divide as they like (shared-layers.ts). */
+function isQuantized(inputs: i32, outputs: i32): bool {
+  return usesIntegers && outputs % 16 === 0 && min(inputs, outputs) >= 24 && inputs <= BLOCK
+}
+
+/** Computes products [m, n] = tiles [m, k] filters for each point. At their first use, filters are quantized in their place. */
+function multiplyPoints(tiles: usize, filters: usize, isFirst: bool, products: usize, m: i32, k: i32, n: i32): void {
+  for (let i = 0; i < POINTS; i++) {
+    if (isQuantized(k, n)) {
+      if (isFirst) for (let j = 0; j < n; j += 16) packColumns(filters + ((<usize>(j * k)) << 2), 16, k, 16, placeOf(filters, j, k))
+      multiplyPanels(tiles, k, false, filters, products, n, m, k, n)
+    } else multiply(tiles, k, filters, products, n, m, k, n)
+    tiles += (<usize>(TILES * k + MATRIX_PADDING)) << 2
+    filters += (<usize>(packedSize(k, n) + MATRIX_PADDING)) << 2
+    products += (<usize>(TILES * n + MATRIX_PADDING)) << 2
+  }
 }
