@@ -51,7 +51,10 @@ export function recipeIn(draft: Draft): RecipeName | null {
 /** Returns the draft with another recipe. What the earlier one has set goes with it, and so does a model that has its own. */
 export function withRecipe(draft: Draft, name: RecipeName): Draft {
   const { dataset } = draft
-  const before = { ...withoutModelRecipe({ ...recipes.fast, dataset }), ...recipes[recipeIn(draft) ?? 'usual'] }
+  // With another algorithm, a draft no longer follows the recipe for slow networks, but it still has its values.
+  const earlier =
+    draft.model === recipes['slow-network'].model && String(draft.compressUpdates) === 'true' ? 'slow-network' : recipeIn(draft)
+  const before = { ...withoutModelRecipe({ ...recipes.fast, dataset }), ...recipes[earlier ?? 'usual'] }
   const isBefore = ([path, value]: [string, string | boolean]) =>
     path === 'model' ? value === before.model || hasRecipe(value) : path !== 'dataset' && String(value) === String(before[path])
   const others = Object.entries(leftToDefaults(draft)).filter((entry) => !isBefore(entry))

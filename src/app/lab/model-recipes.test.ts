@@ -85,3 +85,8 @@ it('the form, its link and the library agree on every run', () => {
     }),
   )
 })
+
+it('takes the recipe for slow networks back, also after the algorithm was changed', () => {
+  const changed = { ...withRecipe({ dataset: 'cifar10' }, 'slow-network'), 'algorithm.id': 'fedavg' }
+  expect(configOf(withRecipe(changed, 'usual'))).toEqual(parseRunConfig({ dataset: 'cifar10', algorithm: { id: 'fedavg' } }))
+})
