@@ -16,6 +16,11 @@ export const quickRun: RunConfigInput = {
   learningRate: 0.02,
 }
 
+/** Together, these use every kernel of the backend int16. On the command line, they need `--algorithm gt-muon`. */
+export const int16Runs = (['vit', 'resnet20-bn'] as const).map(
+  (model): RunConfigInput => ({ ...quickRun, algorithm: { id: 'gt-muon' }, model, backend: 'int16', workers: 2, steps: 2, testImages: 10 }),
+)
+
 interface LabFixtures {
   server: LabServer
   /**

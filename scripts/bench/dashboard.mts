@@ -157,6 +157,8 @@ function stepEvent(rank: number, step: number): MetricEvent {
     computeMs: 30 + 5 * wave(rank, step),
     exchangeMs: 12,
     encodeMs: 4,
+    decodeMs: 0,
+    mixMs: 0,
     sendMs: 1,
     waitMs: 7,
     waitedFor: (rank + step) % 2 ? rank : rank + 1,

@@ -2,7 +2,7 @@
 //   npm run test:firefox [-- TIMES]
 import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
-import { expect, quickRun, Tab } from '../../e2e/lab-fixture.ts'
+import { expect, int16Runs, quickRun, Tab } from '../../e2e/lab-fixture.ts'
 import { launchChromium } from '../../src/cli/chromium.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
 import { serveLab } from '../harness.mts'
@@ -32,6 +32,13 @@ await runScript(async () => {
     console.log(
       `${time}/${times} ok: Firefox ${firefox.version} and Chromium ${chromium.version()} trained together: ${expected?.slice(0, 12)}…, as simulated`,
     )
+    for (const run of int16Runs) {
+      const { parametersSha256 } = await simulate(run, '--algorithm gt-muon', out)
+      await tab.start(run)
+      await expect.poll(() => firefox.evaluate('lab.summary()?.parametersSha256'), { timeout: 120_000 }).toBe(parametersSha256)
+      await tab.waitForPhase('finished')
+      console.log(`ok: the same with ${run.model} on int16`)
+    }
     firefox.close()
     await chromium.close()
   }

@@ -10,6 +10,7 @@ const long = [
   'src/cli/algorithms/algorithms.test.ts',
   'src/cli/command.test.ts',
   'src/cli/commands/record.test.ts',
+  'src/cli/int16.test.ts',
   'src/cli/library.test.ts',
   'src/cli/paper/chosen-runs.test.ts',
   'src/cli/paper/paper.test.ts',

@@ -34,6 +34,7 @@ const trials = {
     lab.says(/The record holds/, 'record', 'record.json', '--out', 'repeated')
   },
   report: (lab) => lab.writes('page.md', 'report', 'sweeps', '--out', 'page.md'),
+  trace: (lab) => lab.writes('trace.json', 'trace', path.dirname(lab.model), '--out', 'trace.json'),
   paper: (lab) => lab.says(/runs, about/, 'paper'),
   predict(lab) {
     copyFileSync(path.join(projectFolder, 'docs/first-screen.png'), lab.file('picture.png'))

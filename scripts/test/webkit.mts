@@ -2,7 +2,7 @@
 //   npm run test:webkit
 import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
-import { expect, quickRun } from '../../e2e/lab-fixture.ts'
+import { expect, int16Runs, quickRun } from '../../e2e/lab-fixture.ts'
 import { startServer } from '../../src/cli/server/index.ts'
 import type { AutomationState } from '../../src/cluster/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
@@ -34,10 +34,10 @@ await runScript(async () => {
   const server = await startServer()
   const run = () => webkit.evaluate<AutomationState['run']>('window.lab?.state().run')
   const isDrawn = () => webkit.evaluate<boolean>(`document.querySelector('main')?.innerText.trim().length > 0`)
-  const train = async () => {
-    await webkit.evaluate(`lab.start(${JSON.stringify(config)}, { simulated: true })`)
+  const train = async (settings = config, hash = expected) => {
+    await webkit.evaluate(`lab.start(${JSON.stringify(settings)}, { simulated: true })`)
     await expect.poll(async () => (await run())?.phase, { timeout: 300_000 }).toBe('finished')
-    expect(await webkit.evaluate('lab.summary().parametersSha256')).toBe(expected)
+    expect(await webkit.evaluate('lab.summary().parametersSha256')).toBe(hash)
   }
   const out = path.join(root, 'test-results/webkit')
   const { parametersSha256: expected } = await simulate(config, '--algorithm d-sum --local-steps 1', out)
@@ -48,6 +48,8 @@ await runScript(async () => {
 
   await train()
   ok(`trains simulated workers: ${expected?.slice(0, 12)}…, as on the command line`)
+  for (const run of int16Runs) await train(run, (await simulate(run, '--algorithm gt-muon', out)).parametersSha256)
+  ok('does the same on int16')
 
   await webkit.evaluate(`void (() => ${slowDisk})()`)
   await webkit.evaluate(`lab.start(${JSON.stringify({ ...config, seed: 2 })}, { simulated: true })`)

@@ -15,6 +15,7 @@ import { runCommand } from './commands/run.ts'
 import { serveCommand } from './commands/serve.ts'
 import { simulateCommand } from './commands/simulate.ts'
 import { sweepCommand } from './commands/sweep.ts'
+import { traceCommand } from './commands/trace.ts'
 import { verifyCommand } from './commands/verify.ts'
 import { workerCommand } from './commands/worker.ts'
 import { writeCommand } from './commands/write.ts'
@@ -37,6 +38,7 @@ export function labProgram(): Command {
     .addCommand(paperCommand())
     .addCommand(recordCommand())
     .addCommand(reportCommand())
+    .addCommand(traceCommand())
     .addCommand(predictCommand())
     .addCommand(writeCommand())
     .addCommand(exportCommand())

@@ -245,8 +245,11 @@ export async function evaluationsIn(metrics: string): Promise<WorkerEvaluation[]
 }
 
 /** Writes a file under a temporary name and then renames it, so that nobody ever reads half of it. */
-export async function writeWhole(file: string, content: string | Uint8Array | AsyncIterable<Uint8Array>): Promise<void> {
-  await writeFile(`${file}.new`, content, { flush: true })
+export async function writeWhole(file: string, content: string | Uint8Array | AsyncIterable<string | Uint8Array>): Promise<void> {
+  await writeFile(`${file}.new`, content, { flush: true }).catch(async (error) => {
+    await rm(`${file}.new`).catch(() => {})
+    throw error
+  })
   await rename(`${file}.new`, file)
 }
 

@@ -11,6 +11,8 @@ export const stepEvent = (rank: number, step: number, more: Partial<StepEvent> =
   computeMs: 5,
   exchangeMs: 1,
   encodeMs: 0.5,
+  decodeMs: 0.1,
+  mixMs: 0.2,
   sendMs: 0.2,
   waitMs: 0.3,
   waitedFor: 1 - (rank % 2),

@@ -65,7 +65,7 @@ export async function placeSimulation({ config, links, ...following }: Planned, 
   const opened =
     backend ??
     (here && (await backends.open(config.backend, workloadOf(config, links ? 1 : config.workers), { ...following, cores: useful })))
-  const choice = opened?.choice ?? (await backends.choose(config.backend))
+  const choice = opened?.choice ?? (await backends.choose(config.backend, config))
   // A single thread keeps a GPU busy.
   const wanted = isOnGpu(choice.name) ? 1 : useful
   const cores = await machine.takeCores?.(wanted)

@@ -16,7 +16,18 @@ it.each(metricEvent.options.map((event) => [event.shape.type.value, Object.keys(
 
 it('reads a step as its schema does, whatever is wrong or missing in it', () => {
   const bytes = { model: 3, momentum: 0, tracker: 0, gradient: 0, residual: 0, state: 0 }
-  const measured = { epoch: 0.5, loss: 2.3, learningRate: 0.1, computeMs: 5, exchangeMs: 1, encodeMs: 0.5, sendMs: 0.2, waitMs: 0.3 }
+  const measured = {
+    epoch: 0.5,
+    loss: 2.3,
+    learningRate: 0.1,
+    computeMs: 5,
+    exchangeMs: 1,
+    encodeMs: 0.5,
+    decodeMs: 0.1,
+    mixMs: 0.2,
+    sendMs: 0.2,
+    waitMs: 0.3,
+  }
   const waits = { waitedFor: null, waitedForMs: null }
   const step = { type: 'step', rank: 0, step: 1, ...measured, ...waits, payloadBytes: 3, framingBytes: 0, payloadByKind: bytes, seconds: 1 }
   expect(readMetricEvent(step)).toEqual(step)

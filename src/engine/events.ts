@@ -47,6 +47,9 @@ export const stepEvent = z.object({
   exchangeMs: measured,
   /** encoding and decoding frames, and adding up vectors */
   encodeMs: measured.default(Number.NaN),
+  /** two parts of `encodeMs`: decoding the others' frames, and checking and adding up vectors */
+  decodeMs: measured.default(Number.NaN),
+  mixMs: measured.default(Number.NaN),
   /** handing frames to the transport */
   sendMs: measured.default(Number.NaN),
   /** waiting for the others' frames */

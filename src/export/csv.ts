@@ -13,7 +13,7 @@ import {
 
 const kindColumn = (kind: PayloadKind) => `${kind}Bytes` as const
 
-/** These columns keep their places, because programs may find them by position. Add new ones at the end. */
+/** These columns keep their places, because programs may find them by position. Add new ones to `last`. */
 const first = [
   'type',
   'rank',
@@ -60,7 +60,8 @@ const first = [
 /** Fields with several values, which `flatten` spreads over columns of their own. */
 const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars']
 const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
-const columns = [...new Set([...first, ...fields])].filter((name) => !structured.includes(name))
+const last = ['decodeMs', 'mixMs']
+const columns = [...new Set([...first, ...fields])].filter((name) => ![...structured, ...last].includes(name)).concat(last)
 
 /**
  * CSV for programs: the first line is a comment with the header, then comes the table. Programs may count on this since the first release, so

@@ -30,3 +30,4 @@ export {
 export { notebookOfRun, notebookOfSweep } from './notebook.ts'
 export { pdfOf } from './pdf.ts'
 export { type AxisTicks, niceTicks, placeOn } from './ticks.ts'
+export { traceOf } from './trace.ts'

@@ -93,10 +93,10 @@ export const commandOf = ({ words }: Repetition, start = IN_CHECKOUT): string =>
 const onTheWay: ReadonlySet<string> = new Set(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged'])
 
 /** In a browser, `auto` takes a GPU if there is one. On the command line it never does, so the command must ask for it. */
-function backendOf({ config: { backend }, backends = [] }: PastRun): RunConfig['backend'] {
+function backendOf({ config: { backend, preferInt16 }, backends = [] }: PastRun): RunConfig['backend'] {
   const [first] = backends
   const used = backend === 'auto' && first && backends.every((one) => one?.name === first.name) ? first.name : backend
-  return used === 'simd' ? 'auto' : used
+  return used === (preferInt16 ? 'int16' : 'simd') ? 'auto' : used
 }
 
 /** Why the command alone does not give the same model; the reason with the largest effect. */

@@ -349,8 +349,10 @@ export interface SchemaSettings {
   evaluateAveraged?: 'sparing' | 'always'
   /** Determines every random choice; 0 to 4,294,967,295 */
   seed?: number
-  /** What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) on the CPU. These two are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. int16 is simd with integer dot products in large dense layers: faster for transformers, and just as reproducible. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU */
+  /** What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) or int16 on the CPU. These are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. int16 is simd with integer dot products in large layers: faster, and just as reproducible. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU */
   backend?: 'auto' | 'wgsl' | 'wgsl-f16' | 'simd' | 'fma' | 'int16' | 'wasm' | 'webgpu' | 'webgl' | 'cpu'
+  /** On a CPU, the backend auto takes int16 instead of simd */
+  preferInt16?: boolean
   /** Secure aggregation: pairwise masks hide what each worker sends, and cancel in the sum */
   secureAggregation?: boolean
   /** Differential privacy (DP-SGD): gradients of single examples are clipped, and their sum gets Gaussian noise */

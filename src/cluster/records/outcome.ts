@@ -40,13 +40,20 @@ export interface Finished {
   from?: string
 }
 
+export const reproducibleBackends: readonly RunConfig['backend'][] = ['simd', 'int16']
+
 /** The settings with which a run would give other bits on another machine, or the next time. */
 export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
   const unless = (isWrong: boolean, field: string, got: unknown, allowed: string) =>
     isWrong ? [{ field, message: `got ${shown(got)}; allowed in a record: ${allowed}` }] : []
   return [
     ...unless(userDataOf(config) !== undefined, 'dataset', config.dataset, 'a data set that everybody has'),
-    ...unless(config.backend !== 'simd', 'backend', config.backend, 'simd, which gives bitwise equal results on every machine'),
+    ...unless(
+      !reproducibleBackends.includes(config.backend),
+      'backend',
+      config.backend,
+      'simd or int16, which give bitwise equal results on every machine',
+    ),
     ...unless(config.maxStaleRounds > 0, 'maxStaleRounds', config.maxStaleRounds, '0, because what comes late depends on timing'),
     ...unless(
       Boolean(differentialPrivacyOf(config)),
@@ -61,7 +68,8 @@ export function unrepeatableIn(config: RunConfig): ConfigIssue[] {
 /** The settings of a run, with the backend that `auto` has chosen. */
 export function settingsOf({ config, workers }: RunSummary): RunConfig {
   const settings = readPastConfig(config)
-  return settings.backend === 'auto' && workers.every(({ backend }) => backend === 'simd') ? { ...settings, backend: 'simd' } : settings
+  const used = reproducibleBackends.find((name) => workers.every(({ backend }) => backend === name))
+  return settings.backend === 'auto' && used ? { ...settings, backend: used, preferInt16: false } : settings
 }
 
 /** Why no record can be made of a run; empty if one can. */

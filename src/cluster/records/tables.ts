@@ -2,6 +2,7 @@
 
 import { type ConfigIssue, parseRunConfig, partnersOf, type RunConfig, type RunConfigInput, shown } from '../../engine/index.ts'
 import { mixingOf } from '../partners.ts'
+import { reproducibleBackends } from './outcome.ts'
 import type { RunRecord } from './record.ts'
 
 /**
@@ -32,6 +33,7 @@ const FREE: readonly (keyof RunConfig)[] = [
   ...(['steps', 'epochs', 'batchSize', 'learningRate', 'optimizer', 'schedule', 'warmupEpochs', 'warmupSteps', 'freezeBatchNorm'] as const),
   ...(['labelSmoothing', 'biasRate', 'clipNorm', 'weightDecay', 'augment', 'cropBy', 'cropFill', 'mirroring'] as const),
   ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
+  ...(['backend', 'preferInt16'] as const),
 ]
 
 const MAX_NEIGHBORS = 4
@@ -61,6 +63,8 @@ export function whyNoEntry({ config, result }: Pick<RunRecord, 'config' | 'resul
   const issues: ConfigIssue[] = fixed
     .filter((field) => JSON.stringify(config[field]) !== JSON.stringify(task[field]))
     .map((field) => ({ field, message: `got ${shown(config[field])}; allowed: ${shown(task[field])}` }))
+  if (!reproducibleBackends.includes(config.backend))
+    issues.push({ field: 'backend', message: `got ${shown(config.backend)}; allowed: ${reproducibleBackends.join(', ')}` })
   if (result.accuracy < GOAL) issues.push({ field: 'accuracy', message: `got ${result.accuracy}; allowed: at least ${GOAL}` })
   return issues
 }

@@ -201,7 +201,7 @@ export class TrainingWorker {
         // A GPU that has passed its tests can still lack the memory for all workers, or get lost meanwhile.
         if (config.backend !== 'auto' || placed.choice.name !== 'wgsl' || !(error instanceof LabError && error.kind === 'backend'))
           throw error
-        placed = await placeOn(await this.backends.onCpu(`the GPU is of no use: ${error.message}`))
+        placed = await placeOn(await this.backends.onCpu(config, `the GPU is of no use: ${error.message}`))
         return placed.prepare()
       })
       // Another run may have been prepared in the meantime.

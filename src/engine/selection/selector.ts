@@ -48,6 +48,8 @@ export interface SelectOptions {
 /** `kernels` is present on WebGPU. */
 export type SelectedBackend = Backend & { kernels?: Kernels }
 
+type Preference = Pick<Workload, 'preferInt16'>
+
 interface Request extends SelectOptions {
   isAuto: boolean
   trials: GpuTrials
@@ -55,18 +57,21 @@ interface Request extends SelectOptions {
 
 /** Serves one run at a time. */
 export class BackendSelector {
-  readonly choose: typeof chooseBackend
   private readonly gpu = new KeptGpu()
   private other: Backend | null = null
   private readonly known = new Map<string, Tuning>()
 
-  constructor(private readonly options: SelectorOptions = {}) {
-    this.choose = options.chooseBackend ?? chooseBackend
+  constructor(private readonly options: SelectorOptions = {}) {}
+
+  /** The choice before anything is tried. */
+  async choose(wish: RunConfig['backend'], { preferInt16 }: Preference = {}): Promise<BackendChoice> {
+    const choice = await (this.options.chooseBackend ?? chooseBackend)(wish)
+    return wish === 'auto' && choice.name === 'simd' && preferInt16 ? { ...choice, name: 'int16' } : choice
   }
 
   /** @throws LabError `backend` if a backend that was asked for by name does not work; the signal's reason */
   async open(wish: RunConfig['backend'], workload: Workload, options: SelectOptions = {}): Promise<SelectedBackend> {
-    const choice = await this.choose(wish)
+    const choice = await this.choose(wish, workload)
     if (!isWgsl(choice.name)) return this.kept(choice)
     const isAuto = wish === 'auto'
     const openGpu = async () => {
@@ -81,9 +86,9 @@ export class BackendSelector {
   }
 
   /** Frees the GPU, and returns the CPU's backend with the reason for it. */
-  async onCpu(because: string): Promise<Backend> {
+  async onCpu(preference: Preference, because: string): Promise<Backend> {
     this.close()
-    const cpu = await this.cpu()
+    const cpu = await this.cpu(preference)
     return { ...cpu, choice: { ...cpu.choice, reason: `the compiled engine on the CPU, because ${because}` } }
   }
 
@@ -105,17 +110,18 @@ export class BackendSelector {
       model.imageShape,
       batch,
       workers,
+      ...(workload.preferInt16 ? ['int16'] : []),
     ])
     let tuning = await this.remembered(key)
-    const cpuMs = tuning?.cpuMs ?? (await cpuStepMs(await this.cpu(), workload))
+    const cpuMs = tuning?.cpuMs ?? (await cpuStepMs(await this.cpu(workload), workload))
     const onCoresMs = cpuMs / cores
     if (isAuto && onCoresMs <= QUICK_STEP_MS && onCoresMs * workload.gradients <= QUICK_RUN_MS)
-      return this.onCpu(`a step takes only ${onCoresMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`)
+      return this.onCpu(workload, `a step takes only ${onCoresMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`)
     tuning ??= await this.tuned(request, key, cpuMs)
     if (tuning.problem) trials.problems.unshift(tuning.problem)
     const slowdown = (tuning.gpuMs * cores) / tuning.cpuMs
     if (isAuto && slowdown > 1)
-      return this.onCpu(`it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${ruledOut(trials)}`)
+      return this.onCpu(workload, `it is ${Number(slowdown.toPrecision(2))} times as fast here as the GPU${ruledOut(trials)}`)
     const backend = await this.firstThatPasses(request, [tuning.kernels, 'plain'], { tuning })
     // The winner no longer passes, so the next run tunes again.
     if (backend.kernels !== tuning.kernels) await this.remember(key, { ...tuning, measuredAtMs: 0 })
@@ -201,15 +207,16 @@ export class BackendSelector {
     }
   }
 
-  private withoutGpu({ isAuto, signal }: Request, cause: unknown): Promise<Backend> {
+  private withoutGpu({ isAuto, signal, trials }: Request, cause: unknown): Promise<Backend> {
     signal?.throwIfAborted()
-    if (isAuto) return this.onCpu(`the GPU is of no use: ${problemIn(cause)}`)
+    if (isAuto) return this.onCpu(trials.workload, `the GPU is of no use: ${problemIn(cause)}`)
     this.close()
     throw new LabError('backend', `backend: ${problemIn(cause)}. Choose auto or simd`, { cause })
   }
 
-  private async cpu(): Promise<Backend> {
-    return this.kept(await this.choose(hasSimd() ? 'simd' : 'wasm'))
+  private async cpu({ preferInt16 }: Preference): Promise<Backend> {
+    const compiled = preferInt16 ? 'int16' : 'simd'
+    return this.kept(await this.choose(hasSimd() ? compiled : 'wasm'))
   }
 
   private async kept(choice: BackendChoice): Promise<Backend> {

@@ -18,6 +18,8 @@ export interface Workload {
   gradients: number
   /** number of test examples; 0 if nothing is evaluated */
   evaluated: number
+  /** whether `auto` takes int16 on a CPU */
+  preferInt16?: boolean
 }
 
 export function workloadOf(config: RunConfig, workers = 1): Workload {
@@ -26,7 +28,7 @@ export function workloadOf(config: RunConfig, workers = 1): Workload {
   // DP-SGD needs the gradient of each example.
   const batch = dpSgdOf(config) ? 1 : config.batchSize
   const gradients = hasClients(config) ? Number.POSITIVE_INFINITY : (config.steps * config.batchSize) / batch
-  return { model, batch, workers, gradients, evaluated: config.testImages }
+  return { model, batch, workers, gradients, evaluated: config.testImages, preferInt16: config.preferInt16 }
 }
 
 /** Larger batches are hardly faster on a CPU, and would only make the measurement long. */

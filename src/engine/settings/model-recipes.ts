@@ -38,6 +38,7 @@ export const recipeFields = [
   'mirroring',
   'evaluateEvery',
   'ownModelTests',
+  'preferInt16',
 ] as const satisfies readonly (keyof RunConfig)[]
 
 export type Recipe = Partial<Pick<RunConfig, (typeof recipeFields)[number]>>
@@ -77,7 +78,7 @@ const resnetGn: ModelRecipe = {
 }
 
 const vit: ModelRecipe = {
-  all: { ...shortRuns, labelSmoothing: 0.1, batchSize: 16, weightDecay: 0.0001 },
+  all: { ...shortRuns, labelSmoothing: 0.1, batchSize: 16, weightDecay: 0.0001, preferInt16: true },
   momentum: { learningRate: 0.05, clipNorm: 1 },
   sgd: { learningRate: 0.2, clipNorm: 1 },
   adam: { learningRate: 0.001 },
@@ -90,7 +91,7 @@ const vit: ModelRecipe = {
 export const fastParts = { ...shortRuns, identityStart: true, biasRate: 64, labelSmoothing: 0.2, weightDecay: 0.00133 } as const
 
 const fast: ModelRecipe = {
-  all: { ...fastParts, batchSize: 64 },
+  all: { ...fastParts, batchSize: 64, preferInt16: true },
   momentum: { learningRate: 0.2 },
   sgd: { learningRate: 1 },
   adam: { learningRate: 0.003, weightDecay: 0.0001 },
@@ -135,7 +136,10 @@ export function modelRecipe(given: Given): Recipe {
   const family = familyOf(given)
   const { recipe: own, partners } = findAlgorithm(String(given('algorithm.id'))) ?? {}
   if (!table) return withoutNormalization.includes(model) && family.startsWith('adam') ? { learningRate: 0.001 } : { ...own?.plain }
-  const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, calibrationImages, ...always } = { ...table.all, ...table[family] }
+  const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, calibrationImages, preferInt16, ...always } = {
+    ...table.all,
+    ...table[family],
+  }
   // Workers share moments of their pixels to whiten them, which neither secure aggregation nor noise covers.
   const mayWhiten = !userDataOf({ dataset }) && (given('privacy.id') ?? 'none') === 'none'
   const recipe: Recipe = {
@@ -147,6 +151,7 @@ export function modelRecipe(given: Given): Recipe {
     ...(isWholeCifar(given) && !String(given('privacy.id')).includes('noise') && partners !== 'nobody' && { calibrationImages }),
     // A setting that the run has no use for keeps its plain default.
     ...(['momentum', 'sgd', 'muon-sgd'].includes(family) && { biasRate }),
+    ...((given('backend') ?? 'auto') === 'auto' && { preferInt16 }),
     ...(String(given('augment')) !== 'false' && { cropBy, cropFill, mirroring }),
   }
   return Object.fromEntries(Object.entries(recipe).filter(([, value]) => value !== undefined))

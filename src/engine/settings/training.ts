@@ -332,8 +332,15 @@ export const training = {
       .enum(backendNames)
       .default('auto')
       .describe(
-        'What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) on the CPU. These two are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. int16 is simd with integer dot products in large dense layers: faster for transformers, and just as reproducible. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU',
+        'What does the computing; auto uses the compiled engine: wgsl if there is a GPU with WebGPU, otherwise simd (WebAssembly SIMD) or int16 on the CPU. These are the fast ones; wasm, webgpu, webgl and cpu are TensorFlow.js, and several times slower. fma is simd with fused multiply-adds: faster, with slightly different numbers, and not available in every browser. int16 is simd with integer dot products in large layers: faster, and just as reproducible. wgsl-f16 is wgsl with 16-bit floats for what layers pass on: half the memory traffic, less exact numbers, and not on every GPU',
       ),
     group: 'Training',
+  },
+  preferInt16: {
+    schema: z.boolean().default(false).describe('On a CPU, the backend auto takes int16 instead of simd'),
+    group: 'Training',
+    label: 'Prefer int16',
+    whyIdle: (chosen) => (chosen('backend') === 'auto' ? null : '--backend is not auto'),
+    idleValues: ['false'],
   },
 } satisfies Record<string, Setting>

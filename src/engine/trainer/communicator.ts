@@ -31,6 +31,9 @@ export interface SentBytes {
 
 /** The time that rounds have taken, without computing. */
 export interface RoundTimes {
+  /** writing frames, and reading those of the others */
+  writeMs: number
+  decodeMs: number
   /** handing frames over */
   sendMs: number
   /** waiting for the others' frames */

@@ -17,7 +17,7 @@ export class Reports {
   ) {}
 
   /** Prepares the event of a step (0-based) whose loss is not known yet. Call the returned function when it is. */
-  step(step: number, { exchangeMs, sendMs, waitMs }: StepContexts['times']): (loss: number, stepMs: number) => void {
+  step(step: number, { exchangeMs, writeMs, decodeMs, sendMs, waitMs }: StepContexts['times']): (loss: number, stepMs: number) => void {
     const { worker, config, batches, communicator, onEvent } = this.parts
     const { waitedFor } = communicator.roundTimes()
     return (loss, stepMs) =>
@@ -32,6 +32,8 @@ export class Reports {
         computeMs: stepMs - exchangeMs,
         exchangeMs,
         encodeMs: exchangeMs - sendMs - waitMs,
+        decodeMs,
+        mixMs: Math.max(0, exchangeMs - writeMs - sendMs - waitMs - decodeMs),
         sendMs,
         waitMs,
         waitedFor,

@@ -20,7 +20,7 @@ import type { Snapshot } from './worker-state.ts'
 /** Creates the StepContext that a worker's algorithm gets at each step, with gradients and rounds that are timed and counted. */
 export class StepContexts {
   /** time taken by the rounds of this step */
-  times = { exchangeMs: 0, sendMs: 0, waitMs: 0 }
+  times = noTimes()
   /** the model after the last global average, kept only for runs with masks; null before the first */
   averaged: Snapshot | null = null
   private readonly copied = new Map<VectorKind, Float32Array>()
@@ -234,12 +234,13 @@ export class StepContexts {
     const before = communicator.roundTimes()
     const start = performance.now()
     const result = await round()
-    const { sendMs, waitMs } = communicator.roundTimes()
+    const after = communicator.roundTimes()
     this.times.exchangeMs += performance.now() - start
-    this.times.sendMs += sendMs - before.sendMs
-    this.times.waitMs += waitMs - before.waitMs
+    for (const part of ['writeMs', 'sendMs', 'waitMs', 'decodeMs'] as const) this.times[part] += after[part] - before[part]
     return result
   }
 }
+
+export const noTimes = () => ({ exchangeMs: 0, writeMs: 0, sendMs: 0, waitMs: 0, decodeMs: 0 })
 
 const valuesOf = (arrays: readonly RoundArray[], kind: VectorKind) => arrays.find((array) => array.kind === kind)?.values ?? null

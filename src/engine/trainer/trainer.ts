@@ -24,7 +24,7 @@ import { RecoverableDevice } from './recoverable-device.ts'
 import { Reports } from './reports.ts'
 import { isFrozenAt } from './schedule.ts'
 import type { SharedDevice } from './shared-device.ts'
-import { StepContexts } from './step-contexts.ts'
+import { noTimes, StepContexts } from './step-contexts.ts'
 import { Tally } from './tally.ts'
 import type { OnDevice, Recovery, Snapshot, WorkerState } from './worker-state.ts'
 
@@ -231,7 +231,7 @@ export class Trainer {
   private async trainStep(): Promise<void> {
     const { device, losses, step, contexts } = this
     const startedMs = performance.now()
-    contexts.times = { exchangeMs: 0, sendMs: 0, waitMs: 0 }
+    contexts.times = noTimes()
     const context = contexts.at(step)
     let loss: Promise<number> | null | undefined = context.rests ? null : undefined
     try {

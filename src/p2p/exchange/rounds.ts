@@ -101,7 +101,8 @@ export class Rounds {
   /** Returns the time spent in all rounds, in milliseconds. Reading frames during a wait does not count as waiting. */
   roundTimes(): RoundTimes {
     const { waitMs, waitedFor, waitedForMs } = this
-    return { sendMs: this.outbox.sendMs, waitMs, waitedFor, waitedForMs }
+    const { writeMs, sendMs } = this.outbox
+    return { writeMs, sendMs, decodeMs: this.reception.decodeMs, waitMs, waitedFor, waitedForMs }
   }
 
   /** Members whose frames are missing in the current call, in rank order. */
@@ -259,7 +260,8 @@ export class Rounds {
 class Outbox {
   readonly sent = zeroBytes()
   readonly sentByKind = zeroPayload()
-  /** Time spent on passing frames to the transport, in milliseconds. */
+  /** Time spent on writing frames, and on passing them to the transport, in milliseconds. */
+  writeMs = 0
   sendMs = 0
 
   constructor(
@@ -270,6 +272,7 @@ class Outbox {
   /** Sends the same frame to several peers. It is encoded only once. */
   send(to: readonly PeerId[], frame: Frame, isCounted = true): void {
     if (to.length === 0) return
+    const began = performance.now()
     const message = encodeFrame(frame)
     const count = countFrame(message, framingBytes(message.byteLength, this.chunkBytes))
     const byKind = countByKind(message)
@@ -278,6 +281,7 @@ class Outbox {
       addPayload(this.sentByKind, byKind)
     }
     const start = performance.now()
+    this.writeMs += start - began
     this.handOver(to, message)
     this.sendMs += performance.now() - start
   }

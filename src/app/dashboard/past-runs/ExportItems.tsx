@@ -2,7 +2,7 @@ import { Box, Menu } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
 import { metricLines } from '../../../cluster/index.ts'
 import { hasClients, messageOf, taskOf } from '../../../engine/index.ts'
-import { eventTable, notebookOfRun, toCsv, workerTable } from '../../../export/index.ts'
+import { eventTable, notebookOfRun, toCsv, traceOf, workerTable } from '../../../export/index.ts'
 import { commandOf, repetitionOf, sweepOf } from '../../../form/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
@@ -65,6 +65,7 @@ export function ExportItems({ find, load, children }: ExportItemsProps) {
       <Menu.Item onClick={() => void save(saveLines)}>{reportTexts.exports.lines}</Menu.Item>
       <Menu.Item onClick={() => void save(saveCsv)}>{reportTexts.exports.csv}</Menu.Item>
       <Menu.Item onClick={() => void save(saveNotebook)}>{reportTexts.exports.notebook}</Menu.Item>
+      <Menu.Item onClick={() => void save(saveTrace)}>{reportTexts.exports.trace}</Menu.Item>
       <Menu.Label>{reportTexts.exports.pictures}</Menu.Label>
       <Pictures
         titles={titles}
@@ -113,6 +114,12 @@ function Pictures({ titles, label, save }: PicturesProps) {
 
 function saveLines({ run, metrics }: Exportable, name: string): void {
   download(`${name}.jsonl`, new Blob([metricLines(headerOf(run), metrics.sortedEvents())], { type: 'application/jsonl' }))
+}
+
+async function saveTrace({ metrics }: Exportable, name: string): Promise<void> {
+  const pieces: string[] = []
+  for await (const piece of traceOf(metrics.sortedEvents())) pieces.push(piece)
+  download(`${name} trace.json`, new Blob(pieces, { type: 'application/json' }))
 }
 
 function saveCsv({ run, metrics }: Exportable): void {

@@ -19,6 +19,7 @@ export const reportTexts = {
     sheetForm: 'Numbers in tables',
     sheetForms: { '0.5,1.5': '0.5, 1.5', '0,5;1,5': '0,5; 1,5', '0.5;1.5': '0.5; 1.5' },
     csv: 'CSV with settings in line 1 (.csv)',
+    trace: 'Timeline for Perfetto',
     notebook: 'Notebook for Python (.ipynb)',
     pictures: 'Images',
     svg: 'Charts as SVG',
