@@ -26,6 +26,7 @@ const examples: readonly Example[] = [
   ['paper gmc-tables --scale minutes', 'tests the claims of two tables of the GMC paper with a tiny CNN'],
   ['record records/gmc.json', 'repeats an entry of the leaderboard, and says whether it holds'],
   ['report results/paper --out results.md', 'writes a page about all sweeps in a folder'],
+  ['trace results/RUN --out trace.json', 'writes the timeline of a run, which Perfetto opens'],
   [`predict ${MODEL} cat.jpg dog.jpg`, 'prints the predicted class of each image'],
   [`write ${MODEL} Today`, 'continues a text with a language model'],
   [`export ${MODEL} --onnx model.onnx`, 'converts a model to ONNX'],
