@@ -131,6 +131,9 @@ function zodWithoutEval(): Plugin {
  */
 const sharedInWorkers = { name: 'shared', test: /\/src\/(cluster|engine(\/speed)?|p2p)\/index\.ts$/ }
 
+/** These layers do nothing when they are imported, so a page leaves out the modules that it does not use, with their schemas. */
+const treeshake = { moduleSideEffects: [{ test: /\/src\/(cluster|engine|export|form|p2p)\/.*\.ts$/, sideEffects: false }] }
+
 function unsharedEntries(): Plugin {
   return {
     name: 'tabswarm-unshared-worker-entries',
@@ -281,7 +284,7 @@ export default defineConfig({
     target: 'es2023',
     // of all packages in it
     license: { fileName: 'licenses.md' },
-    rolldownOptions: { checks, input: pages, output: { codeSplitting: { groups: [widgets] } } },
+    rolldownOptions: { checks, treeshake, input: pages, output: { codeSplitting: { groups: [widgets] } } },
     // tfjs, in the training worker only, is far above the usual limit.
     chunkSizeWarningLimit: 4_000,
   },

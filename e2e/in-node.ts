@@ -1,3 +1,4 @@
+import { ensureBackbone } from '../src/cli/datasets/index.ts'
 import { type RunSummary, simulate } from '../src/cluster/index.ts'
 import { chooseBackend, openBackend, parseRunConfig, upToDate } from '../src/engine/index.ts'
 import { expect, type Tab } from './lab-fixture.ts'
@@ -7,7 +8,7 @@ export async function inNode(shown: Pick<RunSummary, 'config'>): Promise<RunSumm
   const config = parseRunConfig(upToDate(shown.config))
   const backend = await openBackend(await chooseBackend(config.backend))
   const openDataset = () => Promise.reject(new Error('none is needed'))
-  return (await simulate({ run: 'in Node', config, backend, openDataset })).summary
+  return (await simulate({ run: 'in Node', config, backend, openDataset, loadBackbone: ensureBackbone })).summary
 }
 
 /** Checks that the tab's last run has the same result to the last bit, for the same bytes, as in Node. */

@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises'
 import { pathToFileURL } from 'node:url'
 import type { Page } from '@playwright/test'
 import sharp from 'sharp'
@@ -5,7 +6,8 @@ import { ensureBackbone, ensureDataset, findFileDataset, findUsualSource } from 
 import { datasetsFolder } from '../src/cli/paths.ts'
 import { startServer } from '../src/cli/server/index.ts'
 import { backbone, cifarFormats, messageOf, sum } from '../src/engine/index.ts'
-import { test as base, expect } from './lab-fixture.ts'
+import { expectSameInNode } from './in-node.ts'
+import { test as base, expect, quickRun } from './lab-fixture.ts'
 import { press } from './people.ts'
 
 const test = base.extend({
@@ -88,4 +90,36 @@ test('five tabs teach three things with ten photos each, behind the photo networ
   await first.getByLabel('A picture to try').setInputFiles(photos[1][TAUGHT])
   await expect(said(first)).toHaveText(THINGS[1])
   expect(downloads, 'for all tabs of a browser, and after a reload').toBe(1)
+})
+
+test('two tabs fine-tune with LoRA and personal heads as Node does, and export their models', async ({ context, openTabs }, info) => {
+  await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
+  const [tab] = await openTabs(2)
+  const { page } = tab
+  await tab.start({
+    ...quickRun,
+    model: 'dinov2-small',
+    inputSize: 28,
+    personal: 'fedper',
+    workers: 2,
+    steps: 4,
+    testImages: 20,
+    backend: 'int16',
+  })
+  await tab.waitForPhase('finished')
+  await expectSameInNode(tab, 'LoRA')
+  await page.bringToFront()
+  await expect(page.getByRole('heading', { name: 'Personalized accuracy' })).toBeVisible()
+  const exported = async (item: string) => {
+    await press(page, 'Export')
+    const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).click()])
+    await download.saveAs(info.outputPath(download.suggestedFilename()))
+    return info.outputPath(download.suggestedFilename())
+  }
+  expect(await readFile(await exported('LoRA adapter for PEFT'), 'latin1')).toMatch(/^PK.*adapter_config.json.*"peft_type": "LORA"/s)
+  const file = await exported('Page that names images')
+  const offline = await context.newPage()
+  await offline.goto(pathToFileURL(file).href)
+  await offline.getByLabel('Choose a picture').setInputFiles('docs/figures/dashboard.png')
+  await expect(offline.getByText('This looks like')).toBeVisible()
 })

@@ -32,6 +32,7 @@ const datasets: Record<string, { flags: string; minAccuracy: number }> = {
 
 /** The models with a recipe and cnn-leaf are the slow ones. They get the whole schedule within a few thousand images, which small batches only make less stable. */
 const SHORTENED = '--steps 48 --batch-size 16'
+const PRETRAINED = '--steps 16 --batch-size 16 --input-size 42'
 const COMMON = '--workers 4 --held-out-images 500 --own-model-tests 16 --evaluate-every 0 --threads 1 --json'
 
 const { values } = parseArgs({ options: { model: { type: 'string' }, algorithm: { type: 'string' }, dataset: { type: 'string' } } })
@@ -47,10 +48,12 @@ function chosen(flag: keyof typeof values, all: readonly string[]): readonly str
 /** Orthogonalizing its matrix of 4,096 x 2,048 at every step takes more than an hour. Naming the model runs these too. */
 const isTooSlow = (model: string, family: string) => model === 'cnn-leaf' && family.includes('muon') && values.model === undefined
 
+const isRefused = (model: string, family: string) => model === 'dinov2-small' && family === 'muon-sgd'
+
 const [dataset] = chosen('dataset', Object.keys(datasets))
 const runs = chosen('model', modelsFor({ dataset })).flatMap((model) =>
   chosen('algorithm', Object.keys(families))
-    .filter((family) => !isTooSlow(model, family))
+    .filter((family) => !isTooSlow(model, family) && !isRefused(model, family))
     .map((family) => ({ model, family })),
 )
 const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-recipes-'))
@@ -59,7 +62,8 @@ const lab = (...args: string[]) => promisify(execFile)(process.execPath, [path.j
 /** Returns whether the model has learned. */
 async function check({ model, family }: (typeof runs)[number]): Promise<boolean> {
   const { flags, minAccuracy } = datasets[dataset]
-  const length = modelsWithRecipe.some((name) => name === model) || model === 'cnn-leaf' ? SHORTENED : ''
+  const length =
+    model === 'dinov2-small' ? PRETRAINED : modelsWithRecipe.some((name) => name === model) || model === 'cnn-leaf' ? SHORTENED : ''
   const args = `--dataset ${dataset} --model ${model} ${families[family]} ${flags} ${length} ${COMMON}`.split(/ +/)
   const [accuracy, said] = await lab('simulate', ...args, '--out', out).then(
     ({ stdout }): [number, string] => {

@@ -24,8 +24,10 @@ import {
   type RunningSummary,
   type RunSummary,
   type Scores,
+  trainedIn,
   type WorkerEvaluation,
   withLast,
+  writeSafetensors,
 } from '../cluster/index.ts'
 import {
   bitsPerCharacter,
@@ -33,6 +35,7 @@ import {
   DELTA,
   type EvaluationEvent,
   imagesOf,
+  isPersonalized,
   type MetricEvent,
   messageOf,
   modelOf,
@@ -333,19 +336,27 @@ export async function recordRun<Ended extends RecordedRun>(
   }
 }
 
+/** The file of a worker's own model, in a run with personalization. */
+export const personalFile = (rank: number): string => `model-worker-${rank}.safetensors`
+
+export const modelFiles = (config: RunConfig, weights: [file: string, Float32Array][]): Record<string, Uint8Array> =>
+  Object.fromEntries(weights.map(([file, values]) => [file, writeSafetensors(trainedIn(config, values))]))
+
 /** The table at the end of a run. */
 export function resultTable(summary: RunSummary): string {
-  const { config, loss, sentBytes } = summary
+  const { config, loss, sentBytes, personalizedAccuracy } = summary
   const accuracy = summary.regression?.r2 ?? summary.accuracy
   const score = scores[taskOf(config)]
   const text = score.field === 'loss' ? modelOf({ ...config, ...imagesOf(config) }) : null
   const percent = (fraction: number | null) => (fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`)
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
+  const hasOwn = personalizedAccuracy && isPersonalized(config)
   const workers = summary.workers.map((worker) => [
     String(worker.rank),
     worker.backend,
     String(worker.steps),
     percent(worker.r2 ?? worker.accuracy),
+    ...(hasOwn ? [percent(worker.personalizedAccuracy ?? null)] : []),
     ...(text ? [bits(worker.loss)] : []),
     megabytes(worker.sentBytes.payload + worker.sentBytes.framing),
     worker.imagesPerSecond === null ? '-' : (worker.imagesPerSecond * (text?.positions ?? 1)).toFixed(text ? 0 : 1),
@@ -359,6 +370,7 @@ export function resultTable(summary: RunSummary): string {
       'backend',
       `${counted}s`,
       ...(text ? ['accuracy', 'bits'] : [score.name]),
+      ...(hasOwn ? ['personalized'] : []),
       'sent',
       `${text ? 'tokens' : nounsOf(config.dataset).examples}/s`,
     ],
@@ -373,6 +385,11 @@ export function resultTable(summary: RunSummary): string {
     ...(text
       ? [
           `bits per character: averaged model ${bits(loss?.averaged)}${ofWorkers(`, workers' mean ${bits(loss?.mean)}, worst ${bits(loss?.worst)}`)}`,
+        ]
+      : []),
+    ...(personalizedAccuracy && config.workers > 1
+      ? [
+          `personalized, each on its own distribution: workers' mean ${percent(personalizedAccuracy.mean)}, worst ${percent(personalizedAccuracy.worst)}`,
         ]
       : []),
     ...metricLines(summary),

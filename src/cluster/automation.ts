@@ -74,8 +74,8 @@ export interface LabAutomation {
   metrics(from?: number): MetricEvent[]
   /** Summary so far of the run on screen; null if there is none. */
   summary(): RunSummary | null
-  /** The averaged model of the last evaluation that this tab took part in, as a safetensors file in base64; null before the first evaluation. */
-  model(): string | null
+  /** The averaged model of the last evaluation that this tab took part in, as a safetensors file in base64; null before the first evaluation. With `'own'`, this tab's own model. */
+  model(which?: 'own'): string | null
   /** The open links of this tab. */
   links(): Promise<AutomationLink[]>
 }

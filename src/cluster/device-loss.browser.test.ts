@@ -33,11 +33,11 @@ const config = parseRunConfig({
  * Runs two workers on one device. The accident happens after the fourth step of the first worker, and `times` - 1 more times after its first step on
  * the next device. `events` is filled even if the run fails.
  */
-async function runWith(accident: (device: GPUDevice) => void, times: number, events: MetricEvent[]): Promise<void> {
+async function runWith(accident: (device: GPUDevice) => void, times: number, events: MetricEvent[], personal = 'none'): Promise<void> {
   let due: number | null = 3
   await simulate({
     run: 'device-loss',
-    config,
+    config: { ...config, personal },
     openDataset: () => Promise.reject(new Error('not asked for')),
     backend: await openBackend(await chooseBackend('wgsl')),
     onEvent(event) {
@@ -70,6 +70,13 @@ describe('training on a WebGPU device', () => {
     const finished = events.filter((event) => event.type === 'finished')
     expect(finished.map(({ steps }) => steps)).toEqual([16, 16])
     expect(finished[0].parametersSha256).toBe(finished[1].parametersSha256)
+  })
+
+  it('goes on with personal tensors too', async () => {
+    const events: MetricEvent[] = []
+    await runWith((device) => device.destroy(), 1, events, 'fedper')
+    expectAnother(events, /the GPU was lost/)
+    expect(events.filter((event) => event.type === 'finished')).toHaveLength(2)
   })
 
   it('goes on with another when it is lost, and stops when that is lost within a minute, and says so', async () => {

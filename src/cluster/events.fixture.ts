@@ -51,6 +51,7 @@ export const evaluationEvent = (rank: number, step: number, more: Partial<Evalua
   averagedRmse: null,
   averagedMae: null,
   clientsMedian: null,
+  personalizedAccuracy: null,
   clientsHigh: null,
   payloadBytes: step * 1e6,
   framingBytes: 0,

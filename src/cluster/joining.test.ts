@@ -28,6 +28,8 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
   const network = createMemoryNetwork([...early, 'd'])
   const events: MetricEvent[] = []
   const members = new Map<string, RunWorker>()
+  /** the personal tensors of each worker between rounds */
+  const personal: Record<string, Float32Array[]> = { a: [], b: [], c: [], d: [] }
   let saved: WorkerState | undefined
   const create = async (self: string, options: Pick<RunWorkerOptions, 'roster'> & Partial<RunWorkerOptions>) => {
     const member = await createRunWorker({
@@ -44,6 +46,7 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
       },
       onRoundEnd: async (save) => {
         if (self === 'c') saved = await save()
+        if (input.personal) personal[self].push((await save()).personal?.memory?.vectors.model as Float32Array)
       },
       ...options,
     })
@@ -67,7 +70,7 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
   const first = await Promise.all(early.map((id) => members.get(id)?.run()))
   const last = await Promise.all(arrivals)
   for (const member of members.values()) member.dispose()
-  return { finished: [first[0], first[1], ...last], events }
+  return { finished: [first[0], first[1], ...last], events, personal }
 }
 
 it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
@@ -93,6 +96,18 @@ it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
   const [last] = events.filter((event): event is EvaluationEvent => event.type === 'evaluation').slice(-1)
   if (algorithm.id.startsWith('gt-') || algorithm.id === 'motef') expect(last.trackerError).toBeLessThan(1e-4)
   if (['dmsgd', 'gmc', 'ef21-sgdm'].includes(algorithm.id)) expect(last.consensusDistance).toBe(0)
+})
+
+it.each(['none', 'masks'] as const)('personal tensors outlast changes of the roster (privacy: %s)', async (id) => {
+  // Weight decay halves them at every step, so any that began again would grow.
+  const decaying = { algorithm: { id: 'fedavg', localSteps: 1 }, learningRate: 0.5, weightDecay: 1, clipNorm: 1e-9 } as const
+  const { finished, personal } = await runWithArrivals({ ...decaying, personal: 'fedbn', privacy: { id } }, 'with its state')
+  expect(finished).toEqual([true, true, true, true])
+  for (const worker of early) {
+    const scales = personal[worker].map(([first]) => first)
+    expect(scales).toEqual(scales.toSorted((a, b) => b - a))
+    expect(scales.at(-1)).toBeLessThan(0.01)
+  }
 })
 
 it.each(['fedavg', 'diloco', 'scaffold', 'd-muon', 'gt-dsum'])(

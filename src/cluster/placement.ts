@@ -5,15 +5,14 @@ import {
   type BackendChoice,
   type BackendSelector,
   isOnGpu,
+  isPretrained,
   modalityOf,
-  type OpenDataset,
   type RunConfig,
   userDataOf,
   workloadOf,
 } from '../engine/index.ts'
-import type { OpenEmbedders } from './backbone/embeddings.ts'
 import { type MachineMemory, memoryLine } from './limits/index.ts'
-import { createSimulation, type Simulation, type SimulationOptions } from './simulation.ts'
+import { createSimulation, type Simulation, type SimulationOptions, type Sources } from './simulation.ts'
 import { createThreadedSimulation, type StartThread, startBatchHelpers } from './threads/index.ts'
 import { type SimulationResult, type WholeRunOptions, wholeRun } from './whole-run.ts'
 
@@ -33,13 +32,13 @@ export interface Machine {
   /** Makes the files of a data set ready, which each thread then opens itself. Absent if threads fetch them. */
   prepareDataset?(name: string): Promise<unknown>
   /** What workers need in the calling thread. Absent if that has to stay free, so that even a single worker gets another. */
-  here?: { openDataset: OpenDataset; openEmbedders: OpenEmbedders }
+  here?: Sources
   /** Absent: a run is not compared with it. null: its size is not known. */
   memory?: MachineMemory | null
 }
 
 type Planned = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'>
-type Options = Omit<SimulationOptions, 'config' | 'links' | 'backend' | 'openDataset' | 'openEmbedders' | 'ports'>
+type Options = Omit<SimulationOptions, 'config' | 'links' | 'backend' | keyof Sources | 'ports'>
 
 export interface Placement {
   choice: BackendChoice
@@ -82,6 +81,8 @@ export async function placeSimulation({ config, links, ...following }: Planned, 
   try {
     const memoryNote = memory === undefined || isOnGpu(choice.name) ? null : await memoryLine(config, threads, memory)
     if (hasFiles(config)) await machine.prepareDataset?.(config.dataset)
+    // Otherwise all threads would download it at once.
+    if (isPretrained(config.model)) await here?.loadBackbone?.()
     return { choice, threads, memoryNote, create, simulate, giveBack }
   } catch (error) {
     giveBack()

@@ -20,6 +20,8 @@ export interface RunResult {
   regression: Record<'r2' | 'rmse' | 'mae', Scores> | null
   /** For classification, of the averaged model. A class without test examples has no recall. */
   classification: { balancedAccuracy: number; recall: (number | null)[]; support: number[] } | null
+  /** of the workers' own models, each on its own distribution; null unless they classify */
+  personalizedAccuracy: { mean: number; worst: number } | null
   /** when the averaged model was tested, which may have been earlier; null if it never was */
   averagedStep: number | null
   /** at the same step */
@@ -43,6 +45,7 @@ export function runResult(evaluations: readonly EvaluationEvent[], tested?: Eval
   if (last.length === 0) return null
   const [accuracies, losses] = [last.map(({ accuracy }) => accuracy), last.map(({ loss }) => loss)]
   const { clientsLow: low, clientsMedian: median, clientsHigh: high } = last[0]
+  const personalized = last.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []).filter(Number.isFinite)
   const common = tested ?? last[0]
   const scoresOf = (name: 'r2' | 'rmse' | 'mae', averaged: number | null, worstOf = Math.max): Scores => {
     const values = last.map((evaluation) => evaluation[name] ?? Number.NaN)
@@ -65,6 +68,7 @@ export function runResult(evaluations: readonly EvaluationEvent[], tested?: Eval
       balancedAccuracy != null && support && recall
         ? { balancedAccuracy, recall: recall.map((share, label) => (support[label] > 0 ? share : null)), support }
         : null,
+    personalizedAccuracy: personalized.length > 0 ? { mean: meanOf(personalized), worst: Math.min(...personalized) } : null,
     averagedStep: common.averagedAccuracy === null ? null : common.step,
     consensusDistance: common.consensusDistance,
     clientAccuracy: low === null || median === null || high === null ? null : { low, median, high },

@@ -7,7 +7,6 @@ import {
   type Backend,
   BatchStream,
   balancedChoice,
-  buildModel,
   ClientBatches,
   calibratedByEach,
   commonParameters,
@@ -15,7 +14,6 @@ import {
   type Examples,
   examplesAt,
   expectedByzantine,
-  extrasOf,
   findAlgorithm,
   hasSecureAggregation,
   hasUnevenShards,
@@ -25,6 +23,7 @@ import {
   mayDifferInSize,
   modalityOf,
   type OpenDataset,
+  plainModelOf,
   productsOf,
   RosterChanged,
   type RunConfig,
@@ -52,9 +51,10 @@ import {
   withCompression,
 } from '../engine/index.ts'
 import { crc32, Exchange, type ExchangeOptions, type PeerId, type Roster, type Stall, type Transport } from '../p2p/index.ts'
-import type { RowsOf } from './backbone/embeddings.ts'
+import type { LoadBackbone, RowsOf } from './backbone/embeddings.ts'
 import { cifar10Model } from './model-files/cifar10-model.ts'
 import { mixingOf, refuseMissingTopology, topologyFor } from './partners.ts'
+import { runModelOf, sharedOf } from './run-model.ts'
 import { loadWorkerData } from './worker-data.ts'
 import { WorkerDevice, withModel } from './worker-device.ts'
 
@@ -80,6 +80,8 @@ export interface RunWorkerOptions {
   openDataset: OpenDataset
   /** For runs that start from the backbone. */
   rowsOf?: RowsOf
+  /** For runs that fine-tune it. */
+  loadBackbone?: LoadBackbone
   /** The pictures or passages of text that this worker brings to a run with own data. They are shown on its own page and sent nowhere else. */
   userExamples?: Examples
   backend: Backend
@@ -101,7 +103,7 @@ export interface RunWorkerOptions {
 
 /** What is known about a run once its workers are ready. */
 export interface TrainingFacts {
-  /** Number of model parameters. */
+  /** Number of model parameters that workers share. */
   parameters: number
   /** shards[rank][class]: number of images of each class that each worker has. With own data, the workers of other tabs and threads have 0. */
   shards: number[][]
@@ -174,7 +176,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const data = await loadWorkerData(options)
   const shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
   const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
-  const model = buildModel(config.model, data, extrasOf(config))
+  const model = plainModelOf(config, data)
   const context = model.positions > 1 ? model.positions : undefined
   const augment = config.augment && !modalityOf(config).whyNot.pixelSettings
   const oncePerPass = dpSgdOf(config) !== null && mayDifferInSize(config)
@@ -196,18 +198,25 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
           average: (values: Float32Array) => weightedAverage(exchange, [{ kind: 'state', values }], weight),
         }
       : undefined
-  const start: Snapshot =
+  const whole: Snapshot =
     config.startFrom === 'cifar10'
       ? startingFrom(await cifar10Model(), config)
       : { parameters: commonParameters(model, config.seed), state: null }
+  if (options.startIsUnknown && config.frozen !== 'none')
+    throw new LabError(
+      'model',
+      `frozen: got ${config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
+    )
+  const start = sharedOf(config, model, whole)
+  const first = from?.start ?? whole.parameters
   const place = new WorkerDevice({
     ...options,
     definition,
-    model,
+    ...(await runModelOf(config, model, first, options.loadBackbone)),
     data,
     strip,
     calibration,
-    start: options.startIsUnknown ? undefined : (from?.start ?? start.parameters),
+    sharedStart: options.startIsUnknown ? undefined : sharedOf(config, model, { parameters: first, state: null }).parameters,
   })
   const { device, selfTest } = await place.open(from ?? withModel(start), (fraction) => onProgress?.('model', fraction))
   const replace = async (last: Snapshot, reason: string) => {
@@ -227,6 +236,10 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     randomness: (step) => (options.repeatable ? randomStream(config.seed, 'noise', worker, step) : secretStream()),
     recovery: place.canBeReplaced ? { start, replace, fallsBack: options.backend.fallsBack } : null,
     batches,
+    fineTuningBatches:
+      config.fineTuneSteps > 0
+        ? () => new BatchStream(shard, data.table, { ...batching, seed: config.seed + 1 }, data.shardSize)
+        : undefined,
     clients:
       batches instanceof ClientBatches ? { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } : undefined,
     communicator: exchange,
@@ -249,10 +262,10 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const own = uniformChoice(shard.labels, SHARD_SAMPLE, config.seed, worker)
   const isShown = userDataOf(config)?.isShown ?? true
   const facts = {
-    parameters: model.size,
+    parameters: start.parameters.length,
     shards: data.counts,
     shardSize: data.shardSize,
-    checksums: { shards: data.checksum, weights: crc32(new Uint8Array(start.parameters.buffer)) },
+    checksums: { shards: data.checksum, weights: crc32(new Uint8Array(whole.parameters.buffer)) },
     selfTest,
   }
   const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>

@@ -7,6 +7,7 @@ import {
   type Backend,
   type Examples,
   type Insight,
+  isPersonalized,
   type MetricEvent,
   modalityOf,
   type OpenDataset,
@@ -18,7 +19,7 @@ import {
   yieldToMessages,
 } from '../engine/index.ts'
 import { type ClockState, createMemoryNetwork, type LinkModel, type MemoryNetwork, type Roster, type SimulatedClock } from '../p2p/index.ts'
-import { imagesToEmbed, type OpenEmbedders, type RowsOf, withProgress, withRows } from './backbone/embeddings.ts'
+import { imagesToEmbed, type LoadBackbone, type OpenEmbedders, type RowsOf, withProgress, withRows } from './backbone/embeddings.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training, type TrainingFacts } from './run-worker.ts'
 import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
 import { mergedCounts, refuseMissingClass } from './worker-data.ts'
@@ -37,12 +38,18 @@ export interface SimulatedWorkerState extends WorkerState {
 /** Workers of a checkpoint, by rank. A function is called for one worker after the other, because all together may be too large for the memory. */
 export type SavedWorkers = readonly SimulatedWorkerState[] | ((rank: number) => Promise<SimulatedWorkerState>)
 
-export interface SimulationOptions {
-  run: string
-  config: RunConfig
+/** Where a thread gets its data and the backbone. */
+export interface Sources {
   openDataset: OpenDataset
   /** For runs that start from the backbone. */
   openEmbedders?: OpenEmbedders
+  /** For runs that fine-tune it. */
+  loadBackbone?: LoadBackbone
+}
+
+export interface SimulationOptions extends Sources {
+  run: string
+  config: RunConfig
   /** Pictures of each worker, by rank, as in RunWorkerOptions. Null for workers in other threads. */
   userExamples?: readonly (Examples | null)[]
   backend: Backend
@@ -159,15 +166,18 @@ class WorkersHere implements LocalSimulation {
       transport: this.network.transport(self),
       repeatable: true,
       ...sources,
+      loadBackbone: this.options.loadBackbone,
       userExamples: userExamples?.[rank] ?? undefined,
       backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
       // Simulated time follows from the real frames.
       sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
       onEvent: (event) => onEvent?.(event),
-      // The models of many workers are large. Only with own pictures and with text does each of them show something of its own.
+      // The models of many workers are large. Only with own pictures, text or personalization does each of them show something of its own.
       onInsight: (insight) => {
         const isOfUse = ({ own }: ShownModels) =>
-          userExamples !== undefined || (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
+          userExamples !== undefined ||
+          isPersonalized(config) ||
+          (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
         if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
       },
       renewRoster: (message) => {

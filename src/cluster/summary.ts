@@ -43,6 +43,8 @@ export interface RunSummary {
     selfTest: SelfTest | null
     steps: number
     accuracy: number | null
+    /** on its own distribution */
+    personalizedAccuracy?: number
     /** for regression */
     r2?: number
     /** mean cross-entropy on the test images, in nats; absent in older files */
@@ -60,6 +62,7 @@ export interface RunSummary {
   /** Each is there for its task only, and absent in older files. */
   regression?: RunResult['regression']
   classification?: RunResult['classification']
+  personalizedAccuracy?: RunResult['personalizedAccuracy']
   consensusDistance: number | null
   /** Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed. Null without clients, absent in older files. */
   clientAccuracy?: RunResult['clientAccuracy']
@@ -137,6 +140,7 @@ export function summarize(
       steps: finished?.steps ?? last?.step ?? 0,
       accuracy: evaluation?.accuracy ?? null,
       ...(typeof evaluation?.r2 === 'number' && { r2: evaluation.r2 }),
+      ...(typeof evaluation?.personalizedAccuracy === 'number' && { personalizedAccuracy: evaluation.personalizedAccuracy }),
       loss: evaluation?.loss ?? null,
       imagesPerSecond: finished?.imagesPerSecond ?? null,
       sentBytes: finished?.sentBytes ?? sentUpTo(last),
@@ -164,6 +168,7 @@ export function summarize(
     loss: result?.loss ?? null,
     ...(result?.regression && { regression: result.regression }),
     ...(result?.classification && { classification: result.classification }),
+    ...(result?.personalizedAccuracy && { personalizedAccuracy: result.personalizedAccuracy }),
     consensusDistance: result?.consensusDistance ?? null,
     ...(hasClients(config) && { clientAccuracy: result?.clientAccuracy ?? null, clientBytes: serverBytesOf(finished) }),
     refused: refusals(events),

@@ -29,6 +29,8 @@ const row = z.object({
   /** The same two for a regression, whose accuracies are R², but at least 0. */
   r2: signedEstimate.nullable().optional(),
   localR2: signedEstimate.nullable().optional(),
+  /** Their mean accuracy on their own distributions, if a row of the sweep has personalization. */
+  personalizedAccuracy: estimate.nullable().optional(),
   /** Payload and framing sent by all workers, as a mean over the runs. */
   sentBytes: size.nullable(),
   /** All settings of its first run, as in that run's config.json. Null until tuned values are chosen; missing in sweeps of earlier releases. */
@@ -53,6 +55,8 @@ const run = z.object({
   seconds: size,
   /** As in the summary of a run. */
   accuracy: scoresSchema.nullable(),
+  /** The mean over the workers. */
+  personalizedAccuracy: fraction.optional(),
   /** Only for a regression. */
   r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
   consensusDistance: size.nullable(),

@@ -10,6 +10,7 @@ import {
   type Dataset,
   type Examples,
   hasClients,
+  imageBytes,
   imagesOf,
   LabError,
   loadEvaluationSet,
@@ -51,6 +52,8 @@ export interface WorkerData extends DataShape {
   testIsOwn: boolean
   /** counts[worker][class]. With own pictures or texts, each worker knows only its own counts, and the others are 0. */
   counts: number[][]
+  /** As in EvaluatorParts. */
+  local?: { counts: number[]; test?: Examples }
   /** Checksum of what must be the same for all workers. */
   checksum: number
   /** The pictures from which the backbone has made the rows of `shard` and `test`. */
@@ -69,7 +72,19 @@ interface DataOptions {
 /** Loads a worker's shard of a common data set, or takes the pictures or texts that it brings. @throws LabError `dataset` or `partition` */
 export async function loadWorkerData(options: DataOptions): Promise<WorkerData> {
   const data = await loadImages(options)
+  if (!data.clients) data.local = localDistribution(data, options)
   return modalityOf(options.config).needsBackbone ? asRows(data, options) : data
+}
+
+function localDistribution({ shard, test, classes, imageShape }: WorkerData, { config, worker }: DataOptions): WorkerData['local'] {
+  const { shift, workers, ownModelTests } = config
+  const counts = classCountsOf(shard.labels, classes)
+  if (shift === 'none') return { counts }
+  // Each worker would have to embed all test images again.
+  if (modalityOf(config).needsBackbone) return undefined
+  const labels = test.labels.subarray(0, ownModelTests || undefined)
+  const images = test.images.subarray(0, labels.length * imageBytes(imageShape))
+  return { counts, test: { labels, images: shifted(images, imageShape, shift, { rank: worker % workers, workers }) } }
 }
 
 async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOptions): Promise<WorkerData> {

@@ -9,11 +9,12 @@ import {
   dpSgdOf,
   Evaluator,
   hasClients,
+  hasGroups,
   innerMatrices,
   isChanging,
   Memory,
-  type Model,
   type OnDevice,
+  OwnTensors,
   pullOf,
   type RunConfig,
   type SelfTest,
@@ -23,6 +24,7 @@ import {
   type Vector,
   type WorkerState,
 } from '../engine/index.ts'
+import type { RunModel } from './run-model.ts'
 import type { WorkerData } from './worker-data.ts'
 
 /** The name that algorithms use for the vector that they train. */
@@ -35,26 +37,26 @@ export const withModel = ({ parameters, state }: Snapshot): WorkerPart => ({
 })
 
 /** The part of a worker's state that is copied to its device. */
-type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> & Partial<Pick<WorkerState, 'evaluated'>>
+type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> & Partial<Pick<WorkerState, 'evaluated' | 'personal'>>
 
-export interface WorkerDeviceOptions {
+export interface WorkerDeviceOptions extends RunModel {
   backend: Backend
   config: RunConfig
   definition: AlgorithmDefinition
-  model: Model
   worker: number
-  data: Pick<WorkerData, 'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients'>
+  data: Pick<WorkerData, 'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'>
   /** Present if the run calibrates BatchNorm. */
   calibration?: Pick<CalibrationParts, 'examples' | 'average'>
   /** Indices of the test images whose predictions are shown. */
   strip: number[]
-  /** The model with which the run began, if it is known. */
-  start: Float32Array | undefined
+  /** The shared tensors with which the run began, if they are known. */
+  sharedStart: Float32Array | undefined
 }
 
 /** Puts a worker's model, algorithm and evaluator on its device, and on another one if that is lost. */
 export class WorkerDevice {
   private backend: Backend
+  private own?: OwnTensors
 
   constructor(private readonly options: WorkerDeviceOptions) {
     this.backend = options.backend
@@ -69,9 +71,16 @@ export class WorkerDevice {
   }
 
   async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: OnDevice; selfTest: SelfTest | null }> {
-    const { config, definition, model, worker, data, strip, start, calibration } = this.options
-    const runner = this.backend.runner(model)
-    const selfTest = await runner.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress, config.testImages)
+    const { config, definition, worker, data, strip, start, sharedStart, calibration, weightsOf } = this.options
+    const whole = this.backend.runner(this.options.model)
+    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress, config.testImages)
+    // A worker that begins again from a shared model keeps its personal tensors.
+    const own = hasGroups(config)
+      ? new OwnTensors(this.backend, whole, config, start, from.personal ?? (await this.own?.last()))
+      : undefined
+    this.own = own
+    const runner = own?.shared ?? whole
+    const { model } = runner
     const memory = new Memory(runner.space, from.algorithm)
     if (from.modelState) runner.state?.write(from.modelState)
     const place = { size: model.size, tensors: model.parameters.map(({ size }) => size), seed: config.seed, worker }
@@ -99,12 +108,19 @@ export class WorkerDevice {
       mostAlone: config.ownModelTests || undefined,
       // How well a model knows the images from which it has learned would reveal what noise hides.
       clients: data.clients && !differentialPrivacyOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
-      start,
+      start: sharedStart,
+      own,
+      weightsOf,
       evaluated: from.evaluated,
     })
     const { backend } = this
-    const calibrateAt = calibration && ((at: Vector) => calibrate({ ...calibration, backend, runner, table: data.table }, at))
-    return { selfTest, device: { runner, memory, algorithm, evaluator, calibrate: calibrateAt, usable: backend.usable } }
+    const calibrateAt =
+      calibration &&
+      (async (at: Vector) => {
+        await calibrate({ ...calibration, backend, runner: whole, table: data.table }, own?.join(at) ?? at)
+        own?.shareState()
+      })
+    return { selfTest, device: { runner, memory, algorithm, evaluator, own, calibrate: calibrateAt, usable: backend.usable } }
   }
 
   /** Continues the worker on another device after a loss, with the last copy of its model. */

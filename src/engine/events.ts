@@ -119,6 +119,8 @@ export const evaluationEvent = z.object({
   averagedR2: number.default(null),
   averagedRmse: number.default(null),
   averagedMae: number.default(null),
+  /** For classification: accuracy of this worker's own model on its own distribution, with its class frequencies and feature skew. */
+  personalizedAccuracy: number.default(null),
   payloadBytes: count,
   framingBytes: count,
   seconds: measured,

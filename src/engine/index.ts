@@ -121,6 +121,7 @@ export {
   STRIP_IMAGES,
   uniformChoice,
 } from './trainer/insight.ts'
+export { OwnTensors } from './trainer/own-tensors.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
 export type { Standing } from './trainer/trainer.ts'
 export { Trainer, type TrainerParts } from './trainer/trainer.ts'

@@ -56,9 +56,10 @@ export const mayDifferInSize = (config: Division): boolean => userDataOf(config)
 /**
  * Returns the share of the noise that each worker adds. Behind masks only sums are visible, so the workers share it. Any N - 1 of them add the
  * full noise, because each worker knows its own part. That holds only if all parts have the same weight and batch size.
+ * Personal tensors are in no sum, and later gradients depend on them, so they need all of the noise.
  */
-export function shareOfNoise(config: Private & Division & { algorithm: AlgorithmConfig }, workers: number): number {
-  if (mayDifferInSize(config)) return 1
+export function shareOfNoise(config: Private & Division & { algorithm: AlgorithmConfig; personal: string }, workers: number): number {
+  if (mayDifferInSize(config) || config.personal !== 'none') return 1
   return hasSecureAggregation(config) && findAlgorithm(config.algorithm)?.sendsOnlySums ? 1 / Math.sqrt(Math.max(1, workers - 1)) : 1
 }
 

@@ -25,6 +25,8 @@ export interface Vector {
   zeroAt(m: Message): this
   /** v = w */
   set(w: Vector): this
+  /** Copies `count` values of another vector, from `from` on, to `start`. */
+  setPart(start: number, w: Vector, from: number, count: number): this
   /** v = 0 */
   zero(): this
   /**

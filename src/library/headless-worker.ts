@@ -1,5 +1,5 @@
 import { Tab, type TrainingPort, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
-import type { LearningClients } from '../engine/index.ts'
+import type { Insight, LearningClients } from '../engine/index.ts'
 import { ANNOUNCE_EVERY_MS, announce, peerjsSignaling, type TabStorage } from '../p2p/index.ts'
 import type { JoinedRoom } from './room-link.ts'
 
@@ -23,8 +23,8 @@ export class HeadlessWorker {
   progress = { step: 0, loss: Number.NaN, sentBytes: 0 }
   /** how far the clients of a long round have come */
   clients: LearningClients | null = null
-  /** the averaged model of the last evaluation, if this worker keeps it */
-  model: Float32Array | null = null
+  /** those of the last evaluation, if this worker keeps them */
+  models: Extract<Insight, { type: 'models' }> | null = null
   private hostSinceMs: number | null = null
   private announcedAtMs = Number.NEGATIVE_INFINITY
   private readonly invitation: JoinedRoom
@@ -43,7 +43,7 @@ export class HeadlessWorker {
   take(event: WorkerEvent): void {
     switch (event.type) {
       case 'insight':
-        if (event.insight.type === 'models') this.model = event.insight.averaged
+        if (event.insight.type === 'models') this.models = event.insight
         if (event.insight.type === 'clients') this.clients = event.insight
         return
       case 'cores':

@@ -5,6 +5,7 @@ import {
   columnChoiceSchema,
   configure,
   type EvaluationEvent,
+  isPersonalized,
   MIN_EXAMPLES,
   parseRunConfig,
   type RunConfigInput,
@@ -210,8 +211,8 @@ class ProgramInRoom implements tabswarm.Room {
         if (this.trained?.run === id) return { trained: this.trained.model, config: run.config }
         if (run.id !== id) throw new Error('Another run has begun.')
         if (run.phase === 'failed' || run.phase === 'stopped') throw new Error(run.message)
-        // Only models of own data are handed to those who have watched.
-        if (run.phase === 'finished' && !participates && !userDataOf(run.config))
+        // Only models of own data are handed to those who have watched, and never personal ones.
+        if (run.phase === 'finished' && !participates && (!userDataOf(run.config) || run.config.personal !== 'none'))
           throw new Error('This tab has not trained in the run, so it has no model.')
         return null
       }, signal)
@@ -255,10 +256,10 @@ class ProgramInRoom implements tabswarm.Room {
     const { phase, errors } = room.getState()
     if (phase === 'left') return void this.end(new Error(errors.join(' ') || 'This tab is no longer in the room.'))
     const { run, participates } = coordinator.getState()
-    if (run?.phase === 'finished' && participates && headless.model && this.trained?.run !== run.id) {
-      const model = trainedIn(run.config, headless.model)
+    if (run?.phase === 'finished' && participates && headless.models && this.trained?.run !== run.id) {
+      const model = trainedIn(run.config, headless.models[isPersonalized(run.config) ? 'own' : 'averaged'])
       this.keep(model)
-      models.share(model)
+      if (run.config.personal === 'none') models.share(trainedIn(run.config, headless.models.averaged))
     }
     for (const check of [...this.waiting]) check()
   }

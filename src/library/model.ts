@@ -65,6 +65,7 @@ export const modelFrom = (trained: TrainedModel, environment: Environment): Mode
     const probabilities = await classify(
       trained,
       modalityOfModel(trained).needsBackbone ? await (await backboneIn(environment))(picture, shape) : picture,
+      environment.loadBackbone,
     )
     return withNotes(classOf(trained, probabilities), cropNotes([pixels]))
   },

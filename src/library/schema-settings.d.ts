@@ -41,8 +41,8 @@ export interface SchemaSettings {
   canaryShare?: number
   /** The older name of `canaryShare` */
   secretShare?: number
-  /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe */
-  model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet20-evonorm' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'fast-narrow-bn' | 'logistic' | 'mlp' | 'mlp-ple' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
+  /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe */
+  model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet20-evonorm' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'dinov2-small' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'fast-narrow-bn' | 'logistic' | 'mlp' | 'mlp-ple' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
   /** The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add */
   layers?: string
   /** Patch whitening: a first layer that decorrelates neighboring pixels. It is not trained: workers average the second moments of their pixels before they start, and no image is sent */
@@ -53,6 +53,24 @@ export interface SchemaSettings {
   identityStart?: boolean
   /** Start training on your own images from scratch, or from a model that learned CIFAR-10 and already knows shapes and colors. backbone, for any images: a frozen pretrained backbone (DINOv2) computes an embedding of each one, on which a small head is trained */
   startFrom?: 'cifar10' | 'scratch' | 'backbone' | 'photos'
+  /** Rank of the low-rank adapters (LoRA) beside the frozen pretrained weights; 0 trains only the head, a linear probe; 0 to 64 */
+  loraRank?: number
+  /** An adapter’s output is scaled by this over the rank; 0.01 to 1,024 */
+  loraAlpha?: number
+  /** The layers of a block that get adapters, with commas: query, key, value, fc1 */
+  loraTargets?: string
+  /** How many of the last blocks get adapters. The backward pass skips the others; 1 to 12 */
+  loraBlocks?: number
+  /** The size to which the pretrained model scales images, a multiple of 14. Time grows with its square; 28 to 224 */
+  inputSize?: number
+  /** Personalization: tensors that each worker trains for itself, and never sends. fedper: the head. fedbn: normalization layers with their statistics. Or body, or names with * and commas */
+  personal?: string
+  /** Tensors that are neither trained nor sent. ffa-lora: the A of each adapter, which makes averages exact. Or body, head, normalization, or names with * and commas */
+  frozen?: string
+  /** Local fine-tuning: steps that each worker takes on its own shard after the run. The averaged model stays as it is; 0 to 10,000 */
+  fineTuneSteps?: number
+  /** Local fine-tuning begins at this multiple of the learning rate, and ends at zero; above 0, at most 100 */
+  fineTuneRate?: number
   /** Learning algorithm */
   algorithm?: 'd-sum' | 'gt-dsum' | 'qg-dsum' | 'qgt-dsum' | 'gt-muon' | 'd-muon' | 'pr-sgd-m' | 'gossip-msgd' | 'gmc' | 'gmc-plus' | 'gmc-server-momentum' | 'gmc-lr-residual' | 'dmsgd' | 'dgc' | 'cser' | 'def-a' | 'ef21-sgdm' | 'd-psgd' | 'd-psgd-m' | 'qg-dsgdm' | 'gt-dsgd' | 'momentum-tracking' | 'd2' | 'edm' | 'gut' | 'qg-gutm' | 'dpa' | 'dpa-1g' | 'k-gt' | 'oldsgd' | 'slowmo' | 'diloco' | 'noloco' | 'sparse-loco' | 'choco-sgd' | 'motef' | 'relay-sgd' | 'fedavg' | 'fedprox' | 'fedavgm' | 'fedadam' | 'fedyogi' | 'fedadagrad' | 'fednova' | 'scaffold' | 'feddyn' | 'local' | 'centralized' | 'own-rule'
     | { id: 'd-sum'; beta?: number; s?: number; localSteps?: number; mixMomentum?: boolean }

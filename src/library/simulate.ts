@@ -47,7 +47,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
         if (event.type === 'progress') tell({ type: 'preparing', stage: event.stage, fraction: event.fraction })
         else if (event.type === 'ready') worker?.post({ type: 'go' })
         else if (event.type === 'failed') reject(new Error(event.message))
-        else if (event.type === 'insight' && event.insight.type === 'models') weights = event.insight.averaged
+        else if (event.type === 'insight' && event.insight.type === 'models' && event.insight.rank === 0) weights = event.insight.averaged
         else if (event.type === 'metrics') {
           event.events.forEach(tell)
           last = event.events.findLast((one) => one.type === 'evaluation') ?? last

@@ -5,6 +5,7 @@ import {
   epsilonAfter,
   hasClients,
   isAttacker,
+  isPersonalized,
   nounsOf,
   partnersOf,
   passesIn,
@@ -71,6 +72,9 @@ export function conclusion(run: EndedRun, earlier: readonly EarlierResult[]): st
     return [resultOfTable(run, evaluation, layout), ...classNotes(evaluation.classification, config), privacyLoss(run)]
       .filter(Boolean)
       .join(' ')
+  const { personalizedAccuracy: own, accuracy } = evaluation
+  if (own && isPersonalized(config))
+    return `The personal models name ${percent(own.mean)} of new images like their workers’ own right, and ${percent(accuracy.mean)} of all. ${privacyLoss(run) ?? ''}`.trim()
   const compared = comparison(run, evaluation, earlier)
   return [compared ?? result(run, evaluation), explanation(run, evaluation, compared !== null)].filter((part) => part !== null).join(' ')
 }

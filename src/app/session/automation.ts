@@ -62,12 +62,12 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const facts = { run: run.id, simulated: run.simulation !== null, config: run.config, backends: backendsOf(run, backends) }
       return summarize(facts, replay?.kept.end ?? endOf(run.phase), whole.lastEvents())
     },
-    model() {
+    model(which) {
       const { run } = useLab.getState()
       const { models, run: insightRun } = useInsight.getState()
       const [last] = models.values()
       if (!run || run.id !== insightRun || !last) return null
-      return base64Of(writeSafetensors(trainedIn(run.config, last.averaged)))
+      return base64Of(writeSafetensors(trainedIn(run.config, which === 'own' ? last.own : last.averaged)))
     },
     async links() {
       const links = await tab.room.measuredLinks()

@@ -1,5 +1,5 @@
 import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
-import { modalityOf, type TrainedModel } from '../../engine/index.ts'
+import { isPersonalized, modalityOf, type TrainedModel, usesBackbone } from '../../engine/index.ts'
 import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
 import { showComposer } from '../lab/page-actions.ts'
@@ -7,7 +7,7 @@ import './footer.css'
 import { useDisclosure } from '@mantine/hooks'
 import { CircleHelpIcon, DownloadIcon, EyeIcon, NetworkIcon, Share2Icon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
-import { writeOnnx, writeSafetensors } from '../../cluster/index.ts'
+import { hasAdapters, peftZip, writeOnnx, writeSafetensors } from '../../cluster/index.ts'
 import { download } from '../base/download.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { type Exportable, ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
@@ -178,11 +178,16 @@ function ModelItems({ run }: { run: ShownRun }) {
     model && download(`${model.name}.${ending}`, new Blob([write(model.trained)]))
   return (
     <>
-      <Menu.Label>{words.model}</Menu.Label>
+      <Menu.Label>{isPersonalized(run.config) && model ? words.ownModel(run.workers[model.rank].name) : words.model}</Menu.Label>
       <Menu.Item {...common} onClick={() => model && void savePage(model.name, model.trained)}>
         {{ images: words.namingPage, embeddings: words.namingPage, text: words.writingPage, tabular: words.formPage }[id]}
       </Menu.Item>
-      {!whyNot.onnx && (
+      {hasAdapters(run.config) && (
+        <Menu.Item {...common} onClick={() => save('zip', (trained) => new Blob(peftZip(trained)))}>
+          {words.peft}
+        </Menu.Item>
+      )}
+      {!whyNot.onnx && !usesBackbone(run.config) && (
         <Menu.Item {...common} onClick={() => save('onnx', writeOnnx)}>
           {words.onnx}
         </Menu.Item>

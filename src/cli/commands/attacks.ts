@@ -26,7 +26,7 @@ import { addDefaultsFlag, tellCorrected } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { listOf, parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
-import { looksFor } from '../pictures/index.ts'
+import { loadBackbone, looksFor } from '../pictures/index.ts'
 import { progressLine } from '../progress.ts'
 import { jsonText, makeResultsFolder, writeWhole } from '../results.ts'
 import { usualPlace } from '../user-paths.ts'
@@ -180,6 +180,7 @@ async function accuracyOf(config: RunConfig, backend: Backend, signal: AbortSign
       config,
       backend,
       openDataset: ensureDataset,
+      loadBackbone: () => loadBackbone(signal),
       openEmbedders: looksFor(imagesToEmbed(config), { signal }),
       signal,
     })

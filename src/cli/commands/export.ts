@@ -1,8 +1,8 @@
-import { readFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
-import { writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
-import { ConfigError, modalityOfModel } from '../../engine/index.ts'
+import { peftFiles, writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
+import { ConfigError, usesBackbone } from '../../engine/index.ts'
 import { builtLabFolder } from '../paths.ts'
 import { loadBackbone } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
@@ -13,6 +13,7 @@ interface ExportFlags {
   onnx?: string
   html?: string
   half?: string
+  peft?: string
 }
 
 /** `lab export model.safetensors --onnx FILE`: converts a model for other programs. */
@@ -26,17 +27,23 @@ export function exportCommand(): Command {
       'as a page that classifies by camera or from files, continues texts, or has a form for a row of a table, offline and without a server',
     )
     .option('--half <file>', 'as safetensors with 16-bit values: half as large, and rounded')
-    .action(async (file: string, { onnx, html, half }: ExportFlags) => {
-      if (!onnx && !html && !half)
-        throw new ConfigError([{ field: 'lab export', message: 'got no file to write; name one with --onnx, --html or --half' }])
+    .option('--peft <folder>', 'the LoRA adapter of dinov2-small, for Hugging Face’s PEFT')
+    .action(async (file: string, { onnx, html, half, peft }: ExportFlags) => {
+      if (!onnx && !html && !half && !peft)
+        throw new ConfigError([{ field: 'lab export', message: 'got no file to write; name one with --onnx, --html, --half or --peft' }])
       const trained = await readModel(file)
       if (onnx) await write('--onnx', onnx, writeOnnx(trained))
       if (html) {
         await makeReady({ build: true })
-        const network = modalityOfModel(trained).needsBackbone ? await loadBackbone() : undefined
+        const network = usesBackbone(trained) ? await loadBackbone() : undefined
         await write('--html', html, writePage(await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'), trained, network))
       }
       if (half) await write('--half', half, writeSafetensors(trained, true))
+      if (!peft) return
+      const files = Object.entries(peftFiles(trained))
+      // If this fails, so does the writing, which says why.
+      await mkdir(peft, { recursive: true }).catch(() => {})
+      for (const [name, content] of files) await write('--peft', path.join(peft, name), content)
     })
 }
 

@@ -10,7 +10,7 @@ import {
   modalityOfModel,
   pictureShapeOf,
 } from '../../engine/index.ts'
-import { readPictures, rowsOfFiles } from '../pictures/index.ts'
+import { loadBackbone, readPictures, rowsOfFiles } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
 import { addReadingFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
 import { predictRows } from '../tables/predict-rows.ts'
@@ -32,7 +32,7 @@ export function predictCommand(): Command {
     refuseTableFlags(flags, 'allowed only with the model of a table')
     const { files, images } = await readAll(paths, pictureShapeOf(trained))
     if (files.length === 0) return
-    const probabilities = await classify(trained, modalityOfModel(trained).needsBackbone ? await rowsOfFiles(files) : images)
+    const probabilities = await classify(trained, modalityOfModel(trained).needsBackbone ? await rowsOfFiles(files) : images, loadBackbone)
     const width = Math.max(...files.map(({ length }) => length))
     for (const [i, path] of files.entries()) {
       const own = probabilities.subarray(i * classNames.length, (i + 1) * classNames.length)

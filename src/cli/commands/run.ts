@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
-import { modalityOf } from '../../engine/index.ts'
+import { usesBackbone } from '../../engine/index.ts'
 import { checkDisplay, SOFTWARE_GPU_HELP } from '../chromium.ts'
 import { addConfigFlags, configOfFlags } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
@@ -43,7 +43,7 @@ export function runCommand(): Command {
         signal,
         onProgress: ({ stage, fraction, detail }) => progress.prepare(stage, fraction, detail),
       })
-    if (modalityOf(config).needsBackbone) await loadBackbone(signal)
+    if (usesBackbone(config)) await loadBackbone(signal)
     // Playwright and WebRTC are slow to load, and other commands do not need them.
     const train = flags.headlessWorkers
       ? (await import('../worker/run-headless.ts')).runHeadless

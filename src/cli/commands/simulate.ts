@@ -1,15 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { availableParallelism, freemem, totalmem } from 'node:os'
 import { Command } from 'commander'
-import {
-  imagesToEmbed,
-  type MachineMemory,
-  placeSimulation,
-  type SimulationResult,
-  trainedIn,
-  workersFrom,
-  writeSafetensors,
-} from '../../cluster/index.ts'
+import { imagesToEmbed, type MachineMemory, placeSimulation, type SimulationResult, trainedIn, workersFrom } from '../../cluster/index.ts'
 import {
   BackendSelector,
   ConfigError,
@@ -19,6 +11,9 @@ import {
   hasClients,
   type Insight,
   isOnGpu,
+  isPersonalized,
+  isPretrained,
+  loraOf,
   maxPlayers,
   modalityOfModel,
   type Prepared,
@@ -31,9 +26,9 @@ import { ensureDataset } from '../datasets/index.ts'
 import { parseNumber, parseWholeFrom1 } from '../flag-values.ts'
 import { interruptSignal } from '../interrupt.ts'
 import { flagsOfOwnData, type InterruptedRun, readInterrupted } from '../interrupted-run.ts'
-import { looksFor, type UserFiles } from '../pictures/index.ts'
+import { loadBackbone, looksFor, type UserFiles } from '../pictures/index.ts'
 import { readModel } from '../read-files.ts'
-import { MODEL_FILE, makeResultsFolder, type RecordedRun, recordRun, resultTable } from '../results.ts'
+import { MODEL_FILE, makeResultsFolder, modelFiles, personalFile, type RecordedRun, recordRun, resultTable } from '../results.ts'
 import { limitLine, RunProgress } from '../run-progress.ts'
 import { startThread } from '../threads/index.ts'
 import { inNode } from '../tunings.ts'
@@ -115,6 +110,7 @@ async function plannedRun(flags: Flags): Promise<PlannedRun> {
   const allFlags: Flags = {
     ...(trained && { model: trained.model, layers: trained.layers, whitening: `${trained.whitening ?? false}` }),
     ...(trained && modalityOfModel(trained).needsBackbone && { startFrom: 'photos' }),
+    ...(trained && isPretrained(trained.model) && loraFlags(trained)),
     ...flags,
     ...files?.flags,
   }
@@ -123,6 +119,14 @@ async function plannedRun(flags: Flags): Promise<PlannedRun> {
   const config = user?.prepared.config ?? saved?.config ?? (await newSettings(allFlags))
   if (!user) await refuseWithoutFiles(config)
   return { config, links: saved ? saved.links : linksOf(allFlags), resumed, trained, user }
+}
+
+/** A linear probe has no adapters, and refuses their flags. */
+function loraFlags(trained: TrainedModel): Record<string, string> {
+  const { loraRank, inputSize, ...ofAdapters } = loraOf(trained)
+  return Object.fromEntries(
+    Object.entries({ loraRank, inputSize, ...(loraRank > 0 && ofAdapters) }).map(([name, value]) => [name, `${value}`]),
+  )
 }
 
 /** Clients are played by a worker for each thread, unless a flag or a file says how many workers there are. */
@@ -170,20 +174,22 @@ export async function carryOut({ config, links, resumed, trained, user }: Planne
       memory: machineMemory(),
       startThread,
       prepareDataset: openDataset,
-      here: { openDataset, openEmbedders },
+      here: { openDataset, openEmbedders, loadBackbone: () => loadBackbone(signal) },
     },
   )
   progress.tell(memoryNote ?? `backend: ${choice.reason}`)
   if (isOnGpu(choice.name) && (flags.threads ?? 1) > 1)
     process.stderr.write(`--threads: got ${flags.threads}, but ${choice.name} computes on the one GPU: all workers stay in one thread\n`)
   let averaged: Float32Array | null = null
+  const own = new Map<string, Float32Array>()
   const options = {
     run: resumed?.saved.run ?? randomUUID(),
     userExamples: user?.prepared.shards,
     saved: resumed?.saved.worker ?? (trained ? workersFrom(trained, config) : undefined),
     onProgress: (_: string, fraction: number) => progress.prepare('workers', fraction),
     onInsight: (insight: Insight) => {
-      if (insight.type === 'models') averaged = insight.averaged
+      if (insight.type === 'models' && insight.rank === 0) averaged = insight.averaged
+      if (insight.type === 'models' && isPersonalized(config)) own.set(personalFile(insight.rank), insight.own)
       if (insight.type === 'clients') progress.learning(insight)
     },
   }
@@ -193,7 +199,7 @@ export async function carryOut({ config, links, resumed, trained, user }: Planne
     async (recorder) => {
       const { summary } = await simulate({ ...options, ...recorder })
       if (averaged) await tellSecret(config, averaged, (line) => progress.tell(line))
-      return { summary, attachments: averaged && { [MODEL_FILE]: writeSafetensors(trainedIn(config, averaged)) } }
+      return { summary, attachments: averaged && modelFiles(config, [[MODEL_FILE, averaged], ...own]) }
     },
   )
   const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged), user.prepared) : []

@@ -35,10 +35,7 @@ export function workerCommand(): Command {
     .option('--name <name>', 'name that others see', hostname().split('.')[0])
     .option('--cores <number>', 'CPU cores to train on, for all workers together', parseWholeFrom1('--cores'), availableParallelism())
     .addOption(
-      new Option(
-        '--backend <name>',
-        'engine to train with, unless the run names one; auto uses a GPU if there is one; simd is the CPU, with int16 if the run prefers that',
-      )
+      new Option('--backend <name>', 'engine to train with, unless the run names one; auto uses a GPU if there is one')
         .choices(['auto', 'wgsl', 'simd'])
         .default('auto'),
     )

@@ -8,6 +8,7 @@ import {
   hasClients,
   hasUnevenShards,
   isDrawnAnew,
+  loraOf,
   parseRunConfig,
   type RunConfig,
 } from '../../engine/index.ts'
@@ -155,6 +156,8 @@ const usual: Readonly<Record<string, unknown>> = {
   localEpochs: 1,
   table: '',
   layers: DEFAULT_LAYERS,
+  fineTuneRate: 0.3,
+  ...loraOf({}),
 }
 
 /**
@@ -176,6 +179,8 @@ export function keyOf(config: RunConfig, ofRows?: string): string {
     workers: hasClients(config) ? 0 : config.workers,
     optimizer: optimizer.id === 'sgd' ? 0 : optimizer,
     classesPerWorker: partition === 'classes' ? classesPerWorker : 0,
+    // Rank 0 is not the usual one, so it must not count as off.
+    loraRank: config.loraRank || 'linear probe',
     secretShare: secret === 'none' ? 0 : secretShare,
     defendAgainst: defence === 'none' || defendAgainst === 'fixed-share' ? 0 : defendAgainst,
     pipelineVersion: ofRows && config.pipelineVersion > 5 ? config.pipelineVersion : 0,

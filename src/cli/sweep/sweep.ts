@@ -209,6 +209,7 @@ async function readFinished(
     steps,
     seconds: wallSeconds,
     accuracy,
+    ...(summary.personalizedAccuracy && { personalizedAccuracy: summary.personalizedAccuracy.mean }),
     ...(summary.regression && { r2: summary.regression.r2 }),
     consensusDistance,
     sentBytes: { payload, framing, control },

@@ -1,5 +1,5 @@
 import type { SweepSummary } from '../../cluster/index.ts'
-import { meanOf, ruleInOneLine, storedConfig } from '../../engine/index.ts'
+import { isPersonalized, meanOf, ruleInOneLine, storedConfig } from '../../engine/index.ts'
 import { csvOf } from '../../export/index.ts'
 import type { PlannedRow, Settings, SweepPlan } from './plan.ts'
 
@@ -26,6 +26,7 @@ export function chosenOf({ choices }: PlannedRow, records: Records): PlannedRow[
 }
 
 export function tableOf({ rows }: SweepPlan, records: Records): TableRow[] {
+  const isPersonal = rows.some(({ choices }) => isPersonalized(choices[0].runs[0].config))
   return rows.map((row) => {
     const chosen = chosenOf(row, records)
     const own = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
@@ -43,6 +44,7 @@ export function tableOf({ rows }: SweepPlan, records: Records): TableRow[] {
         r2: estimateOf(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
         localR2: estimateOf(finished.flatMap(({ r2 }) => r2?.mean ?? [])),
       }),
+      ...(isPersonal && { personalizedAccuracy: accuracyOf(finished.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? [])) }),
       sentBytes: bytes.length > 0 ? meanOf(bytes) : null,
       config: chosen && storedConfig(chosen.runs[0].config),
     }
@@ -97,15 +99,27 @@ export function tableText(table: TableRow[]): string {
   const names = settingNames(table)
   const isTuned = table.some(({ tuned }) => tuned)
   const averaged = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
-  const header = [...names, ...(isTuned ? ['tuned'] : []), 'runs', averaged, "workers' mean", 'MB sent']
-  const cells = table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, sentBytes }) => [
-    ...names.map((name) => settingText(settings[name] ?? '')),
-    ...(isTuned ? [tuned ? settingsText(tuned) : '-'] : []),
-    `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
-    estimateText(r2 ?? accuracy),
-    estimateText(localR2 ?? localAccuracy),
-    sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
-  ])
+  const isPersonal = table.some(({ personalizedAccuracy }) => personalizedAccuracy)
+  const header = [
+    ...names,
+    ...(isTuned ? ['tuned'] : []),
+    'runs',
+    averaged,
+    "workers' mean",
+    ...(isPersonal ? ['personalized'] : []),
+    'MB sent',
+  ]
+  const cells = table.map(
+    ({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, personalizedAccuracy = null, sentBytes }) => [
+      ...names.map((name) => settingText(settings[name] ?? '')),
+      ...(isTuned ? [tuned ? settingsText(tuned) : '-'] : []),
+      `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
+      estimateText(r2 ?? accuracy),
+      estimateText(localR2 ?? localAccuracy),
+      ...(isPersonal ? [estimateText(personalizedAccuracy)] : []),
+      sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
+    ],
+  )
   return markdownTable(header, cells)
 }
 
@@ -123,7 +137,7 @@ export function markdownTable(header: string[], cells: string[][], { isAligned =
 /** The table as CSV, with unrounded numbers and accuracies as fractions. */
 export function tableCsv(table: TableRow[]): string {
   return csvIn(
-    table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, sentBytes }) => ({
+    table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, personalizedAccuracy, sentBytes }) => ({
       ...settings,
       ...Object.fromEntries(Object.entries(tuned ?? {}).map(([name, value]) => [`tuned ${name}`, value])),
       finished,
@@ -136,6 +150,7 @@ export function tableCsv(table: TableRow[]): string {
       localHigh: localAccuracy?.interval?.[1],
       sentBytes,
       ...(r2 && { r2: r2.mean, r2Low: r2.interval?.[0], r2High: r2.interval?.[1], localR2: localR2?.mean }),
+      ...(personalizedAccuracy && { personalizedAccuracy: personalizedAccuracy.mean }),
     })),
   )
 }

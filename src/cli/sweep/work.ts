@@ -13,9 +13,9 @@ import {
   type MetricEvent,
   maxPlayers,
   messageOf,
-  modalityOf,
   type RunConfig,
   userDataOf,
+  usesBackbone,
 } from '../../engine/index.ts'
 import { BACKBONE, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { savedIn } from '../interrupted-run.ts'
@@ -159,7 +159,7 @@ async function carryOut(
     { config },
     { backends: new BackendSelector(), maxThreads: threads, startThread, prepareDataset: prepare },
   )
-  if (modalityOf(config).needsBackbone) await prepare(BACKBONE)
+  if (usesBackbone(config)) await prepare(BACKBONE)
   const shards = () => {
     // The queue may still have runs from before a file was changed.
     if (data?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other data than that of the sweep')

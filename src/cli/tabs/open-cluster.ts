@@ -3,7 +3,7 @@
 import type { Browser } from 'playwright'
 import type * as promised from '../../../scripts/playwright.d.mts'
 import { setUp } from '../../../scripts/setup.mjs'
-import { MAX_WORKERS, modalityOf, parseRunConfig, type RunConfig, type RunConfigInput, userDataOf } from '../../engine/index.ts'
+import { MAX_WORKERS, parseRunConfig, type RunConfig, type RunConfigInput, userDataOf, usesBackbone } from '../../engine/index.ts'
 import { labAddress, type RunEvent, runOf, type Settings, unlessAborted, withSettings, wrong } from '../../library/index.ts'
 import { launchOptionsFor } from '../chromium.ts'
 import { type DatasetProgress, ensureBackbone, ensureDataset } from '../datasets/index.ts'
@@ -82,10 +82,10 @@ function configFor(given: RunConfigInput, tabs: number): RunConfig {
   return parseRunConfig({ ...given, workers: tabs })
 }
 
-async function prepareData({ dataset, startFrom }: RunConfig, tell: (event: RunEvent) => void, signal: AbortSignal): Promise<void> {
+async function prepareData({ dataset, startFrom, model }: RunConfig, tell: (event: RunEvent) => void, signal: AbortSignal): Promise<void> {
   const onProgress = ({ stage, fraction }: DatasetProgress) => tell({ type: 'preparing', stage, fraction })
   if (dataset !== 'shapes10') await ensureDataset(dataset, { onProgress, signal })
-  if (modalityOf({ startFrom }).needsBackbone) await ensureBackbone({ onProgress, signal })
+  if (usesBackbone({ startFrom, model })) await ensureBackbone({ onProgress, signal })
 }
 
 function checkBrowser(browser: Browser): void {

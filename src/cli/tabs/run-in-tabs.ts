@@ -1,9 +1,9 @@
 /* `lab run` in a browser of its own: one run of a cluster, with progress on the terminal and files for the results. */
 
 import type { BrowserChoice } from '../../../scripts/playwright.d.mts'
-import { type BackendChoice, type Examples, modalityOf, type RunConfig } from '../../engine/index.ts'
+import { type BackendChoice, type Examples, isPersonalized, type RunConfig, usesBackbone } from '../../engine/index.ts'
 import { launchChromium } from '../chromium.ts'
-import { MODEL_FILE, type RecordedRun, type RunRecorder } from '../results.ts'
+import { MODEL_FILE, personalFile, type RecordedRun, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
 import { TabCluster } from './tab-cluster.ts'
 
@@ -22,7 +22,7 @@ export async function runInTabs(
     cluster = await TabCluster.open(browser, {
       count: workers,
       drawn: choice.headed ? workers : 1,
-      photos: modalityOf(config).needsBackbone,
+      photos: usesBackbone(config),
       onPage: (_, opened) => progress.prepare(`tabs, ${opened} of ${workers} open`, opened / workers),
       signal: recorder.signal,
     })
@@ -36,7 +36,11 @@ export async function runInTabs(
       },
       onClients: (clients) => progress.learning(clients),
     })
-    return { summary, attachments: { 'dashboard.png': await cluster.screenshot(), ...(model && { [MODEL_FILE]: model }) } }
+    const own = (isPersonalized(config) ? await cluster.ownModels() : []).map(({ rank, file }) => [personalFile(rank), file])
+    return {
+      summary,
+      attachments: { 'dashboard.png': await cluster.screenshot(), ...(model && { [MODEL_FILE]: model }), ...Object.fromEntries(own) },
+    }
   } finally {
     await cluster?.close()
     await browser.close()

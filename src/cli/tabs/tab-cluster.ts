@@ -91,6 +91,16 @@ export class TabCluster {
     }, listener.signal)
   }
 
+  /** The file of each tab's own model after a run, with its rank. */
+  async ownModels(): Promise<{ rank: number; file: Uint8Array }[]> {
+    const ofTab = async (page: Page) => {
+      const rank = (await stateOf(page))?.room.members.findIndex(({ self }) => self) ?? 0
+      const model = await page.evaluate(() => window.lab.model('own'))
+      return model ? [{ rank, file: Buffer.from(model, 'base64') }] : []
+    }
+    return (await Promise.all(this.pages.map(ofTab))).flat()
+  }
+
   /** Gives each tab the shard of its rank, and nothing of the others. */
   handOut(shards: readonly Examples[], signal?: AbortSignal): Promise<void> {
     const give = async (page: Page) => {

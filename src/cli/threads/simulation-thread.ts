@@ -1,8 +1,8 @@
 import { workerData } from 'node:worker_threads'
-import { embedHere, serveThread } from '../../cluster/index.ts'
+import { serveThread } from '../../cluster/index.ts'
 import { ensureBackbone, openFileDataset } from '../datasets/index.ts'
 import { datasetsFolder } from '../paths.ts'
 import { inNode } from '../tunings.ts'
 
 /** This program runs in a thread, and computes some of a simulation's workers. Data sets must be prepared before it starts. */
-serveThread(workerData, (name) => openFileDataset(datasetsFolder, name), embedHere(ensureBackbone), inNode)
+serveThread(workerData, (name) => openFileDataset(datasetsFolder, name), ensureBackbone, inNode)

@@ -1,9 +1,9 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RunningSummary, trainedIn, writeSafetensors } from '../../cluster/index.ts'
-import { type Examples, type MetricEvent, modalityOf, type RunConfig } from '../../engine/index.ts'
+import { RunningSummary } from '../../cluster/index.ts'
+import { type Examples, isPersonalized, type MetricEvent, type RunConfig, usesBackbone } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
-import { MODEL_FILE, type RecordedRun, type RunRecorder } from '../results.ts'
+import { MODEL_FILE, modelFiles, personalFile, type RecordedRun, type RunRecorder } from '../results.ts'
 import type { RunProgress } from '../run-progress.ts'
 import { startServer } from '../server/index.ts'
 import { readInvitation } from './invitation.ts'
@@ -26,7 +26,7 @@ export async function runHeadless(
   progress: RunProgress,
   recorder: RunRecorder,
 ): Promise<RecordedRun> {
-  const server = await startServer({ photos: modalityOf(config).needsBackbone })
+  const server = await startServer({ photos: usesBackbone(config) })
   const broken = new AbortController()
   const invitation = await readInvitation(server.url, () => {}, recorder.signal)
   const workers = startWorkers({
@@ -48,8 +48,9 @@ export async function runHeadless(
     const summary = await train(host, config, recorder, broken.signal, () => {
       for (const { clients } of workers) if (clients) progress.learning(clients)
     })
-    const averaged = workers.find(({ model }) => model)?.model
-    return { summary, attachments: averaged && { [MODEL_FILE]: writeSafetensors(trainedIn(config, averaged)) } }
+    const all = workers.flatMap(({ models }) => models ?? []).sort((a, b) => a.rank - b.rank)
+    const own = (isPersonalized(config) ? all : []).map(({ rank, own }): [string, Float32Array] => [personalFile(rank), own])
+    return { summary, attachments: all[0] && modelFiles(config, [[MODEL_FILE, all[0].averaged], ...own]) }
   } finally {
     await leave(workers)
     await server.close()

@@ -7,6 +7,8 @@ const entry = new URL('../../../scripts/training-thread.mjs', import.meta.url)
 export interface TrainingThreadStart {
   /** the backend for runs that do not name one */
   backend: RunConfig['backend']
+  /** whether `simd` holds even in runs that prefer int16 */
+  keepsSimd?: boolean
   workers: {
     /** leads to the worker's tab */
     port: MessagePort

@@ -64,7 +64,7 @@ export function startWorkers({
     port1.postMessage({ type: 'cores', most: Math.max(1, Math.floor(cores / count)) })
     return worker
   })
-  for (const workers of threads) startTrainingThread({ backend, workers }, onBroken)
+  for (const workers of threads) startTrainingThread({ backend, keepsSimd: backend === 'simd', workers }, onBroken)
   return workers
 }
 

@@ -9,7 +9,7 @@ import { hasGpu } from './gpu.ts'
 import { folderStateStore } from './kept.ts'
 import type { TrainingThreadStart } from './start-training-thread.ts'
 
-const { backend, workers }: TrainingThreadStart = workerData
+const { backend, keepsSimd, workers }: TrainingThreadStart = workerData
 
 const choose: typeof chooseBackend = async (wish) => {
   const asked = wish === 'auto' ? backend : wish
@@ -22,6 +22,7 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
   const platform: Platform = {
     ...inNode,
     chooseBackend: choose,
+    keepsSimd,
     hasThreads: true,
     memory: null,
     threadsIn: () => startThread,

@@ -1,14 +1,17 @@
 /* Turns a worker's pictures into rows for a run that starts from the backbone. That takes far longer than the training, so no picture is looked at twice. */
 
 import { sha256 } from '@noble/hashes/sha2.js'
-import { bytesToHex } from '@noble/hashes/utils.js'
+import { bytesToHex, concatBytes } from '@noble/hashes/utils.js'
 import {
+  type Backend,
   backbone,
+  EMBEDDED_TOGETHER,
   type Embed,
   type ImageShape,
   imageBytes,
   LabError,
   openBackbone,
+  openGpuBeside,
   type RunConfig,
   yieldToMessages,
 } from '../../engine/index.ts'
@@ -27,19 +30,50 @@ export const embedHere =
 /** Resolves with the rows of pictures that lie one after the other. */
 export type RowsOf = (pictures: Uint8Array, shape: ImageShape, onProgress?: (fraction: number) => void) => Promise<Uint8Array>
 
-/** Rows by the hash of their picture, for the next run of this thread. An hour of looking fills about 20 MB. */
-const known = new Map<string, Uint8Array>()
-/** Simulated workers share their test images, and so their rows. */
-const shared = new WeakMap<Uint8Array, Uint8Array>()
+const emptyCache = () => ({
+  /** Rows by the hash of their picture, for the next run of this thread. An hour on a CPU fills about 20 MB. */
+  known: new Map<string, Uint8Array>(),
+  /** Simulated workers share their test images, and so their rows. */
+  shared: new WeakMap<Uint8Array, Uint8Array>(),
+})
+/** A GPU rounds differently, and a later run on the CPU must not depend on it. */
+const caches = { cpu: emptyCache(), gpu: emptyCache() }
+
+interface Embedding {
+  openEmbedders?: OpenEmbedders
+  signal?: AbortSignal
+  /** With these, the GPU embeds if the run asks for it, or if `auto` has found one. */
+  loadBackbone?: LoadBackbone
+  backend?: Pick<Backend, 'choice'>
+  config?: Pick<RunConfig, 'backend'>
+}
+
+/** Returns null if the CPU is to embed. With `auto`, it also does if the GPU fails its self-test. */
+function embedOnGpu({ config, backend, loadBackbone, openEmbedders }: Embedding): OpenEmbedders | null {
+  const isAuto = config?.backend === 'auto'
+  if (!backend || !loadBackbone || !(isAuto ? backend.choice.hardware : config?.backend.startsWith('wgsl'))) return null
+  return async () => {
+    const packed = await loadBackbone()
+    let gpu: Awaited<ReturnType<typeof openGpuBeside>> | undefined
+    try {
+      gpu = await openGpuBeside(backend.choice)
+      return { embedders: [await openBackbone(packed, gpu.backend)], end: gpu.close }
+    } catch (error) {
+      gpu?.close()
+      if (isAuto && openEmbedders) return openEmbedders()
+      throw error
+    }
+  }
+}
 
 /**
  * Does work that may need rows. The network is opened only if a picture is new, and closed after the work.
  * @throws the signal's reason
  */
-export async function withRows<Result>(
-  { openEmbedders, signal }: { openEmbedders?: OpenEmbedders; signal?: AbortSignal },
-  work: (rowsOf: RowsOf) => Promise<Result>,
-): Promise<Result> {
+export async function withRows<Result>(options: Embedding, work: (rowsOf: RowsOf) => Promise<Result>): Promise<Result> {
+  const onGpu = embedOnGpu(options)
+  const openEmbedders = onGpu ?? options.openEmbedders
+  const { known, shared } = caches[onGpu ? 'gpu' : 'cpu']
   let opening: ReturnType<OpenEmbedders> | undefined
   const rowsOf: RowsOf = async (pictures, shape, onProgress) => {
     const before = shared.get(pictures)
@@ -52,14 +86,18 @@ export async function withRows<Result>(
       if (!openEmbedders) throw new LabError('model', 'startFrom: got backbone, but there is no pretrained backbone here; allowed: scratch')
       onProgress?.(0)
       opening ??= openEmbedders()
-      const waiting = fresh.entries()
-      let done = 0
+      const waiting = [...fresh]
+      let [taken, done] = [0, 0]
       const lookAtNext = async (embed: Embed) => {
-        for (const [key, picture] of waiting) {
+        while (taken < waiting.length) {
+          const some = waiting.slice(taken, taken + EMBEDDED_TOGETHER)
+          taken += some.length
           await yieldToMessages()
-          signal?.throwIfAborted()
-          known.set(key, await embed(picture, shape))
-          onProgress?.(++done / fresh.size)
+          options.signal?.throwIfAborted()
+          const rows = await embed(concatBytes(...some.map(([, picture]) => picture)), shape)
+          for (const [i, [key]] of some.entries()) known.set(key, rows.subarray(i * backbone.width, (i + 1) * backbone.width))
+          done += some.length
+          onProgress?.(done / fresh.size)
         }
       }
       await Promise.all((await opening).embedders.map(lookAtNext))

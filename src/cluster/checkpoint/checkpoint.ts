@@ -242,10 +242,13 @@ const random = z.array(z.int())
 const bytes = { payload: count, framing: count, control: count }
 const byKind = z.object({ model: count, momentum: count, tracker: count, gradient: count, residual: count, state: count })
 
+const memory = z.object({ vectors: z.record(z.string(), floats), values: z.record(z.string(), z.unknown()) })
+
 /** A loose object keeps fields that later versions may add to a state. */
 const worker = z.looseObject({
   steps: count,
-  algorithm: z.object({ vectors: z.record(z.string(), floats), values: z.record(z.string(), z.unknown()) }),
+  algorithm: memory,
+  personal: z.object({ memory: memory.optional(), state: floats.nullable() }).optional(),
   modelState: floats.nullable(),
   evaluated: z.object({ own: floats, mean: floats, size: count }).nullable(),
   start: floats.optional(),

@@ -23,7 +23,7 @@ const MAX_REHEARSED = { stepsPerRound: 200, workers: 32 }
 export const imagesLearned = (config: RunConfig): number =>
   hasClients(config)
     ? (config.steps / roundsPerEpoch(config)) * (config.trainImages - config.heldOutImages)
-    : config.steps * learningAtOnce(config, config.workers) * config.batchSize
+    : (config.steps * learningAtOnce(config, config.workers) + config.fineTuneSteps * config.workers) * config.batchSize
 
 /** At each evaluation, every worker tests its own model, and all workers together test the averaged model once. */
 function imagesEvaluated(config: RunConfig): number {

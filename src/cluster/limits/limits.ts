@@ -8,7 +8,9 @@ import {
   canLearn,
   countedIn,
   findAlgorithm,
+  hasGroups,
   isChanging,
+  isPretrained,
   LabError,
   mixingMatrix,
   modelNames,
@@ -230,8 +232,9 @@ function changesOf({ config, oneBrowser }: RunPace): Change[] {
 /** The last resort, from the largest model to the smallest, because they learn something else. The prediction ignores that they also compute less. */
 function smallerModels(config: RunConfig): Change[] {
   // A hidden layer without convolutions is of no use for images, and only people know their own layers.
+  if (hasGroups(config)) return []
   return modelNames
-    .filter((model) => model !== 'mlp' && model !== 'own-layers' && canLearn(model, config))
+    .filter((model) => model !== 'mlp' && model !== 'own-layers' && !isPretrained(model) && canLearn(model, config))
     .map((model) => ({ change: `With the smaller model ${model}`, input: { model }, size: parametersOf({ ...config, model }) }))
     .filter(({ size }) => size < parametersOf(config))
     .sort((a, b) => b.size - a.size)

@@ -2,17 +2,17 @@ import {
   compressorsOf,
   findAlgorithm,
   hasSecureAggregation,
-  type ImagesChoice,
-  imagesOf,
   isChanging,
-  modelOf,
   ownStepsPerRound,
   participationAt,
+  plainModelOf,
   plainVectors,
   type RunConfig,
   randomStream,
+  sharedPart,
   stepsPerRound,
   withCompression,
+  withGroups,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { mixingOf } from '../partners.ts'
@@ -26,7 +26,8 @@ export interface Rehearsal {
   linksFrom(rank: number): LinkModel
 }
 
-export const parametersOf = (config: ImagesChoice & Pick<RunConfig, 'model'>): number => modelOf({ ...config, ...imagesOf(config) }).size
+/** Number of parameters that workers share. */
+export const parametersOf = (config: RunConfig): number => sharedPart(withGroups(plainModelOf(config), config)).size
 
 /** No messages are under way when the first round begins, so it does not count. */
 const ROUNDS = 4

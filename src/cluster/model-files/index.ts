@@ -1,4 +1,5 @@
 export { trainedIn, workersFrom } from './models-of-runs.ts'
 export { writeOnnx } from './onnx.ts'
 export { base64Of, type PageModel, writePage } from './page.ts'
+export { hasAdapters, peftFiles, peftZip } from './peft.ts'
 export { readSafetensors, writeSafetensors } from './safetensors.ts'

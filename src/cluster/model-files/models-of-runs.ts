@@ -1,16 +1,33 @@
-import { type ImagesChoice, imagesOf, LabError, type RunConfig, shown, startingFrom, type TrainedModel } from '../../engine/index.ts'
+import {
+  hasGroups,
+  type ImagesChoice,
+  imagesOf,
+  isPretrained,
+  LabError,
+  type Lora,
+  loraOf,
+  plainModelOf,
+  type RunConfig,
+  relaid,
+  shown,
+  startingFrom,
+  type TrainedModel,
+  withGroups,
+} from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
+import { sharedOf } from '../run-model.ts'
 import type { SimulatedWorkerState } from '../simulation.ts'
 import { MODEL } from '../worker-device.ts'
 
 /** Returns the model that a run has trained: the weights, and what is known about the images. */
 export const trainedIn = (
-  config: ImagesChoice & Pick<RunConfig, 'model'> & Partial<Pick<RunConfig, 'whitening' | 'layers'>>,
+  config: ImagesChoice & Pick<RunConfig, 'model'> & Partial<Pick<RunConfig, 'whitening' | 'layers'> & Lora>,
   weights: Float32Array,
 ): TrainedModel => ({
   model: config.model,
   ...(config.whitening && { whitening: true }),
   ...(config.model === 'own-layers' && { layers: config.layers }),
+  ...(isPretrained(config.model) && loraOf(config)),
   weights,
   ...imagesOf(config),
 })
@@ -33,11 +50,17 @@ export function workersFrom(trained: TrainedModel, config: RunConfig): Simulated
     )
   if (trained.layers !== undefined && trained.layers !== config.layers)
     throw new LabError('model', `layers: got ${shown(config.layers)}; allowed: those of the file, ${trained.layers}`)
-  const { parameters, state } = startingFrom(trained, config)
+  for (const [name, value] of Object.entries(isPretrained(config.model) ? loraOf(trained) : {}))
+    if (value !== config[name as keyof Lora])
+      throw new LabError('model', `${name}: got ${shown(config[name as keyof Lora])}; allowed: that of the file, ${value}`)
+  const [plain, whole] = [plainModelOf(config), startingFrom(trained, config)]
+  const { parameters, state } = sharedOf(config, plain, whole)
+  const personal = { state: whole.state && relaid(whole.state, plain.state, withGroups(plain, config).state) }
   return Array.from({ length: config.workers }, () => ({
     steps: 0,
     algorithm: { vectors: { [MODEL]: parameters }, values: {} },
-    start: parameters,
+    start: whole.parameters,
+    ...(hasGroups(config) && { personal }),
     modelState: state,
     evaluated: null,
     batches: null,

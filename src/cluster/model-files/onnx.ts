@@ -1,6 +1,17 @@
 /* Writes a trained model as an ONNX file, which other programs can run: Python, phones, other websites. */
 
-import { joinNames, LabError, type Model, modalityOfModel, modelOf, type TrainedModel, tensorsOf, WHITENED } from '../../engine/index.ts'
+import {
+  joinNames,
+  LabError,
+  type Model,
+  modalities,
+  modalityOfModel,
+  modelOf,
+  type TrainedModel,
+  tensorsOf,
+  usesBackbone,
+  WHITENED,
+} from '../../engine/index.ts'
 import { OnnxGraph } from './onnx-graph.ts'
 import { encodedCells, tableFile } from './onnx-table.ts'
 
@@ -10,6 +21,9 @@ type Attention = Extract<OnnxStep['layer'], { op: 'attention' }>
 /** Far below all values that softmax receives. */
 const NEVER = -1e9
 
+const whyNoOnnx = (trained: TrainedModel): string | null =>
+  (usesBackbone(trained) ? modalities.embeddings : modalityOfModel(trained)).whyNot.onnx
+
 /**
  * Writes a model as an ONNX file for onnxruntime and other programs. The input `pixels` is [pictures, channels, height, width], with red, green and
  * blue from 0 to 1. The output `probabilities` is [pictures, classes]. The metadata contains the names of the classes.
@@ -17,7 +31,7 @@ const NEVER = -1e9
  * @throws LabError `model` for a modality that has no such file
  */
 export function writeOnnx(trained: TrainedModel): Uint8Array<ArrayBuffer> {
-  const why = modalityOfModel(trained).whyNot.onnx
+  const why = whyNoOnnx(trained)
   if (why) throw new LabError('model', `${why}; use the web page (--html)`)
   const { classNames, mean, std, layout } = trained
   const model = modelOf(trained)
@@ -51,6 +65,9 @@ function translated(g: OnnxGraph, node: OnnxStep, inputs: string[], model: Model
   switch (layer.op) {
     case 'input':
       return x
+    case 'resize':
+    case 'add-columns':
+      throw new Error(`only the pretrained model has ${layer.op}`)
     case 'conv': {
       const [rows, columns, channels, out] = layer.weight.shape
       const weight = values.get(layer.weight.name) ?? new Float32Array()

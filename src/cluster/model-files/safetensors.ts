@@ -9,14 +9,18 @@ import {
   backbone,
   formatOfLayout,
   imagesSchema,
+  isPretrained,
   joinNames,
   LabError,
+  loraOf,
+  loraSettings,
   modalityOfModel,
   modelNames,
   modelOf,
   readLayout,
   rowFormat,
   splitNames,
+  type Tensor,
   type TrainedModel,
   tensorsOf,
 } from '../../engine/index.ts'
@@ -34,6 +38,14 @@ const numbers = z.string().transform((text) => text.split(',').map(Number))
 const namesSchema = z.array(z.string().min(1)).min(1).max(256)
 const embedded = rowFormat(backbone.width)
 const rowsFromSchema = z.literal(backbone.name).optional()
+const stored = z.string().transform(Number)
+const loraSchema = z.object({
+  loraRank: stored.pipe(loraSettings.loraRank.schema.unwrap()),
+  loraAlpha: stored.pipe(loraSettings.loraAlpha.schema.unwrap()),
+  loraTargets: loraSettings.loraTargets.schema.unwrap(),
+  loraBlocks: stored.pipe(loraSettings.loraBlocks.schema.unwrap()),
+  inputSize: stored.pipe(loraSettings.inputSize.schema.unwrap()),
+})
 const metadataSchema = z
   .object({
     version: z.literal(QUOTED_VERSION).optional(),
@@ -90,28 +102,32 @@ const headerSchema = z.record(
 /** Writes a model to a file, with metadata that describes how to use it. `half` rounds the values to 16 bits, for half the size. */
 export function writeSafetensors(trained: TrainedModel, half = false): Uint8Array<ArrayBuffer> {
   const { model, layers, whitening, kind, layout, rowsFrom, classNames, weights, imageShape, mean, std } = trained
-  const bytesEach = half ? 2 : 4
   const names = joinNames(classNames, ',')
   const version = names === classNames.join(',') ? {} : { version: QUOTED_VERSION }
-  const header: Record<string, unknown> = {
-    __metadata__: {
-      format: 'pt',
-      ...version,
-      model,
-      ...(whitening && { whitening: 'true' }),
-      ...((layout || rowsFrom) && { kind }),
-      ...(rowsFrom && { rowsFrom }),
-      ...(layout && { table: JSON.stringify(layout) }),
-      ...(layers && { layers }),
-      labelType: trained.given?.labels,
-      rowLength: trained.given?.rowLength?.toString(),
-      classNames: names,
-      imageShape: `${imageShape}`,
-      mean: `${mean}`,
-      std: `${std}`,
-    },
+  const lora = Object.entries(isPretrained(model) ? loraOf(trained) : {}).map(([name, value]) => [name, `${value}`])
+  const metadata = {
+    format: 'pt',
+    ...version,
+    model,
+    ...(whitening && { whitening: 'true' }),
+    ...((layout || rowsFrom) && { kind }),
+    ...(rowsFrom && { rowsFrom }),
+    ...(layout && { table: JSON.stringify(layout) }),
+    ...(layers && { layers }),
+    ...Object.fromEntries(lora),
+    labelType: trained.given?.labels,
+    rowLength: trained.given?.rowLength?.toString(),
+    classNames: names,
+    imageShape: `${imageShape}`,
+    mean: `${mean}`,
+    std: `${std}`,
   }
-  const tensors = tensorsOf(modelOf(trained), weights)
+  return safetensorsOf(tensorsOf(modelOf(trained), weights), metadata, half)
+}
+
+export function safetensorsOf(tensors: Tensor[], metadata: Record<string, string | undefined>, half = false): Uint8Array<ArrayBuffer> {
+  const bytesEach = half ? 2 : 4
+  const header: Record<string, unknown> = { __metadata__: metadata }
   let end = 0
   for (const { name, shape, values } of tensors) {
     const start = end
@@ -124,8 +140,12 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
   const file = new Uint8Array(LENGTH_BYTES + headerBytes + end).fill(SPACE, LENGTH_BYTES, LENGTH_BYTES + headerBytes)
   new DataView(file.buffer).setBigUint64(0, BigInt(headerBytes), true)
   file.set(text, LENGTH_BYTES)
-  const { buffer, byteOffset, byteLength } = half ? toFloat16(weights) : weights
-  file.set(new Uint8Array(buffer, byteOffset, byteLength), LENGTH_BYTES + headerBytes)
+  let at = LENGTH_BYTES + headerBytes
+  for (const { values } of tensors) {
+    const { buffer, byteOffset, byteLength } = half ? toFloat16(values) : values
+    file.set(new Uint8Array(buffer, byteOffset, byteLength), at)
+    at += byteLength
+  }
   return file
 }
 
@@ -145,7 +165,10 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   const header = headerSchema.safeParse(tensors)
   if (!metadata.success || !header.success)
     throw new LabError('model', 'is not a model of this lab: expected safetensors whose metadata name model, classNames, mean and std')
-  const model = modelOf(metadata.data)
+  const lora = isPretrained(metadata.data.model) ? loraSchema.safeParse(__metadata__) : null
+  if (lora?.error) throw new LabError('model', `is damaged: its metadata have no valid ${String(lora.error.issues[0].path[0])}`)
+  const about = { ...metadata.data, ...lora?.data }
+  const model = modelOf(about)
   const weights = new Float32Array(model.size + model.stateSize)
   for (const { name: tensor, shape, values } of tensorsOf(model, weights)) {
     const {
@@ -161,7 +184,7 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
   }
   const wrong = weights.findIndex((value) => !Number.isFinite(value))
   if (wrong >= 0) throw new LabError('model', `has a weight that is no number (${weights[wrong]})`)
-  return { ...metadata.data, weights }
+  return { ...about, weights }
 }
 
 function parsed(json: Uint8Array): Record<string, unknown> {

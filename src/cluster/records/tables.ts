@@ -1,6 +1,14 @@
 /* The rules of the tables in docs/records.md. */
 
-import { type ConfigIssue, parseRunConfig, partnersOf, type RunConfig, type RunConfigInput, shown } from '../../engine/index.ts'
+import {
+  type ConfigIssue,
+  isPretrained,
+  parseRunConfig,
+  partnersOf,
+  type RunConfig,
+  type RunConfigInput,
+  shown,
+} from '../../engine/index.ts'
 import { mixingOf } from '../partners.ts'
 import { reproducibleBackends } from './outcome.ts'
 import type { RunRecord } from './record.ts'
@@ -65,6 +73,7 @@ export function whyNoEntry({ config, result }: Pick<RunRecord, 'config' | 'resul
     .map((field) => ({ field, message: `got ${shown(config[field])}; allowed: ${shown(task[field])}` }))
   if (!reproducibleBackends.includes(config.backend))
     issues.push({ field: 'backend', message: `got ${shown(config.backend)}; allowed: ${reproducibleBackends.join(', ')}` })
+  if (isPretrained(config.model)) issues.push({ field: 'model', message: `got ${config.model}; allowed: models that start from scratch` })
   if (result.accuracy < GOAL) issues.push({ field: 'accuracy', message: `got ${result.accuracy}; allowed: at least ${GOAL}` })
   return issues
 }

@@ -10,6 +10,8 @@ export interface Platform {
   /** Name and version, for sentences about the worker. */
   name: string
   chooseBackend: typeof chooseBackend
+  /** As in SelectorOptions. */
+  keepsSimd?: boolean
   /** Where the results of autotuning outlive the worker. */
   tunings?: TuningStore
   hasThreads: boolean

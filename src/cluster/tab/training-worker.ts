@@ -187,6 +187,7 @@ export class TrainingWorker {
         run,
         config,
         openDataset: this.platform.ownFiles?.openDataset ?? browserDatasets(datasetsUrl),
+        loadBackbone: () => this.backboneFrom(datasetsUrl),
         onEvent: (event) => this.gather(run, event),
         onInsight: (insight) => this.post({ type: 'insight', run, insight }),
         onPaused: (step) => this.post({ type: 'paused', run, step }),
@@ -230,7 +231,7 @@ export class TrainingWorker {
       takeCores: platform.takeCores,
       prepareDataset: platform.ownFiles?.openDataset,
       startThread: (onBroken) => platform.threadsIn(command.datasetsUrl)(onBroken),
-      here: { openDataset: shared.openDataset, openEmbedders: this.looksFrom(command.datasetsUrl) },
+      here: { openDataset: shared.openDataset, loadBackbone: shared.loadBackbone, openEmbedders: this.looksFrom(command.datasetsUrl) },
     }
     const placement = await placeSimulation({ ...shared, signal: place.stopping.signal }, machine, backend)
     const prepare = () =>
@@ -325,7 +326,7 @@ export class TrainingWorker {
       renewRoster: (message) => this.post({ type: 'renewRoster', run: shared.run, message }),
       onStalled: (stall) => this.post({ type: 'stalled', run: shared.run, stall }),
     }
-    const looking = { openEmbedders: this.looksFrom(command.datasetsUrl), signal: place.stopping.signal }
+    const looking = { ...shared, openEmbedders: this.looksFrom(command.datasetsUrl), signal: place.stopping.signal }
     const runWorker = await withRows(looking, (rowsOf) => createRunWorker({ ...options, rowsOf }))
     place.changeRoster = (roster, message) => runWorker.changeRoster(roster, message)
     place.save = async () => [await runWorker.save()]
@@ -364,10 +365,14 @@ export class TrainingWorker {
     }
   }
 
+  private backboneFrom(datasetsUrl: string): Promise<Uint8Array> {
+    return this.platform.ownFiles?.loadBackbone() ?? fetchBackbone(datasetsUrl)
+  }
+
   /** Opens the backbone on the cores that other tabs leave to this one. */
   private looksFrom(datasetsUrl: string): OpenEmbedders {
     return async () => {
-      const packed = await (this.platform.ownFiles?.loadBackbone() ?? fetchBackbone(datasetsUrl))
+      const packed = await this.backboneFrom(datasetsUrl)
       // Only devices with little memory say how much they have.
       const cores = await this.platform.takeCores(Math.min(this.maxThreads, this.platform.memory ? 2 : MAX_EMBEDDING_THREADS))
       const open = embedInThreads(async () => packed, cores.count, this.platform.threadsIn(datasetsUrl))

@@ -1,4 +1,4 @@
-/* The backbone on several CPU cores. Each thread has a copy of it, and looks at one picture at a time. */
+/* The backbone on several CPU cores. Each thread has a copy of it, and embeds one batch at a time. */
 
 import { type Embed, type ImageShape, openBackbone, type ThreadPort } from '../../engine/index.ts'
 import { embedHere, type LoadBackbone, type OpenEmbedders } from '../backbone/index.ts'

@@ -14,7 +14,7 @@ import {
   type ThreadPort,
   workloadOf,
 } from '../../engine/index.ts'
-import type { OpenEmbedders } from '../backbone/embeddings.ts'
+import { embedHere, type LoadBackbone } from '../backbone/embeddings.ts'
 import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation.ts'
 import { answerPictures } from './embed-in-threads.ts'
 import type { ThreadCommand, ThreadEvent } from './protocol.ts'
@@ -24,8 +24,8 @@ const BATCH_MS = 100
 
 type PrepareCommand = Extract<ThreadCommand, { type: 'prepare' }>
 
-export function serveThread(port: ThreadPort, openDataset: OpenDataset, openEmbedders?: OpenEmbedders, selecting?: SelectorOptions): void {
-  const server = new ThreadServer(port, openDataset, openEmbedders, selecting)
+export function serveThread(port: ThreadPort, openDataset: OpenDataset, loadBackbone?: LoadBackbone, selecting?: SelectorOptions): void {
+  const server = new ThreadServer(port, openDataset, loadBackbone, selecting)
   port.onmessage = ({ data }: MessageEvent<ThreadCommand>) => server.take(data)
 }
 
@@ -40,7 +40,7 @@ class ThreadServer {
   constructor(
     private readonly port: ThreadPort,
     private readonly openDataset: OpenDataset,
-    private readonly openEmbedders?: OpenEmbedders,
+    private readonly loadBackbone?: LoadBackbone,
     private readonly selecting?: SelectorOptions,
   ) {}
 
@@ -88,7 +88,8 @@ class ThreadServer {
       saved: restored ? (rank) => this.askForWorker(rank) : undefined,
       backend: await backends.open(choice.name, workloadOf(config, links ? 1 : config.workers)),
       openDataset: this.openDataset,
-      openEmbedders: this.openEmbedders,
+      loadBackbone: this.loadBackbone,
+      openEmbedders: this.loadBackbone && embedHere(this.loadBackbone),
       onEvent: (event) => {
         this.batch.push(event)
         if (performance.now() - this.postedAtMs >= BATCH_MS) this.postBatch()

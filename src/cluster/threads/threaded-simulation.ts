@@ -8,7 +8,8 @@ import { mergedCounts, refuseMissingClass } from '../worker-data.ts'
 import type { ThreadCommand } from './protocol.ts'
 import { type StartThread, ThreadLink, type ThreadListener } from './thread-link.ts'
 
-export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'openDataset' | 'openEmbedders' | 'ports'> {
+export interface ThreadedSimulationOptions
+  extends Omit<SimulationOptions, 'backend' | 'openDataset' | 'openEmbedders' | 'loadBackbone' | 'ports'> {
   /** The backend that each thread opens for itself. */
   choice: BackendChoice
   /** Number of threads, from 1 to config.workers. */

@@ -1,26 +1,41 @@
-import { byteTable, type ImageShape, rowByte } from '../data/index.ts'
-import { backbone, photoModel } from './network.ts'
-import { unpackBackbone } from './packing.ts'
+import type { Backend } from '../backends/types.ts'
+import { byteTable, type ImageShape, imageBytes, rowByte } from '../data/index.ts'
+import { embeddingModel, withBackbone } from '../models/dinov2.ts'
+import { backbone } from './network.ts'
 import { resized } from './resized.ts'
 
-/** Turns one image, gray or in color, into its embedding. */
-export type Embed = (picture: Uint8Array, shape: ImageShape) => Promise<Uint8Array>
+/** Turns up to `EMBEDDED_TOGETHER` images, gray or in color and one after the other, into their embeddings. */
+export type Embed = (images: Uint8Array, shape: ImageShape) => Promise<Uint8Array>
+
+export const EMBEDDED_TOGETHER = 8
 
 /**
- * Opens the backbone on the CPU, which gives the same rows on every device. It takes 90 MB, until nothing refers to the result.
+ * Opens the backbone. It takes 90 MB, until nothing refers to the result or the GPU is closed.
  * @param packed the file of `packBackbone`
- * @example const row = await (await openBackbone(packed))(picture, [64, 64, 3])
+ * @param gpu by default it runs on the CPU, which gives the same embeddings on every device and in every batch
+ * @throws LabError `backend` if the GPU fails its self-test
+ * @example const embedding = await (await openBackbone(packed))(image, [64, 64, 3])
  */
-export async function openBackbone(packed: Uint8Array): Promise<Embed> {
+export async function openBackbone(packed: Uint8Array, gpu?: Backend): Promise<Embed> {
   const { openSimd } = await import('../backends/simd/backend.ts')
-  const backend = await openSimd({ name: 'simd', reason: 'to look at photos', adapter: null, hardware: false, selfTest: null })
-  const runner = backend.runner(photoModel())
-  const at = runner.space.zeros()
-  at.write(unpackBackbone(packed))
-  const table = byteTable(backbone.input)
-  return async (picture, shape) => {
-    const images = { bytes: asInput(picture, shape), crops: new Int8Array(3), table }
-    return rowOf(await runner.logits(at, { images, labels: new Uint8Array(1) }, 'evaluation'))
+  const backend = gpu ?? (await openSimd({ name: 'simd', reason: 'to embed images', adapter: null, hardware: false, selfTest: null }))
+  const runner = backend.runner(withBackbone(embeddingModel(), packed))
+  if (gpu) await runner.prepare(EMBEDDED_TOGETHER, undefined, 0)
+  const nothingTrained = runner.space.zeros()
+  const { input, width } = backbone
+  const table = byteTable(input)
+  return async (images, shape) => {
+    const [given, scaled] = [imageBytes(shape), imageBytes(input.imageShape)]
+    const count = images.length / given
+    // Each other size would need a plan and a self-test on a GPU.
+    const batch = gpu ? EMBEDDED_TOGETHER : count
+    const bytes = new Uint8Array(batch * scaled)
+    for (let i = 0; i < count; i++) bytes.set(asInput(images.subarray(i * given, (i + 1) * given), shape), i * scaled)
+    const stored = { bytes, crops: new Int8Array(3 * batch), table }
+    const values = await runner.logits(nothingTrained, { images: stored, labels: new Uint8Array(batch) }, 'evaluation')
+    const rows = new Uint8Array(count * width)
+    for (let at = 0; at < rows.length; at += width) rows.set(rowOf(values.subarray(at, at + width)), at)
+    return rows
   }
 }
 

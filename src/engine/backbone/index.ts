@@ -1,3 +1,3 @@
-export { type Embed, openBackbone } from './embed.ts'
+export { EMBEDDED_TOGETHER, type Embed, openBackbone } from './embed.ts'
 export { backbone } from './network.ts'
 export { packBackbone } from './packing.ts'

@@ -1,17 +1,9 @@
 /*
  * The pretrained backbone, DINOv2. It turns an image into an embedding: a vector in which things of one kind lie close together. Runs with
- * `startFrom: 'photos'` train only a small head on these, such as a linear probe. The backbone itself is frozen.
+ * `startFrom: 'photos'` train only a small head on these, such as a linear probe. The backbone itself is frozen; models/dinov2.ts has its layers.
  */
 
 import type { ImageFormat, PublishedFile } from '../data/dataset.ts'
-import { ModelBuilder, type Wire } from '../models/builder.ts'
-import type { Model } from '../models/types.ts'
-
-const WIDTH = 384
-const HEADS = 6
-const BLOCKS = 12
-const PATCH = 14
-const EPSILON = 1e-6
 
 /** The size of the small crops from which DINOv2 learned. With 112 pixels it is slower, and with small photos worse too. */
 const SIDE = 98
@@ -26,7 +18,7 @@ export const backbone = {
   page: 'https://huggingface.co/facebook/dinov2-small',
   license: 'https://www.apache.org/licenses/LICENSE-2.0',
   /** number of values in a row */
-  width: WIDTH,
+  width: 384,
   input: { imageShape: [SIDE, SIDE, 3], mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] } satisfies ImageFormat as ImageFormat,
   published: {
     fileName: 'dinov2-small.safetensors',
@@ -41,24 +33,3 @@ export const backbone = {
     bytes: 21_949_440,
   },
 } as const
-
-let built: Model | undefined
-
-/** ViT-S/14 of Oquab et al., "DINOv2: Learning Robust Visual Features without Supervision" (2023). Its output is the class token. */
-export function photoModel(): Model {
-  if (built) return built
-  const g = new ModelBuilder(backbone.input.imageShape)
-  const zero = { kind: 'constant', value: 0 } as const
-  const dense = (name: string, x: Wire, out: number) => g.dense(name, x, out, { weight: zero, bias: zero })
-  let x = g.tokens('embedding', dense('patch', g.patches('patches', g.input, { size: PATCH, shift: 0 }), WIDTH))
-  for (let i = 0; i < BLOCKS; i++) {
-    const qkv = dense(`${i}.qkv`, g.layerNorm(`${i}.norm1`, x, EPSILON), 3 * WIDTH)
-    const heads = g.attention(`${i}.heads`, qkv, { heads: HEADS, temperature: null, mask: 'none' })
-    x = g.add(`${i}.attention`, x, dense(`${i}.out`, heads, WIDTH))
-    const wide = dense(`${i}.fc1`, g.layerNorm(`${i}.norm2`, x, EPSILON), 4 * WIDTH)
-    x = g.add(`${i}.mlp`, x, dense(`${i}.fc2`, g.gelu(`${i}.gelu`, wide), WIDTH))
-  }
-  g.layerNorm('norm', g.firstToken('class', x), EPSILON)
-  built = g.build(backbone.name)
-  return built
-}

@@ -1,16 +1,18 @@
 /*
- * The backbone in a quarter of its published size. The packed file has the parameters of `photoModel` in their order, without a header: a matrix
+ * The backbone in a quarter of its published size. The packed file has the parameters of `embeddingModel` in their order, without a header: a matrix
  * as a float32 factor for each output and then a signed byte for each weight, everything else as float32. Packing needs only + - * /, so a server and a
  * browser make the same file.
  */
 
 import { LabError } from '../errors.ts'
+import { embeddingModel, PATCH } from '../models/dinov2.ts'
 import type { Parameter } from '../models/index.ts'
 import { sum } from '../sums.ts'
-import { backbone, photoModel } from './network.ts'
+import { backbone } from './network.ts'
 import { resized } from './resized.ts'
 
 const MAX_BYTE = 127
+const PACKED_TOKENS = 1 + (backbone.input.imageShape[0] / PATCH) * (backbone.input.imageShape[1] / PATCH)
 
 const isMatrix = ({ name }: Parameter) => name.endsWith('.weight')
 const packedBytes = (parameter: Parameter) => (isMatrix(parameter) ? 4 * parameter.shape[1] + parameter.size : 4 * parameter.size)
@@ -18,7 +20,7 @@ const packedBytes = (parameter: Parameter) => (isMatrix(parameter) ? 4 * paramet
 /** @param published the published safetensors file, whose checksum the caller has checked */
 export function packBackbone(published: Uint8Array): Uint8Array<ArrayBuffer> {
   const tensor = tensorsIn(published)
-  const { parameters } = photoModel()
+  const parameters = embeddingModel().base?.parameters ?? []
   const file = new Uint8Array(sum(parameters.map(packedBytes)))
   let at = 0
   for (const parameter of parameters) {
@@ -43,25 +45,27 @@ function packMatrix(values: Float32Array, [inputs, outputs]: number[], buffer: A
   }
 }
 
-/** Returns the parameters of `photoModel`. @throws LabError `model` for a file of another length */
-export function unpackBackbone(file: Uint8Array): Float32Array {
+/**
+ * Writes the backbone's tensors to their places. For another input size, the packed position embeddings are scaled.
+ * @throws LabError `model` for a file of another length
+ */
+export function unpackBackbone(file: Uint8Array, parameters: readonly Parameter[], weights: Float32Array): void {
   const { bytes: expected } = backbone.packed
   if (file.length !== expected) throw new LabError('model', `the pretrained backbone has ${file.length} bytes; expected ${expected}`)
-  const { parameters, size } = photoModel()
-  const weights = new Float32Array(size)
   let at = 0
   for (const parameter of parameters) {
-    const { offset, shape } = parameter
+    const { offset, shape, name } = parameter
+    const isPosition = name === 'token.position'
+    const end = at + (isPosition ? 4 * PACKED_TOKENS * shape[1] : packedBytes(parameter))
     if (isMatrix(parameter)) {
       const [inputs, outputs] = shape
       const factors = floatsIn(file, at, at + 4 * outputs)
       const bytes = new Int8Array(file.buffer, file.byteOffset + at + 4 * outputs, parameter.size)
       for (let input = 0, i = 0; input < inputs; input++)
         for (let output = 0; output < outputs; output++, i++) weights[offset + i] = bytes[i] * factors[output]
-    } else weights.set(floatsIn(file, at, at + packedBytes(parameter)), offset)
-    at += packedBytes(parameter)
+    } else weights.set(isPosition ? resizedPositions(floatsIn(file, at, end), shape) : floatsIn(file, at, end), offset)
+    at = end
   }
-  return weights
 }
 
 /** A copy, because floats in a file need not be aligned. */
@@ -75,7 +79,7 @@ function tensorsIn(file: Uint8Array): Tensors {
   return (name) => floatsIn(file, start + header[name].data_offsets[0], start + header[name].data_offsets[1])
 }
 
-/** Finds a parameter of `photoModel` among the published tensors. Matrices stay [outputs, inputs]. */
+/** Finds a parameter of `embeddingModel` among the published tensors. Matrices stay [outputs, inputs]. */
 function valuesOf({ name, shape }: Parameter, tensor: Tensors): Float32Array {
   const parts = name.split('.')
   const [layer, own] = parts.slice(-2)

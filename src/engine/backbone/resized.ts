@@ -9,8 +9,8 @@ function cubic(distance: number): number {
   return d <= 1 ? ((A + 2) * d - (A + 3)) * d * d + 1 : ((d - 5) * d + 8) * d * A - 4 * A
 }
 
-/** For each new place, the four old ones around it and their weights. Padding mode, the last one repeats. */
-function tapsOf(from: number, to: number): { at: number; weight: number }[][] {
+/** For each new place, the four old ones around it and their weights. Beyond the edge, the last one repeats. */
+export function tapsOf(from: number, to: number): { at: number; weight: number }[][] {
   return Array.from({ length: to }, (_, i) => {
     const center = ((i + 0.5) * from) / to - 0.5
     return [-1, 0, 1, 2].map((step) => {

@@ -12,6 +12,9 @@ export async function openBackend(choice: BackendChoice): Promise<Backend> {
   return openTfjs(choice)
 }
 
+/** Opens a WebGPU device for other work than a run's training. @throws LabError `backend` */
+export const openGpuBeside = async (choice: BackendChoice) => (await import('./wgsl/backend.ts')).openBeside(choice)
+
 /** Measures how long the parts of a training step take on wgsl or simd, whose code is loaded only then. @throws LabError `backend` */
 export async function profileStep(
   choice: BackendChoice,

@@ -1,6 +1,6 @@
 /* The kinds of data that a run can learn from. Only this file finds out which one a run or a model has; others read its definition. */
 
-import { isTextModel } from '../models/index.ts'
+import { isPretrained, isTextModel } from '../models/index.ts'
 import { bitsPerCharacter, isText } from '../text-runs.ts'
 import { embeddings } from './embeddings.ts'
 import { images } from './images.ts'
@@ -24,6 +24,10 @@ export function modalityOfModel({ model, layout, rowsFrom }: { model: string; la
   if (layout) return tabular
   return rowsFrom ? embeddings : images
 }
+
+/** Whether a run or a trained model needs the backbone's weights: for embeddings, or because it is fine-tuned. */
+export const usesBackbone = (choice: DataChoice & { model?: unknown; rowsFrom?: string }): boolean =>
+  isPretrained(choice.model) || choice.rowsFrom !== undefined || modalityOf(choice).needsBackbone
 
 export const taskOf = (choice: DataChoice): Task => modalityOf(choice).taskOf(choice)
 

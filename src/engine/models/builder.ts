@@ -130,6 +130,14 @@ export class ModelBuilder {
     return this.node(name, { op: 'add' }, [a, b], this.shapeOf(a))
   }
 
+  addColumns(name: string, wide: Wire, narrow: Wire, where: { first: number; factor: number }): Wire {
+    return this.node(name, { op: 'add-columns', ...where }, [wide, narrow], this.shapeOf(wide))
+  }
+
+  resize(name: string, x: Wire, to: { side: number; factors: number[]; offsets: number[] }): Wire {
+    return this.node(name, { op: 'resize', ...to }, [x], [to.side, to.side, 3])
+  }
+
   flatten(name: string, x: Wire): Wire {
     return this.node(name, { op: 'flatten' }, [x], [this.shapeOf(x).reduce((a, b) => a * b)])
   }

@@ -1,12 +1,13 @@
 import type { Matrix } from '../algorithms/orthogonal.ts'
 import { benchmarkModel } from './benchmarks.ts'
 import { cnn } from './cnn.ts'
+import { dinov2 } from './dinov2.ts'
 import { fast } from './fast.ts'
 import { gpt, isTextModel } from './gpt.ts'
 import { ownLayers } from './own-layers.ts'
 import { resnet } from './resnet.ts'
 import { encodingMlp, rowModel } from './rows.ts'
-import type { DataShape, Model, ModelExtras } from './types.ts'
+import type { DataShape, Group, Model, ModelExtras } from './types.ts'
 import { vit } from './vit.ts'
 
 export const modelNames = [
@@ -19,6 +20,7 @@ export const modelNames = [
   'resnet56-bn',
   'vit',
   'vit-sl',
+  'dinov2-small',
   'fast-gn',
   'fast-bn',
   'fast-wide-bn',
@@ -59,6 +61,7 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   'cnn-fedavg': (data, extras) => benchmarkModel('cnn-fedavg', data, extras),
   vit: (data, extras) => vit('vit', false, data, extras),
   'vit-sl': (data, extras) => vit('vit-sl', true, data, extras),
+  'dinov2-small': dinov2,
   // For text, the number of classes is that of the authors, and all text has the same bytes.
   'gpt-tiny': () => gpt('gpt-tiny'),
   'gpt-small': () => gpt('gpt-small'),
@@ -74,20 +77,22 @@ export function buildModel(name: ModelName, data: DataShape, extras: ModelExtras
   return model
 }
 
-/** The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers, without the last layer's. */
-export function innerMatrices({ nodes }: Model): Matrix[] {
+/** The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers, without the last layer's. By default the shared ones. */
+export function innerMatrices({ nodes }: Model, group?: Group): Matrix[] {
   return nodes.slice(0, -1).flatMap(({ layer }) => {
-    if (layer.op !== 'conv' && layer.op !== 'dense') return []
+    if ((layer.op !== 'conv' && layer.op !== 'dense') || layer.weight.group !== group) return []
     const { offset, size, shape } = layer.weight
     const columns = shape[shape.length - 1]
     return [{ offset, rows: size / columns, columns }]
   })
 }
 
+export { isPretrained, loraOf, targetsIn } from './dinov2.ts'
 export { isTextModel, textModelNames } from './gpt.ts'
+export { hasGroups, relaid, sharedPart, sizeOfGroup, withGroups } from './groups.ts'
 export { commonParameters, initialParameters, initialState } from './initialize.ts'
 export { DEFAULT_LAYERS } from './own-layers.ts'
 export { rowModelNames } from './rows.ts'
-export type { AttentionMask, DataShape, Layer, Model, ModelExtras, Node, Parameter, StateSlot } from './types.ts'
+export type { AttentionMask, DataShape, Layer, Lora, Model, ModelExtras, Node, Parameter, StateSlot } from './types.ts'
 export { WHITENED } from './types.ts'
 export { productsOf } from './whitening.ts'

@@ -1,5 +1,5 @@
 import { normal, type RandomSource, randomStream } from '../random.ts'
-import type { Model } from './types.ts'
+import type { Model, Parameter } from './types.ts'
 
 const drawn = new WeakMap<Model, { seed: number; values: Float32Array }>()
 
@@ -9,15 +9,14 @@ export const initialParameters = (model: Model, seed: number): Float32Array => c
 /** Returns them without a copy. Simulated workers have them in common, so they must not be changed. */
 export function commonParameters(model: Model, seed: number): Float32Array {
   const known = drawn.get(model)
-  const values = known?.seed === seed ? known.values : draw(model, seed)
+  const values = known?.seed === seed ? known.values : drawInto(new Float32Array(model.size), model.parameters, seed)
   drawn.set(model, { seed, values })
   return values
 }
 
-function draw(model: Model, seed: number): Float32Array {
+export function drawInto(values: Float32Array, parameters: readonly Parameter[], seed: number): Float32Array {
   const random = randomStream(seed, 'init')
-  const values = new Float32Array(model.size)
-  for (const { offset, size, shape, init } of model.parameters) {
+  for (const { offset, size, shape, init } of parameters) {
     const draw = drawerOf(init, random)
     for (let i = offset; i < offset + size; i++) values[i] = draw(i - offset)
     if (init.kind === 'identity') beginAsIdentity(values.subarray(offset, offset + size), shape)
@@ -41,7 +40,7 @@ export function initialState(model: Model): Float32Array {
   return values
 }
 
-function drawerOf(init: Model['parameters'][number]['init'], random: RandomSource): (place: number) => number {
+function drawerOf(init: Parameter['init'], random: RandomSource): (place: number) => number {
   switch (init.kind) {
     case 'normal':
       return normal(random, init.std)

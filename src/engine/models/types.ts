@@ -11,6 +11,9 @@ export type Init =
   /** a convolution whose first outputs are its inputs; the weights of further outputs are uniform */
   | { kind: 'identity'; bound: number }
 
+/** A tensor without a group is shared (groups.ts). */
+export type Group = 'personal' | 'frozen'
+
 /** A named part of the flat parameter vector, row-major in its shape. */
 export interface Parameter {
   name: string
@@ -21,6 +24,19 @@ export interface Parameter {
   init: Init
   /** how many times as fast as others it learns: its gradient is multiplied by this; 0: it never changes; absent: 1 */
   rate?: number
+  group?: Group
+  /** whether `offset` is in the model's base instead */
+  isBase?: boolean
+}
+
+/** Frozen layers, in a flat vector of their own. Values that are not given are made up, which will do to test and time a device. */
+export interface Base {
+  parameters: Parameter[]
+  size: number
+  /** the file with the pretrained ones, which come first (backbone/packing.ts) */
+  packed?: Uint8Array
+  /** the values of those that a run has frozen */
+  own?: Float32Array
 }
 
 /** What training keeps beside the parameters: a named part of the flat state vector, with one number for each channel. */
@@ -31,6 +47,7 @@ export interface StateSlot {
   size: number
   /** initial value of all its numbers */
   value: number
+  group?: Group
 }
 
 /** side of the squares of pixels that are whitened */
@@ -73,6 +90,10 @@ export type Layer =
   | { op: 'max-pool'; size: number }
   | { op: 'mean-pool' }
   | { op: 'add' }
+  /** Adds `factor` times the second input to the columns of the first, from `first` on. */
+  | { op: 'add-columns'; first: number; factor: number }
+  /** Scales gray or color images to [side, side, 3] by bicubic interpolation. Then each channel gets its factor and offset. */
+  | { op: 'resize'; side: number; factors: number[]; offsets: number[] }
   | { op: 'flatten' }
   /** over the last axis */
   | { op: 'dense'; weight: Parameter; bias: Parameter | null }
@@ -119,6 +140,7 @@ export interface Model {
   /** number of parameters */
   size: number
   parameters: Parameter[]
+  base?: Base
   /**
    * Over which images batch normalization computes its statistics in training: all of a batch, or each of the parts into which it is divided
    * (backends/parts.ts). Absent: there is none.
@@ -146,7 +168,13 @@ export interface ModelExtras {
   number?: boolean
   /** for `own-layers`: the layers, as JSON */
   layers?: string
+  /** for the pretrained model: its adapters, and how the data set's images are normalized */
+  lora?: Lora
+  pixels?: { mean: readonly number[]; std: readonly number[] }
 }
+
+/** As the settings of these names. */
+export type Lora = { loraRank: number; loraAlpha: number; loraTargets: string; loraBlocks: number; inputSize: number }
 
 /** What a data set determines about its models. */
 export type DataShape = Pick<Model, 'imageShape' | 'classes'>

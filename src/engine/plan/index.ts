@@ -7,6 +7,7 @@ export {
   type Operation,
   type OperationOf,
   type Region,
+  readsBase,
   regionsOf,
   type SquaresShape,
 } from './operations.ts'

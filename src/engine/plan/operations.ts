@@ -1,5 +1,6 @@
 /* The vocabulary of plans. A plan breaks a training step up into these operations, and each engine has a program for every one of them. */
 
+import { parametersIn } from '../models/groups.ts'
 import type { AttentionMask, Parameter, StateSlot } from '../models/types.ts'
 
 /** A part of the memory that a plan computes into: an activation, a gradient or statistics. It is row-major, with the batch first. */
@@ -65,7 +66,7 @@ export interface SquaresShape extends SpatialShape {
 
 /**
  * The operations of a plan. Weights are read from the parameter vector and gradients written to the gradient vector, each at the place of its
- * Parameter. `addend` is added to the result. An operation never writes to a region that it reads.
+ * Parameter; those of a frozen base are read from there, and get no gradient. `addend` is added to the result. An operation never writes to a region that it reads.
  */
 export type Operation =
   /** x becomes the batch's images, cropped, mirrored and normalized (`StoredImages`) */
@@ -89,6 +90,9 @@ export type Operation =
   | { op: 'relu'; x: Region; y: Region }
   | { op: 'relu-gradient'; y: Region; dy: Region; dx: Region }
   | { op: 'add'; a: Region; b: Region; y: Region }
+  /** y [rows, to] becomes the addend, or zero, plus `factor` times x [rows, from], whose columns move right by `shift`; all multiples of 4 */
+  | { op: 'columns'; rows: number; from: number; to: number; shift: number; factor: number; x: Region; addend: Region | null; y: Region }
+  | { op: 'resize'; shape: SpatialShape; side: number; factors: number[]; offsets: number[]; x: Region; y: Region }
   /** sets some values of each image to 0, and multiplies the others (models/dropout.ts); its gradient is the same operation */
   | { op: 'dropout'; batch: number; rate: number; index: number; x: Region; y: Region }
   | { op: 'max-pool'; shape: SquaresShape; x: Region; y: Region }
@@ -166,6 +170,9 @@ interface Attention {
 }
 
 export type OperationOf<K extends Operation['op']> = Extract<Operation, { op: K }>
+
+/** Whether an operation's tensors are in the base. Those of a layer are always in the same place. */
+export const readsBase = (operation: Operation): boolean => parametersIn(operation).some(({ isBase }) => isBase)
 
 /** Returns all regions that an operation reads or writes. */
 export function regionsOf(operation: Operation): Region[] {

@@ -1,5 +1,6 @@
 /* How each layer of a model becomes operations: those that compute its output, and those that compute its gradients. */
 
+import { isTrained, parametersIn } from '../models/groups.ts'
 import type { Layer } from '../models/types.ts'
 import type { ConvShape, Norm, NormGradient, Operation, Region } from './operations.ts'
 import type { PlanWriter } from './writer.ts'
@@ -49,7 +50,7 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return {
       output: y,
       backward(dy) {
-        p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
+        if (!weight.isBase) p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
         p.contribute(x, (addend) => {
           const dx = p.region(`d ${x.name}`, x.size)
           p.emit({ op: 'conv-input-gradient', shape, dy, weight, addend, dx })
@@ -103,7 +104,6 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
 
   gelu(p, { name, inputs: [x] }) {
     const y = p.region(name, x.size)
-    if (!p.needsGradient(x)) p.constant(y)
     p.emit({ op: 'gelu', x, y })
     return {
       output: y,
@@ -165,7 +165,10 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return {
       output: y,
       backward(dy) {
-        p.contributeBy(x, (dx) => ({ op: 'attention-gradient', ...attention, dy, dx }))
+        // A temperature needs its gradient even if the input needs none.
+        const dx = p.region(`d ${x.name}`, x.size)
+        p.emit({ op: 'attention-gradient', ...attention, dy, dx })
+        p.contribute(x, (addend) => p.sum(dx, addend))
       },
     }
   },
@@ -202,6 +205,27 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
         for (const input of [a, b]) p.contribute(input, (addend) => p.sum(dy, addend))
       },
     }
+  },
+
+  'add-columns'(p, { layer: { first, factor }, name, inputs: [a, b], shape }) {
+    const wide = shape[shape.length - 1]
+    const rows = a.size / wide
+    const narrow = b.size / rows
+    const y = p.region(name, a.size)
+    p.emit({ op: 'columns', rows, from: narrow, to: wide, shift: first, factor, x: b, addend: a, y })
+    return {
+      output: y,
+      backward(dy) {
+        p.contribute(a, (addend) => p.sum(dy, addend))
+        p.contributeBy(b, (db) => ({ op: 'columns', rows, from: wide, to: narrow, shift: -first, factor, x: dy, addend: null, y: db }))
+      },
+    }
+  },
+
+  resize(p, { layer, name, inputs: [x], inputShape: [height, width, channels], shape }) {
+    const y = p.constant(p.perImage(name, product(shape)))
+    p.emit({ ...layer, shape: { batch: p.batch, height, width, channels }, x, y })
+    return { output: y, backward() {} }
   },
 
   'max-pool'(p, { layer: { size }, name, inputs: [x], inputShape, shape: out }) {
@@ -243,7 +267,7 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return {
       output: y,
       backward(dy) {
-        p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
+        if (!weight.isBase) p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
         if (residual) p.contribute(residual, (addend) => p.sum(dy, addend))
         p.contribute(x, (addend) => {
           const dx = p.region(`d ${x.name}`, x.size)
@@ -255,9 +279,13 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
   },
 }
 
-/** Writes the forward operations of any layer. */
+/** Writes the forward operations of any layer. What depends on no trained tensor is a constant, at which the backward pass stops. */
 export function writeLayer(p: PlanWriter, placed: PlacedLayer): WrittenLayer {
-  return (rules[placed.layer.op] as Rule<Layer>)(p, placed)
+  const { layer, inputs, residual } = placed
+  const written = (rules[layer.op] as Rule<Layer>)(p, placed)
+  const learns = parametersIn(layer).some(isTrained) || [...inputs, residual].some((input) => input && p.needsGradient(input))
+  if (!learns && layer.op !== 'input') p.constant(written.output)
+  return written
 }
 
 function groupNorm(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm'>>): WrittenLayer {

@@ -12,7 +12,7 @@ export class PlanWriter {
   readonly operations: Operation[] = []
   private regions = 0
   private readonly gradients = new Map<Region, Region>()
-  /** values whose gradient is not needed: images, and what is computed from them without parameters */
+  /** values whose gradient is not needed: images, and what is computed from them without trained parameters */
   private readonly constants = new Set<Region>()
 
   constructor(

@@ -32,6 +32,8 @@ export interface SelectorOptions {
   /** the browser and its version, which has its own shader compiler */
   name?: string
   chooseBackend?: typeof chooseBackend
+  /** whether somebody has asked this device for simd, which then holds even if a run prefers int16 */
+  keepsSimd?: boolean
   /** Without one, results last as long as the selector. */
   tunings?: TuningStore
   /** how long `auto` waits for a compiler that makes no progress */
@@ -66,7 +68,7 @@ export class BackendSelector {
   /** The choice before anything is tried. */
   async choose(wish: RunConfig['backend'], { preferInt16 }: Preference = {}): Promise<BackendChoice> {
     const choice = await (this.options.chooseBackend ?? chooseBackend)(wish)
-    return wish === 'auto' && choice.name === 'simd' && preferInt16 ? { ...choice, name: 'int16' } : choice
+    return wish === 'auto' && choice.name === 'simd' && preferInt16 && !this.options.keepsSimd ? { ...choice, name: 'int16' } : choice
   }
 
   /** @throws LabError `backend` if a backend that was asked for by name does not work; the signal's reason */
@@ -111,6 +113,7 @@ export class BackendSelector {
       batch,
       workers,
       ...(workload.preferInt16 ? ['int16'] : []),
+      ...(model.base ? [model.base.size] : []),
     ])
     let tuning = await this.remembered(key)
     const cpuMs = tuning?.cpuMs ?? (await cpuStepMs(await this.cpu(workload), workload))

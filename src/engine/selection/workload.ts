@@ -2,10 +2,9 @@
 
 import { trialBatch } from '../backends/trial-data.ts'
 import type { Backend } from '../backends/types.ts'
-import { imagesOf } from '../data/index.ts'
-import { buildModel, type Model } from '../models/index.ts'
+import { type Model, withGroups } from '../models/index.ts'
 import { dpSgdOf } from '../privacy.ts'
-import { extrasOf, hasClients, type RunConfig } from '../settings/index.ts'
+import { hasClients, plainModelOf, type RunConfig } from '../settings/index.ts'
 import { type LabLoop, labLoop, stepMsOf } from './training-loop.ts'
 
 export interface Workload {
@@ -23,8 +22,7 @@ export interface Workload {
 }
 
 export function workloadOf(config: RunConfig, workers = 1): Workload {
-  const format = imagesOf(config)
-  const model = buildModel(config.model, { ...format, classes: Math.max(2, format.classNames.length) }, extrasOf(config))
+  const model = withGroups(plainModelOf(config), config)
   // DP-SGD needs the gradient of each example.
   const batch = dpSgdOf(config) ? 1 : config.batchSize
   const gradients = hasClients(config) ? Number.POSITIVE_INFINITY : (config.steps * config.batchSize) / batch

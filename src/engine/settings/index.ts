@@ -14,6 +14,7 @@ import { aliases, privacySwitches, standardValue } from './aliases.ts'
 import { clients, hasClients } from './clients.ts'
 import { communication } from './communication.ts'
 import { data } from './data.ts'
+import { fineTuning } from './fine-tuning.ts'
 import { hasTrainedStart, model, modelsFor } from './model.ts'
 import { leftToRecipe } from './model-recipes.ts'
 import { protection } from './protection.ts'
@@ -23,12 +24,13 @@ import { stepsOf, training } from './training.ts'
 export { type Clients, countedIn, hasClients, imagesPerStep, maxPlayers, roundsPerEpoch, type StepOrRound } from './clients.ts'
 export { DEFAULT_ALGORITHM, MAX_WORKERS } from './communication.ts'
 export { datasetNames, isDrawnAnew } from './data.ts'
-export { canLearn, extrasOf, modelsFor } from './model.ts'
+export { isPersonalized, loraSettings } from './fine-tuning.ts'
+export { canLearn, extrasOf, modelsFor, plainModelOf } from './model.ts'
 export { fastParts, leftToRecipe, modelRecipe, modelsWithRecipe, recipeFields } from './model-recipes.ts'
 export { type Chosen, groupNames, type Setting } from './setting.ts'
 export { backendNames, calibratedByEach, imagesPerWorker } from './training.ts'
 
-const all = { ...data, ...model, ...communication, ...clients, ...protection, ...training }
+const all = { ...data, ...model, ...fineTuning, ...communication, ...clients, ...protection, ...training }
 
 /** Every setting of a run, by its name. */
 export const settings: Readonly<Record<string, Setting>> = all

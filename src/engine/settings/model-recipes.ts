@@ -50,7 +50,7 @@ export type Given = (path: string) => unknown
 export const optimizerFamilies = ['momentum', 'sgd', 'adam', 'adamw', 'muon', 'muon-sgd'] as const
 export type OptimizerFamily = (typeof optimizerFamilies)[number]
 
-type ModelRecipe = { all: Recipe & { batchSize: number } } & Record<OptimizerFamily, Recipe>
+type ModelRecipe = { all: Recipe & { batchSize: number }; onCifar?: Recipe } & Record<OptimizerFamily, Recipe>
 
 /** For short runs on small images, from K. Jordan, "94% on CIFAR-10 in 3.29 Seconds on a Single GPU" (arXiv 2404.00498). */
 const shortRuns = { whitening: true, schedule: 'triangle', mirroring: 'alternate', cropBy: 2, cropFill: 'reflection' } as const
@@ -102,6 +102,18 @@ const fast: ModelRecipe = {
 
 const fastBn: ModelRecipe = { ...fast, all: { ...fast.all, calibrationImages: 512 } }
 
+/** A quarter of an epoch repeats no image, so nothing is gained by cropping. */
+const pretrained: ModelRecipe = {
+  all: { schedule: 'triangle', batchSize: 16, cropBy: 0, weightDecay: 0, clipNorm: 1, preferInt16: true },
+  onCifar: { epochs: 0.25, evaluateEvery: 64, ownModelTests: 100 },
+  momentum: { learningRate: 0.12 },
+  sgd: { learningRate: 0.5 },
+  adam: { learningRate: 0.004 },
+  adamw: { learningRate: 0.004 },
+  muon: { learningRate: 0.004 },
+  'muon-sgd': {},
+}
+
 const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   'resnet20-gn': resnetGn,
   'resnet20-bn': resnetBn,
@@ -110,6 +122,7 @@ const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   'resnet56-bn': resnetBn,
   vit,
   'vit-sl': vit,
+  'dinov2-small': pretrained,
   'fast-gn': fast,
   'fast-bn': fastBn,
   'fast-wide-bn': fastBn,
@@ -145,7 +158,7 @@ export function modelRecipe(given: Given): Recipe {
   const recipe: Recipe = {
     ...always,
     ...(own && always.learningRate && { learningRate: own.rateFactor * always.learningRate, schedule: own.schedule ?? always.schedule }),
-    ...(isWholeCifar(given) ? oneEpoch(given, batchSize) : { batchSize: Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS) }),
+    ...(isWholeCifar(given) ? onCifar(given, batchSize, table.onCifar) : { batchSize: Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS) }),
     ...(mayWhiten && { whitening }),
     // It takes a round of everybody, and is worth its time only in a run of some length.
     ...(isWholeCifar(given) && !String(given('privacy.id')).includes('noise') && partners !== 'nobody' && { calibrationImages }),
@@ -173,9 +186,10 @@ function isWholeCifar(given: Given): boolean {
   return Object.hasOwn(cifarFormats, String(given('dataset'))) && is('trainImages', CIFAR_IMAGES) && is('clients', 0)
 }
 
-function oneEpoch(given: Given, batchSize: number): Recipe {
-  const length = given('steps') === undefined && { epochs: 1, evaluateEvery: IMAGES_PER_EVALUATION / batchSize }
-  return { trainImages: CIFAR_IMAGES, testImages: 1_000, ownModelTests: 250, batchSize, ...length }
+function onCifar(given: Given, batchSize: number, own: Recipe = {}): Recipe {
+  const { epochs = 1, evaluateEvery = IMAGES_PER_EVALUATION / batchSize, ownModelTests = 250 } = own
+  const length = given('steps') === undefined && { epochs, evaluateEvery }
+  return { trainImages: CIFAR_IMAGES, testImages: 1_000, ownModelTests, batchSize, ...length }
 }
 
 /** The part of the recipe that settings leave out. They are nested as in `RunConfig`, and may not have been checked yet. */

@@ -4,7 +4,17 @@ import { imagesOf } from '../data/images-of-run.ts'
 import { headOf, readLayout } from '../data/layout.ts'
 import { LabError } from '../errors.ts'
 import { type DataChoice, modalities, modalityOf } from '../modalities/index.ts'
-import { type ModelExtras, type ModelName, modelNames } from '../models/index.ts'
+import {
+  buildModel,
+  type DataShape,
+  isPretrained,
+  type Lora,
+  loraOf,
+  type Model,
+  type ModelExtras,
+  type ModelName,
+  modelNames,
+} from '../models/index.ts'
 import { DEFAULT_LAYERS, ownLayers } from '../models/own-layers.ts'
 import type { datasetNames } from './data.ts'
 import { type Issue, type Setting, unlessImages } from './setting.ts'
@@ -71,13 +81,22 @@ type LayersChoice = Parameters<typeof extrasOf>[0] & {
   privacy: { id: string }
 }
 
+export type ModelChoice = LayersChoice & Lora & { model: ModelName }
+
+/** The model of a run, without its parameter groups. */
+export function plainModelOf(run: ModelChoice, data?: DataShape): Model {
+  const { imageShape, classNames, mean, std } = imagesOf(run)
+  const extras = { ...extrasOf(run), ...(isPretrained(run.model) && { lora: loraOf(run), pixels: { mean, std } }) }
+  return buildModel(run.model, data ?? { imageShape, classes: Math.max(2, classNames.length) }, extras)
+}
+
 export const model = {
   model: {
     schema: z
       .enum(modelNames)
       .default(DEFAULT_MODEL)
       .describe(
-        'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe',
+        'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe',
       ),
     group: 'Training',
     isBasic: true,
@@ -122,6 +141,8 @@ export const model = {
       ),
     group: 'Training',
     label: 'Whiten images',
+    wrong: (run: StartChoice) =>
+      run.whitening && isPretrained(run.model) ? `allowed with ${run.model}: false; it was trained without` : null,
     whyIdle: unlessImages,
     idleValues: ['false'],
   },

@@ -33,6 +33,8 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   label?: string
   /** what a number counts, where the label does not say it */
   unit?: string
+  /** for a text: values that the form offers */
+  suggestions?: readonly string[]
   /** the form shows it at once; all others are behind “Advanced” */
   isBasic?: boolean
   /** Why runs with these choices have no use for it; null if they have. The form then leaves it out, and its flag is refused with this reason. */

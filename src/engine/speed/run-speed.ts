@@ -4,7 +4,7 @@ import { Memory, optimizerOf } from '../algorithms/index.ts'
 import { localStep } from '../algorithms/local-step.ts'
 import { type Backend, isOnGpu } from '../backends/index.ts'
 import { imagesOf } from '../data/index.ts'
-import { commonParameters, innerMatrices, type Model } from '../models/index.ts'
+import { commonParameters, innerMatrices, loraOf, type Model } from '../models/index.ts'
 import { BackendSelector, type SelectorOptions } from '../selection/selector.ts'
 import { SEED } from '../selection/training-loop.ts'
 import { cpuStepMs, gpuStepMs, workloadOf } from '../selection/workload.ts'
@@ -23,7 +23,17 @@ const MEASURE_MS = 200
 /** The settings on which the speed depends, so that one measurement can serve several runs. */
 export function speedKeyOf(config: RunConfig): string {
   const { model, layers, whitening, batchSize, backend } = config
-  return JSON.stringify([model, layers, whitening, batchSize, backend, optimizerOf(config).id, imagesOf(config).imageShape])
+  return JSON.stringify([
+    model,
+    layers,
+    whitening,
+    batchSize,
+    backend,
+    optimizerOf(config).id,
+    imagesOf(config).imageShape,
+    loraOf(config),
+    config.frozen,
+  ])
 }
 
 /** Trains on made-up examples, with the backend that a tab would get. @throws LabError `backend` if the run's backend does not work here */

@@ -15,8 +15,8 @@ const TOGETHER = 16
  * @throws LabError `model` if the model learns text
  * @example const [cat, dog] = await classify(trained, images)
  */
-export async function classify(trained: TrainedModel, images: Uint8Array): Promise<Float32Array> {
-  const { runner, at, dispose } = await openOnCpu(trained)
+export async function classify(trained: TrainedModel, images: Uint8Array, loadBackbone?: () => Promise<Uint8Array>): Promise<Float32Array> {
+  const { runner, at, dispose } = await openOnCpu(trained, loadBackbone)
   const { model } = runner
   try {
     if (model.positions > 1)

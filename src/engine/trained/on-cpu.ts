@@ -1,4 +1,5 @@
 import type { Backend, ModelRunner } from '../backends/types.ts'
+import { withBackbone } from '../models/dinov2.ts'
 import type { Model } from '../models/index.ts'
 import type { Vector } from '../vector.ts'
 import { modelOf, type TrainedModel } from './trained-model.ts'
@@ -8,7 +9,8 @@ const open = async () => {
   const { openSimd } = await import('../backends/simd/backend.ts')
   return openSimd({ name: 'simd', reason: 'to use a trained model', adapter: null, hardware: false, selfTest: null })
 }
-const inUse = new Set<Model>()
+/** Each model that has been opened, with its base. */
+const inUse = new Map<Model, Model>()
 
 /** A trained model in the memory of a runner. */
 export interface OpenModel {
@@ -18,14 +20,17 @@ export interface OpenModel {
   dispose(): void
 }
 
-/** Opens a trained model on the CPU. Works in a page, a worker and Node. */
-export async function openOnCpu(trained: TrainedModel): Promise<OpenModel> {
+/** Opens a trained model on the CPU. Works in a page, a worker and Node. A fine-tuned one needs the packed backbone, once. */
+export async function openOnCpu(trained: TrainedModel, loadBackbone?: () => Promise<Uint8Array>): Promise<OpenModel> {
   opened ??= open()
   const backend = await opened
-  const model = modelOf(trained)
+  const plain = modelOf(trained)
+  if (plain.base && !loadBackbone) throw new Error(`${plain.name} needs the pretrained backbone`)
+  const packed = plain.base && !inUse.has(plain) && (await loadBackbone?.())
+  const model = inUse.get(plain) ?? (packed ? withBackbone(plain, packed) : plain)
   // Compiled plans are freed with their last runner. This runner stays open, because the next use usually comes soon.
-  if (!inUse.has(model)) backend.runner(model)
-  inUse.add(model)
+  if (!inUse.has(plain)) backend.runner(model)
+  inUse.set(plain, model)
 
   const runner = backend.runner(model)
   const at = runner.space.zeros()

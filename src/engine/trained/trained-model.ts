@@ -4,7 +4,17 @@ import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
 import { headOf, type TableLayout } from '../data/layout.ts'
 import { LabError, shortened } from '../errors.ts'
 import { userDataOf } from '../modalities/index.ts'
-import { buildModel, initialParameters, isTextModel, type Model, type Parameter, type StateSlot } from '../models/index.ts'
+import {
+  buildModel,
+  initialParameters,
+  isPretrained,
+  isTextModel,
+  type Lora,
+  loraOf,
+  type Model,
+  type Parameter,
+  type StateSlot,
+} from '../models/index.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { Snapshot } from '../trainer/worker-state.ts'
 
@@ -17,7 +27,7 @@ export interface AsGiven {
 }
 
 /** A trained model, with everything needed to use it. */
-export interface TrainedModel extends ImagesOfRun {
+export interface TrainedModel extends ImagesOfRun, Partial<Lora> {
   model: RunConfig['model']
   /** whether its first layer whitens images; absent: it does not */
   whitening?: boolean
@@ -28,11 +38,26 @@ export interface TrainedModel extends ImagesOfRun {
   weights: Float32Array
 }
 
-export const modelOf = ({ model, imageShape, classNames, whitening, layout, layers }: Omit<TrainedModel, 'weights'>): Model =>
+export const modelOf = ({
+  model,
+  imageShape,
+  classNames,
+  whitening,
+  layout,
+  layers,
+  mean,
+  std,
+  ...others
+}: Omit<TrainedModel, 'weights'>): Model =>
   buildModel(
     model,
     { imageShape, classes: classNames.length },
-    { ...headOf(layout), ...(whitening && { whitening }), ...(model === 'own-layers' && { layers }) },
+    {
+      ...headOf(layout),
+      ...(whitening && { whitening }),
+      ...(model === 'own-layers' && { layers }),
+      ...(isPretrained(model) && { lora: loraOf(others), pixels: { mean, std } }),
+    },
   )
 
 /** The shape in which a model should be shown pictures. */

@@ -32,7 +32,7 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
     if (layer.op !== 'batch-norm') continue
     const channels = layer.mean.size
     const moments = await momentsOf(upTo(model, inputs[0]), at, values, channels, parts)
-    await parts.average(moments)
+    if (layer.mean.group !== 'personal') await parts.average(moments)
     for (let c = 0; c < channels; c++) {
       values[layer.mean.offset + c] = moments[c]
       values[layer.variance.offset + c] = Math.max(0, moments[channels + c] - moments[c] * moments[c])

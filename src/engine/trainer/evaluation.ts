@@ -9,10 +9,13 @@ import { joinedWeights } from '../trained/trained-model.ts'
 import type { Vector } from '../vector.ts'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
+import type { FineTuning } from './fine-tuning.ts'
 import type { JointPredictions, Predictions } from './insight.ts'
-import { balancedAccuracyOf, explainedIn, regressionMetrics } from './metrics.ts'
+import { balancedAccuracyOf, explainedIn, regressionMetrics, reweightedAccuracy } from './metrics.ts'
+import type { OwnTensors } from './own-tensors.ts'
 import { RIGHT, type Score, type ScoringParts, scoreOf } from './scoring.ts'
 import { averageWhatDiffers, toAverage } from './sparing-average.ts'
+import type { Snapshot } from './worker-state.ts'
 
 /** The result of an evaluation that all workers do together. */
 export interface JointEvaluation {
@@ -45,6 +48,12 @@ export interface EvaluatorParts extends ScoringParts {
   start?: Float32Array
   /** from a saved worker: the models of its last evaluation */
   evaluated?: EvaluatedModels | null
+  /** this worker's distribution: its examples of each class, and with feature skew the test images as it would see them */
+  local?: { counts: readonly number[]; test?: Examples }
+  /** with parameter groups: what this worker has beside the shared tensors */
+  own?: Pick<OwnTensors, 'completed'>
+  /** Returns weights as in `TrainedModel`. By default, they are the parameters followed by the state. */
+  weightsOf?(whole: Snapshot): Float32Array
 }
 
 /** What an evaluation compares: this worker's vectors on the host, and copies of them that are averaged over all workers. */
@@ -88,12 +97,14 @@ export class Evaluator {
    * @param sent what this worker has sent since the run began: the averaged model is left out if evaluations would send too much in comparison.
    * null: never left out
    * @param calibrate as in `OnDevice`. All models are then tested with the new statistics of the averaged one, and keep them
+   * @param fineTune what becomes of this worker's own model before it is tested
    */
   async evaluate(
     algorithm: Algorithm,
     communicator: Communicator,
     sent: SentBytes | null,
     calibrate?: (at: Vector) => Promise<void>,
+    fineTune?: FineTuning,
   ): Promise<JointEvaluation> {
     // Workers with the same model test a part of the images each.
     const testsAlone = !this.parts.isCommon || communicator.size === 1
@@ -101,27 +112,29 @@ export class Evaluator {
     const { own, mean } = vectors
     const distanceFromStart = this.parts.start ? Math.sqrt(squaredDistance(own.model, this.parts.start)) : null
     const arrays = [mean.model, mean.point, calibrate ? null : mean.state, mean.correction].filter((array) => array !== null)
-    let alone = testsAlone && !calibrate ? await this.testAlone(algorithm.model) : null
+    const testOwn = async () =>
+      fineTune ? fineTune((runner, at) => this.testAlone(at, runner)) : { ...(await this.testAlone(algorithm.model)), tuned: null }
+    let alone = testsAlone && !calibrate ? await testOwn() : null
     const isAveraged = await averageWhatDiffers(arrays, communicator, testsAlone ? sent : null)
     const parameters = (mean.point ?? mean.model).values
     if (calibrate && isAveraged) {
       own.state = await this.calibrated(parameters, calibrate)
       mean.state = own.state && toAverage(own.state)
     }
-    if (testsAlone) alone ??= await this.testAlone(algorithm.model)
+    if (testsAlone) alone ??= await testOwn()
     if (!isAveraged && alone)
       return {
         scores: { ...alone.scores, ...notAveraged, distanceFromStart },
         predictions: this.classifies ? { ...alone.predictions, averagedConfusion: null, averagedStrip: null } : null,
         averaged: null,
       }
-    const together = await this.testTogether(parameters, vectors, communicator, alone?.score)
+    const together = await this.testTogether(parameters, vectors, communicator, fineTune ? undefined : alone?.score)
     const { confusion, strip, consensusDistance, distanceToMean, correctionSize } = together
     const scores = this.scoresOf(together)
     const { accuracy, loss, classAccuracy } = scores
     return {
       scores: {
-        ...(alone?.scores ?? scores),
+        ...(alone?.scores ?? { ...scores, personalizedAccuracy: null }),
         averagedAccuracy: accuracy,
         averagedClassAccuracy: classAccuracy,
         averagedLoss: loss,
@@ -142,9 +155,20 @@ export class Evaluator {
         : null,
       averaged: {
         parameters,
-        models: { own: joinedWeights(own.model, own.state), averaged: joinedWeights(parameters, mean.state?.values ?? null) },
+        models: {
+          own: this.weightsOf(alone?.tuned ?? (await this.completed(own.model, own.state))),
+          averaged: this.weightsOf(await this.completed(parameters, mean.state?.values ?? null)),
+        },
       },
     }
+  }
+
+  private async completed(parameters: Float32Array, state: Float32Array | null): Promise<Snapshot> {
+    return this.parts.own?.completed({ parameters, state }) ?? { parameters, state }
+  }
+
+  private weightsOf(whole: Snapshot): Float32Array {
+    return this.parts.weightsOf?.(whole) ?? joinedWeights(whole.parameters, whole.state)
   }
 
   /** Returns the state after a calibration for these parameters. */
@@ -161,15 +185,25 @@ export class Evaluator {
   }
 
   /** Tests this worker's own model. */
-  private async testAlone(model: Vector) {
-    const { test, mostAlone = test.labels.length } = this.parts
-    const score = await scoreOf(this.parts, model, 0, Math.min(mostAlone, test.labels.length))
+  private async testAlone(model: Vector, runner = this.parts.runner) {
+    const parts = { ...this.parts, runner }
+    const { test, local, mostAlone = test.labels.length } = parts
+    const count = Math.min(mostAlone, test.labels.length)
+    const score = await scoreOf(parts, model, 0, count)
+    const own = local?.test ? await scoreOf(parts, model, 0, count, local.test) : score
+    const support = this.rowsOf(own.confusion).map((row) => sum(row))
+    const personalizedAccuracy =
+      local && this.classifies ? reweightedAccuracy(this.scoresOf(own).classAccuracy, support, local.counts) : null
     // The images of the strip may not be among those.
     const { classes, probabilities } =
       mostAlone < test.labels.length
-        ? await scoreOf(this.parts, model, 0, this.strip.length, examplesAt(test, this.strip))
+        ? await scoreOf(parts, model, 0, this.strip.length, examplesAt(test, this.strip))
         : predictionsAt(score, this.strip)
-    return { score, scores: this.scoresOf(score), predictions: { confusion: score.confusion, strip: { classes, probabilities } } }
+    return {
+      score,
+      scores: { ...this.scoresOf(score), personalizedAccuracy },
+      predictions: { confusion: score.confusion, strip: { classes, probabilities } },
+    }
   }
 
   /** Returns the share of correct predictions, that of each class (0 for a class without images), and the mean cross-entropy. */

@@ -6,6 +6,12 @@ import { meanOf, sum } from '../sums.ts'
 export const balancedAccuracyOf = (recalls: readonly number[], support: readonly number[]): number =>
   meanOf(recalls.filter((_, label) => support[label] > 0))
 
+/** The accuracy if classes were as frequent as in a shard. Null if none of its classes has test examples. */
+export function reweightedAccuracy(recalls: readonly number[], support: readonly number[], counts: readonly number[]): number | null {
+  const weights = recalls.map((_, label) => (support[label] > 0 ? counts[label] : 0))
+  return sum(weights) > 0 ? sum(recalls.map((recall, label) => recall * weights[label])) / sum(weights) : null
+}
+
 /** Returns the sums of the targets, their squares, the squared errors and the absolute errors. */
 export function errorSums(targets: ArrayLike<number>, outputs: ArrayLike<number>): number[] {
   const sums = [0, 0, 0, 0]

@@ -5,7 +5,7 @@ import type { OnDevice, Recovery, Snapshot } from './worker-state.ts'
 /** If a device is lost again within this time, another one is not asked to do the same. */
 export const RELAPSE_MS = 60_000
 /** Time between copies of the model to the host when no round brings it there. Steps since the last copy are lost with a device. */
-const SNAPSHOT_MS = 1_000
+export const SNAPSHOT_MS = 1_000
 
 /**
  * The part of a worker that lives on a device. If the device is lost, the worker continues on another one, from the last copy of its model on

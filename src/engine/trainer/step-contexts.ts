@@ -1,8 +1,5 @@
-import { optimizerOf } from '../algorithms/index.ts'
-import { decayOfGradients } from '../algorithms/local-step.ts'
 import type { Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
-import { lengthOf } from '../algorithms/vector-algebra.ts'
-import type { Batch } from '../backends/types.ts'
+import type { ModelRunner } from '../backends/types.ts'
 import type { VectorKind } from '../events.ts'
 import { scalarCount } from '../message.ts'
 import { participationAt, restsAt } from '../participation.ts'
@@ -10,6 +7,7 @@ import { dpSgdOf, shareOfNoise } from '../privacy.ts'
 import type { Vector } from '../vector.ts'
 import { beginExchange, exchangeVectors, type RoundArray, tradeCounted, weightedAverage, withNumbers } from './communicator.ts'
 import { noisyGradient } from './dp-sgd.ts'
+import { finishGradient } from './gradient.ts'
 import type { Losses } from './losses.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import { isFrozenAt, learningRateAt } from './schedule.ts'
@@ -39,18 +37,20 @@ export class StepContexts {
     const participation = participationAt(config, communicator, step)
     const rests = restsAt(config, { rank: communicator.rank, size: communicator.size, worker }, step)
     const communicate = <T>(round: () => Promise<T>) => this.communicate(step, round)
+    const learningRate = learningRateAt(config, step, batches.batchesPerEpoch)
     return {
       rank: communicator.rank,
       size: communicator.size,
       step,
-      learningRate: learningRateAt(config, step, batches.batchesPerEpoch),
+      learningRate,
       participation,
       rests,
       gradient: async (at) => {
-        if (rests) return this.device.gradient.zero()
-        await this.learnFrom(step, batches.take(), at)
-        await this.clip()
-        return this.withDecay(at)
+        const { gradient, now } = this.device
+        if (rests) return gradient.zero()
+        const compute = this.gradientOfBatch.bind(this, step)
+        await (now.own ? now.own.learn(at, gradient, learningRate, compute) : compute(now.runner, at, gradient))
+        return gradient
       },
       mix: (exchanged) => {
         const [vectors, shared] = [this.withState(exchanged), this.sharedNow()]
@@ -155,37 +155,17 @@ export class StepContexts {
     return this.exchange(step, this.withState(vectors), (arrays) => withNumbers(arrays, numbers, round))
   }
 
-  /** Writes the gradient of a batch into the device's gradient vector. */
-  private async learnFrom(step: number, batch: Batch, at: Vector): Promise<void> {
-    const { config, communicator, randomness } = this.parts
-    const { runner } = this.device.now
+  /** Writes the gradient of the next batch. */
+  private async gradientOfBatch(step: number, runner: ModelRunner, at: Vector, into: Vector): Promise<void> {
+    const { config, communicator, randomness, batches } = this.parts
+    const batch = batches.take()
     const noise = dpSgdOf(config)
     if (noise) {
       const deviation = noise.noise * noise.clip * shareOfNoise(config, communicator.size)
-      await noisyGradient(runner, at, batch, this.device.gradient, { clip: noise.clip, deviation, random: randomness(step) })
-    } else await runner.gradient(at, isFrozenAt(config, step) ? { ...batch, isFrozen: true } : batch, this.device.gradient)
+      await noisyGradient(runner, at, batch, into, { clip: noise.clip, deviation, random: randomness(step) })
+    } else await runner.gradient(at, isFrozenAt(config, step) ? { ...batch, isFrozen: true } : batch, into)
     this.losses.renew()
-  }
-
-  /** Shortens the gradient to the longest that is allowed, as a whole: g <- g min(1, clipNorm / ||g||) (Pascanu et al. 2013). */
-  private async clip(): Promise<void> {
-    const { clipNorm } = this.parts.config
-    if (clipNorm === 0) return
-    const { gradient } = this.device
-    if (gradient.gpu) return gradient.gpu.clip(clipNorm)
-    const length = lengthOf(await gradient.read())
-    if (length > clipNorm) gradient.scale(clipNorm / length)
-  }
-
-  /** Adds the weight decay to the gradient, whose parts are larger or smaller where a model wants to learn faster or more slowly. */
-  private withDecay(at: Vector): Vector {
-    const { gradient, now } = this.device
-    const parts = now.runner.model.parameters.filter(({ rate }) => rate !== undefined)
-    for (const { rate = 1, offset, size } of parts) gradient.scalePart(rate, offset, size)
-    const decay = decayOfGradients(optimizerOf(this.parts.config), this.parts.config.weightDecay)
-    if (decay > 0) gradient.add(decay, at)
-    for (const { rate, offset, size } of parts) if (rate === 0) gradient.scalePart(0, offset, size)
-    return gradient
+    await finishGradient(into, at, runner.model, config)
   }
 
   /** Adds the model's state, such as running statistics, to a round that exchanges the model. Algorithms never see it. */

@@ -18,6 +18,7 @@ import { yieldToMessages } from '../yield.ts'
 import { ClientRounds, type PlayedClients } from './client-rounds.ts'
 import { type Communicator, type DryRounds, RosterChanged, type RoundArray, type SentBytes } from './communicator.ts'
 import type { JointEvaluation } from './evaluation.ts'
+import { fineTuning } from './fine-tuning.ts'
 import type { Insight } from './insight.ts'
 import { Losses } from './losses.ts'
 import { RecoverableDevice } from './recoverable-device.ts'
@@ -52,6 +53,8 @@ export interface TrainerParts {
   /** The standing of a worker that joins a run in progress. */
   joinsAs?: Standing
   batches: Batches
+  /** Begins the batches of local fine-tuning; absent if the run has none. */
+  fineTuningBatches?(): Batches
   /** the clients that the workers play, which `batches` belongs to; absent: every worker is one itself */
   clients?: PlayedClients
   communicator: Communicator
@@ -162,12 +165,13 @@ export class Trainer {
   /** Returns the complete state of this worker. Call it only between two rounds: before or after the run, in a pause, or in onRoundEnd. */
   async save(): Promise<WorkerState> {
     await this.losses.report()
-    const { memory, runner, evaluator } = this.device.now
+    const { memory, runner, evaluator, own } = this.device.now
     const [algorithm, modelState] = await Promise.all([memory.save(), runner.state?.read() ?? null])
     return {
       steps: this.step,
       algorithm,
       modelState,
+      ...(own && { personal: await own.save() }),
       evaluated: evaluator.evaluated,
       batches: this.parts.batches.save(),
       totals: this.tally.totals(),
@@ -272,7 +276,9 @@ export class Trainer {
     await this.contexts.endMix()
     const start = performance.now()
     await this.beginCopy(this.step)()
-    const evaluation = await evaluator.evaluate(algorithm, communicator, sent, isCalibrated ? calibrate : undefined)
+    const batches = this.step >= config.steps ? this.parts.fineTuningBatches?.() : undefined
+    const fineTune = batches && fineTuning(this.device.now, config, batches, () => this.stopped)
+    const evaluation = await evaluator.evaluate(algorithm, communicator, sent, isCalibrated ? calibrate : undefined, fineTune)
     this.reports.evaluation(this.step, evaluation)
     this.tally.otherMs += performance.now() - start
     return evaluation

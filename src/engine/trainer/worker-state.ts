@@ -5,6 +5,7 @@ import type { BatchPosition } from '../data/batches.ts'
 import type { Vector } from '../vector.ts'
 import type { EvaluatedModels } from './drift.ts'
 import type { Evaluator } from './evaluation.ts'
+import type { OwnTensors, PersonalState } from './own-tensors.ts'
 import type { Totals } from './tally.ts'
 
 /** The part of a worker that lives on its backend's device. */
@@ -14,6 +15,8 @@ export interface OnDevice {
   memory: Memory
   algorithm: Algorithm
   evaluator: Evaluator
+  /** Present with parameter groups. `runner` then has only the shared tensors. */
+  own?: OwnTensors
   /** Measures BatchNorm's statistics for a model again, with all other workers (calibration.ts). Absent if the run does not. */
   calibrate?(at: Vector): Promise<void>
   /** as in `Backend` */
@@ -34,9 +37,10 @@ export interface WorkerState {
   algorithm: Remembered
   /** as in `ModelRunner` */
   modelState: Float32Array | null
+  personal?: PersonalState
   /** models of the last evaluation, for the drift; null before the first */
   evaluated: EvaluatedModels | null
-  /** the model with which the run began; absent: the one that follows from its settings */
+  /** the model with which the run began, without groups; absent: the one that follows from its settings */
   start?: Float32Array
   /** null: at the beginning of the first epoch */
   batches: BatchPosition | null

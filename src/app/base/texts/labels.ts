@@ -63,6 +63,7 @@ const optionLabels: Record<string, string> = {
   'vit-sl': 'ViT for small data sets (SPT, LSA)',
   'fast-gn': 'Fast CNN (GroupNorm)',
   'fast-bn': 'Fast CNN (BatchNorm)',
+  'dinov2-small': 'Pretrained ViT (DINOv2, LoRA)',
   'fast-narrow-bn': 'Fast CNN, narrow (BatchNorm)',
   'fast-wide-bn': 'Fast CNN, wide (BatchNorm)',
   logistic: 'Logistic regression',

@@ -7,7 +7,7 @@ import './charts.css'
 import { Button, Group, Stack } from '@mantine/core'
 import { DownloadIcon } from 'lucide-react'
 import { useMemo } from 'react'
-import { hasClients, isText, nounsOf, type Task, taskOf } from '../../../engine/index.ts'
+import { hasClients, isPersonalized, isText, nounsOf, type Task, taskOf } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { axisNames } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -47,12 +47,13 @@ export function Charts({ only }: { only?: readonly string[] }) {
   const task = useLab((state) => taskOf(shown(state)))
   const earlier = useEarlierRuns(task)
   const hasMany = useLab(({ run }) => run !== null && hasClients(run.config))
+  const isPersonal = useLab(({ run, earlier }) => [run, ...earlier].some((one) => one && isPersonalized(one.config)))
   const watched = useLab(({ lesson }) => (lesson ? stepAt(lesson).charts : undefined))
   const charts = useMemo(() => {
-    const all = chartsFor(task, hasMany)
+    const all = chartsFor(task, hasMany, isPersonal && !hasMany)
     const first = (only ?? watched ?? []).flatMap((name) => namedChartsFor(task, hasMany).filter((chart) => chart.name === name))
     return only && first.length > 0 ? first : [...new Set([...first, ...all])]
-  }, [task, hasMany, watched, only])
+  }, [task, hasMany, isPersonal, watched, only])
   const intro = useLab((state) => chartTexts.intro(nounsOf(shown(state).dataset)))
   const drawn = charts.map((chart, i) => (
     <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 && !only ? intro : undefined} />

@@ -1,7 +1,7 @@
 import { Box, Menu } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
 import { metricLines } from '../../../cluster/index.ts'
-import { hasClients, messageOf, taskOf } from '../../../engine/index.ts'
+import { hasClients, isPersonalized, messageOf, taskOf } from '../../../engine/index.ts'
 import { eventTable, notebookOfRun, toCsv, traceOf, workerTable } from '../../../export/index.ts'
 import { commandOf, repetitionOf, sweepOf } from '../../../form/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
@@ -37,7 +37,7 @@ interface ExportItemsProps {
 /** Menu items with the formats for exporting a run. */
 export function ExportItems({ find, load, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
-  const titles = chartsFor(taskOf(config), hasClients(config)).map(({ title }) => title)
+  const titles = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(({ title }) => title)
   const save = async (write: (exported: Exportable, name: string) => void | Promise<void>) => {
     try {
       const exported = await load()

@@ -11,7 +11,7 @@ import { setField } from '../../lab/page-actions.ts'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
-import { countedIn, describeRange, modalities, nounsOf } from '../../../engine/index.ts'
+import { countedIn, describeRange, modalities, nounsOf, settings } from '../../../engine/index.ts'
 import { type FieldSpec, fieldAdvice, fieldNote } from '../../../form/index.ts'
 import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/index.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -96,6 +96,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             label={label}
             inputMode={field.kind !== 'number' ? 'text' : field.integer ? 'numeric' : 'decimal'}
             autoComplete="off"
+            list={settings[path]?.suggestions && `${path}-suggestions`}
             value={String(value)}
             rightSection={
               unit && (
@@ -109,6 +110,13 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             error={error}
             onChange={(event) => setField(path, event.currentTarget.value)}
           />
+          {settings[path]?.suggestions && (
+            <datalist id={`${path}-suggestions`}>
+              {settings[path].suggestions.map((one) => (
+                <option key={one} value={one} />
+              ))}
+            </datalist>
+          )}
           {note && (
             <Box component="p" fz="xs" mt={4} c="var(--warn)" role="status">
               {note}

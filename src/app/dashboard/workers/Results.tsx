@@ -38,6 +38,7 @@ interface Measure {
 function measureOf(result: Result, task: Task): Measure {
   const unit = words.units[result]
   const percent = { factor: 100, format: (percent: number) => percent.toFixed(1) }
+  if (result === 'personalizedAccuracy') return { ...percent, unit }
   if (result === 'r2') return { ...percent, unit, averaged: 'averagedR2' }
   if (result === 'accuracy') return { ...percent, unit: task === 'regression' ? words.units.r2 : unit, averaged: 'averagedAccuracy' }
   if (result !== 'loss') return { unit, factor: 1, format: formatNumber }

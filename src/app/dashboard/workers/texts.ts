@@ -6,11 +6,19 @@ export const workerTexts = {
     title: 'Results of every worker',
     help: 'A row for each evaluation, the latest first. Distances are between all parameters of two models, as Euclidean norms: from the mean of all workers’ models, and from the model with which the run began. “Export” has all of this as a table, too.',
     choice: 'What the table shows',
-    choices: { accuracy: 'Accuracy', r2: 'R²', loss: 'Loss', distanceToMean: 'To the mean', distanceFromStart: 'From the start' },
+    choices: {
+      accuracy: 'Accuracy',
+      personalizedAccuracy: 'Personalized',
+      r2: 'R²',
+      loss: 'Loss',
+      distanceToMean: 'To the mean',
+      distanceFromStart: 'From the start',
+    },
     /** in place of the loss of texts */
     bits: 'Bits',
     units: {
       accuracy: '% of test images',
+      personalizedAccuracy: '% on its own distribution',
       r2: 'R² in %',
       loss: 'nats',
       distanceToMean: 'distance to the mean model',

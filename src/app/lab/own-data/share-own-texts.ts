@@ -23,7 +23,7 @@ export function keepOwnTexts({ coordinator, models }: Tab): void {
     if (run?.phase !== 'finished' || before.run?.phase === 'finished' || run.simulation || run.config.dataset !== 'own-texts') return
     const own = useInsight.getState()
     const [last] = own.run === run.id ? own.models.values() : []
-    if (last) models.share(trainedIn(run.config, last.averaged))
+    if (last && run.config.personal === 'none') models.share(trainedIn(run.config, last.averaged))
   })
 
   const tabStore = new TabStore<OwnTexts>('tabswarm-own-texts', ownTextTexts.yours)

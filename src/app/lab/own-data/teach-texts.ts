@@ -114,6 +114,8 @@ export const teachTexts = {
     onItsWay: 'The lab is still downloading the photo network. You can train without it, but will need many more pictures.',
     missing: 'This tab could not get the photo network. Without it, you will need many more pictures.',
     credit: 'This model uses DINOv2 by Meta AI, Apache License 2.0.',
+    fineTune: 'Fine-tune the photo network',
+    fineTuneHelp: 'You have enough pictures to adapt the network itself (LoRA). That often mends some mistakes, and takes a few minutes.',
     again: 'Try again',
     looking: (count: number) => `Looking at ${pictures(count)}…`,
     cancel: 'Cancel',

@@ -1,6 +1,6 @@
 import { create } from 'zustand'
 import { fetchBackbone, trainedIn, writePage } from '../../../cluster/index.ts'
-import { type Insight, type LearningClients, messageOf, modalityOfModel, type TrainedModel } from '../../../engine/index.ts'
+import { type Insight, isPersonalized, type LearningClients, messageOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
@@ -66,11 +66,17 @@ export function picturesOf({ images, labels }: { images: Uint8Array; labels: Uin
   return Array.from(labels, (label, i) => ({ key: `picture ${i}`, bytes: images.subarray(i * size, (i + 1) * size), label }))
 }
 
-/** Returns everyone's model of a run's last evaluation, and a name for its files. Null if this page does not have it. */
-export function useTrained(run: ShownRun | null): { trained: TrainedModel; name: string } | null {
+/** Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and a name for its files. Null if this page does not have it. */
+export function useTrained(run: ShownRun | null): { trained: TrainedModel; name: string; rank: number } | null {
   // All workers have the same mean.
   const model = useInsight((shown) => (run && shown.run === run.id ? shown.models.values().next().value : undefined))
-  return run && model ? { trained: trainedIn(run.config, model.averaged), name: fileNameOf(runTitle(run.config), Date.now()) } : null
+  return run && model
+    ? {
+        trained: trainedIn(run.config, isPersonalized(run.config) ? model.own : model.averaged),
+        rank: model.rank,
+        name: fileNameOf(runTitle(run.config), Date.now()),
+      }
+    : null
 }
 
 /** Saves a page that uses a model offline. The log says why if that is not possible. */
@@ -78,7 +84,7 @@ export async function savePage(name: string, trained: TrainedModel): Promise<voi
   try {
     const answer = await fetch(new URL('classifier.html', document.baseURI))
     if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
-    const network = modalityOfModel(trained).needsBackbone ? await fetchBackbone(datasetsUrl()) : undefined
+    const network = usesBackbone(trained) ? await fetchBackbone(datasetsUrl()) : undefined
     download(`${name}.html`, new Blob([writePage(await answer.text(), trained, network)]))
   } catch (error) {
     addToLog('error', teachTexts.noPage(messageOf(error)))

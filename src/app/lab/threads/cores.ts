@@ -1,4 +1,4 @@
-import { type Cores, type StartThread, serveThread } from '../../../cluster/index.ts'
+import { type Cores, fetchBackbone, type StartThread, serveThread } from '../../../cluster/index.ts'
 import { browserDatasets, type ThreadPort } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 
@@ -55,5 +55,6 @@ export const threadsOf =
 
 /** Makes this thread serve the one that has started it with `threadsOf`. */
 export function serveStarter(): void {
-  self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) => serveThread(self as ThreadPort, browserDatasets(datasetsUrl))
+  self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) =>
+    serveThread(self as ThreadPort, browserDatasets(datasetsUrl), () => fetchBackbone(datasetsUrl))
 }

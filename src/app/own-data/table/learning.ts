@@ -35,7 +35,7 @@ export function keepTables(tab: Tab): void {
     const [last] = own.run === run.id ? own.models.values() : []
     const trained = last && trainedIn(run.config, last.averaged)
     if (!trained || !isTableModel(trained)) return
-    if (!run.simulation) tab.models.share(trained)
+    if (!run.simulation && run.config.personal === 'none') tab.models.share(trained)
     const tables = tablesIn(run.simulation ? run.config.workers : null)
     useLearned.setState({ trained, findings: tables && 'under way' })
     comparing?.abort()

@@ -1,7 +1,7 @@
 import { Button, Checkbox, Loader, Progress, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
-import { pictureSizes } from '../../../engine/index.ts'
+import { isPretrained, loraOf, pictureSizes } from '../../../engine/index.ts'
 import { formatPercent } from '../../base/format.ts'
 import { isActive, isSteered } from '../../base/state.ts'
 import { PhoneNote } from '../../dashboard/run/PhoneNote.tsx'
@@ -14,7 +14,16 @@ import { latestResult } from '../../record/metrics/latest.ts'
 import { mayUsePhotos, photosSaid } from './looking.ts'
 import { PhotoNote } from './PhotoNote.tsx'
 import { forgetOpened, useTaught } from './taught-models.ts'
-import { adviceOn, photoAdviceOn, photoRun, pictureSizeIn, picturesIn, teachingRun } from './teaching-run.ts'
+import {
+  adviceOn,
+  fineTuningRun,
+  isWorthFineTuning,
+  photoAdviceOn,
+  photoRun,
+  pictureSizeIn,
+  picturesIn,
+  teachingRun,
+} from './teaching-run.ts'
 
 /** The button that starts training, its progress, and what would improve the model. */
 export function TrainCard({ onStart }: { onStart(): void }) {
@@ -58,20 +67,25 @@ function Start({ onStart }: { onStart(): void }) {
   const [isAsked, ask] = useState(false)
   const mustWait = withPhotos && (here === 'busy' || busy.length > 0)
   const { size, text } = pictureSizeIn(room, closely)
-  const start = () => {
+  const accuracy = useLab(({ metrics }) => latestResult(metrics)?.accuracy.averaged ?? 1)
+  const mayGain = isTaught && run.config.startFrom === 'photos' && canUsePhotos && isWorthFineTuning(picturesIn(room), accuracy)
+  const start = (fineTunes = isPretrained(opened?.trained.model)) => {
     onStart()
     const names = room.classes.map(({ name }) => name)
     // A model from a file goes on with pictures of the size that it knows.
     const knownSize = opened && (pictureSizes.find((size) => size === opened.trained.imageShape[0]) ?? 32)
-    const config = withPhotos
-      ? photoRun(names, workers, picturesIn(room))
-      : teachingRun(names, workers, picturesIn(room), knownSize ?? size)
+    const config = fineTunes
+      ? { ...fineTuningRun(names, workers, picturesIn(room)), pictureSize: knownSize ?? 64 }
+      : withPhotos
+        ? photoRun(names, workers, picturesIn(room))
+        : teachingRun(names, workers, picturesIn(room), knownSize ?? size)
     const started = opened
       ? actions.startFrom(opened.trained, {
           startFrom: 'scratch',
           ...config,
           model: opened.trained.model,
           layers: opened.trained.layers,
+          ...loraOf(opened.trained),
           workers,
         })
       : actions.start({ ...config, workers }, friendsIn(room).length > 0)
@@ -111,6 +125,14 @@ function Start({ onStart }: { onStart(): void }) {
         )}
       </div>
       {isTaught && <ToTrial />}
+      {mayGain && !opened && !steered && !missing && (
+        <>
+          <Button size="sm" variant="default" fullWidth onClick={() => start(true)}>
+            {words.photos.fineTune}
+          </Button>
+          <p className="dim">{words.photos.fineTuneHelp}</p>
+        </>
+      )}
       {mayUsePhotos(room) && <PhotoNote />}
       {withPhotos && <Looking />}
       {here !== 'missing' && lacking.length > 0 && !missing && <p className="dim">{words.photos.lacking(lacking)}</p>}

@@ -2,7 +2,7 @@ import { Button, FileButton, Group, Progress, SimpleGrid, Stack, Tooltip } from 
 import { CameraIcon, DownloadIcon, ImageIcon, PencilIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
 import { writeOnnx, writeSafetensors } from '../../../cluster/index.ts'
-import { type ImageShape, imageBytes, messageOf, pictureShapeOf, shapeOf, type TrainedModel } from '../../../engine/index.ts'
+import { type ImageShape, imageBytes, messageOf, pictureShapeOf, shapeOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
 import { download } from '../../base/download.ts'
 import { Picture } from '../../base/widgets/Picture.tsx'
 import { largestPicture } from '../../lab/own-data/own-pictures.ts'
@@ -101,7 +101,7 @@ export function TryIt({ camera, onCamera }: Props) {
           {hasPhotos && <PhotoNote />}
           <AllAnswers models={models} answers={answers} aloneProgress={aloneProgress} live={camera} />
           <TakeAlong trained={models.together} shown={picture && answers?.together ? { picture, probabilities: answers.together } : null} />
-          {hasPhotos && <p className="small dim">{words.photos.credit}</p>}
+          {models && usesBackbone(models.together) && <p className="small dim">{words.photos.credit}</p>}
         </>
       ) : (
         <>
@@ -263,7 +263,7 @@ function TakeAlong({ trained, shown }: TakeAlongProps) {
           </Button>
         </Tooltip>
       )}
-      {!trained.rowsFrom && (
+      {!usesBackbone(trained) && (
         <Button variant="default" leftSection={<DownloadIcon />} onClick={() => save('onnx', writeOnnx(trained))}>
           ONNX
         </Button>

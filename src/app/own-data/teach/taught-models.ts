@@ -1,7 +1,7 @@
 import { create } from 'zustand'
-import { readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
+import { fetchBackbone, readSafetensors, writeSafetensors } from '../../../cluster/index.ts'
 import { classify, modalityOfModel, type TrainedModel } from '../../../engine/index.ts'
-import { rowOf } from '../../lab/own-data/photo-rows.ts'
+import { datasetsUrl, rowOf } from '../../lab/own-data/photo-rows.ts'
 
 /** The models that “Teach it together” has trained. */
 export interface TaughtModels {
@@ -35,7 +35,8 @@ export type Answers = Record<'together' | 'own' | 'alone', Float32Array | null>
 
 export async function answersOf({ together, own, alone }: TaughtModels, picture: Uint8Array): Promise<Answers> {
   const images = modalityOfModel(together).needsBackbone ? await rowOf(picture) : picture
-  const ask = async (weights: Float32Array | null) => weights && (await classify({ ...together, weights }, images))
+  const ask = async (weights: Float32Array | null) =>
+    weights && (await classify({ ...together, weights }, images, () => fetchBackbone(datasetsUrl())))
   return { together: await ask(together.weights), own: await ask(own), alone: await ask(alone) }
 }
 

@@ -39,6 +39,28 @@ export const photoRun = (classNames: string[], workers: number, count: number): 
   model: 'logistic',
 })
 
+/** Fine-tuning sees each picture so often, and so many in all at most. A core needs a tenth of a second for one. */
+const [FINE_TUNING_EPOCHS, MAX_FINE_TUNED] = [3, 6_000]
+
+/** The same with adapters in the backbone. */
+export function fineTuningRun(classNames: string[], workers: number, count: number): RunConfigInput {
+  const { schedule: _, ...common } = teachingRun(classNames, workers, count, 64)
+  const steps = Math.max(40, Math.ceil(Math.min(FINE_TUNING_EPOCHS * count, MAX_FINE_TUNED) / (workers * BATCH_SIZE)))
+  return {
+    ...common,
+    model: 'dinov2-small',
+    algorithm: { id: 'fedavg', localSteps: 1 },
+    optimizer: { id: 'adam' },
+    steps,
+    evaluateEvery: 0,
+  }
+}
+
+/** With fewer pictures, or if a linear probe makes fewer mistakes on the held-out ones, there is little to gain (docs/guides/lora.md). */
+const [MIN_FINE_TUNED, GOOD_ENOUGH] = [500, 0.95]
+
+export const isWorthFineTuning = (count: number, probeAccuracy: number): boolean => count >= MIN_FINE_TUNED && probeAccuracy < GOOD_ENOUGH
+
 /** Whether the room's next run can start from the backbone. */
 export interface PhotoAdvice {
   /** the other tabs that stand in the way */

@@ -31,7 +31,7 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     if (active) solo.forget()
     else if (run?.phase === 'finished' && before.run?.id === run.id && hasTaught(run)) {
       const together = useTaught.getState().models?.together
-      if (together) models.share(together)
+      if (together && run.config.personal === 'none') models.share(together)
       if (run.workers.length > 1) solo.start(aloneIn(run.config), undefined, [ownPicturesFor(run.config)])
     }
   })

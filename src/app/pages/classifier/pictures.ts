@@ -1,5 +1,5 @@
 import type { PageModel } from '../../../cluster/index.ts'
-import { backbone, type Embed, openBackbone, pictureShapeOf, pictureSizes, shapeOf, sleep } from '../../../engine/index.ts'
+import { backbone, openBackbone, pictureShapeOf, pictureSizes, shapeOf, sleep } from '../../../engine/index.ts'
 import { classify } from '../../../engine/trained/index.ts'
 import { type Line, PEN, pictureOf, pointsOf } from '../../base/pen.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
@@ -52,27 +52,32 @@ export function addRows(
   }
 }
 
-/** Opens the backbone that is written into the page, and names its makers. */
-function openNetwork(base64: string): Promise<Embed> {
+/** Reads the backbone that is written into the page, and names its makers. */
+function backboneIn(base64: string): Uint8Array {
   const { credit, page, license } = backbone
   find('#network').textContent = `A published network looks at each picture first: ${credit}. ${page} ${license}`
   const letters = atob(base64)
   const packed = new Uint8Array(letters.length)
   for (let i = 0; i < letters.length; i++) packed[i] = letters.charCodeAt(i)
-  return openBackbone(packed)
+  return packed
 }
 
 /** Classifies pictures from the camera, from files, dropped on the page, or drawn there. */
 export function classifyPictures(trained: PageModel): void {
   const { classNames, network } = trained
   const imageShape = pictureShapeOf(trained)
-  const looking = network ? openNetwork(network) : null
+  const packed = network ? backboneIn(network) : undefined
+  const looking = packed && trained.rowsFrom ? openBackbone(packed) : null
   const showProbabilities = addRows(classNames, find('#pictures .answers'))
   find('#pictures').hidden = false
   let cameraUse = 0
 
   const answer = async (picture: Uint8Array) => {
-    const probabilities = await classify(trained, looking ? await (await looking)(picture, shapeOf(picture)) : picture)
+    const probabilities = await classify(
+      trained,
+      looking ? await (await looking)(picture, shapeOf(picture)) : picture,
+      packed && (async () => packed),
+    )
     const likeliest = [...classNames.keys()].sort((a, b) => probabilities[b] - probabilities[a])
     showProbabilities(probabilities, likeliest)
     const [first, second] = likeliest

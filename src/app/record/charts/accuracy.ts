@@ -38,6 +38,18 @@ export const averagedAccuracy: Chart = {
   summaryOf: accuracy.name,
 }
 
+export const personalizedAccuracy: Chart = {
+  ...accuracy,
+  name: 'personalized',
+  title: 'Personalized accuracy',
+  help: 'Accuracy of each worker’s own model on test examples of its own distribution: with its mix of classes, and with its feature skew. The baseline is training alone (the algorithm “Local only”).',
+  fromZero: false,
+  rows: (metrics, axis, smoothing) =>
+    resultRows(metrics, axis, smoothing, { own: 'personalizedAccuracy', factor: 100, worst: (values) => Math.min(...values) }),
+  lines: (workers) => accuracy.lines(workers).filter(({ key }) => key !== 'averaged'),
+  summary: 'mean',
+}
+
 /** The same as `accuracy` for regression. It has the name of the accuracy, under which embedded pages ask for it. */
 export const rSquared: Chart = {
   ...accuracy,

@@ -1,5 +1,5 @@
 import type { Task } from '../../../engine/index.ts'
-import { accuracy, averagedAccuracy, rSquared, testBits } from './accuracy.ts'
+import { accuracy, averagedAccuracy, personalizedAccuracy, rSquared, testBits } from './accuracy.ts'
 import { bytes } from './bytes.ts'
 import type { Chart } from './chart.ts'
 import { clients } from './clients.ts'
@@ -10,6 +10,7 @@ import { price, priceInBits, priceInRSquared } from './price.ts'
 /** The charts of the dashboard, in their order. Reports, exports and comparisons have the same. What explains single workers is in `workers`. */
 const charts: readonly Chart[] = [
   accuracy,
+  personalizedAccuracy,
   rSquared,
   testBits,
   bytes,
@@ -23,12 +24,14 @@ const charts: readonly Chart[] = [
   priceInBits,
 ]
 
-/** The charts of a task, and of runs with many clients. */
-export const chartsFor = (task: Task, hasMany = false): readonly Chart[] =>
-  charts.filter(({ of, aboutWorkers }) => !(aboutWorkers && hasMany) && (of === undefined || (of === 'clients' ? hasMany : of === task)))
+/** The charts of a task, of runs with many clients, and of those with personalization. */
+export const chartsFor = (task: Task, hasMany = false, isPersonal = false): readonly Chart[] =>
+  charts
+    .filter((chart) => isPersonal || chart !== personalizedAccuracy)
+    .filter(({ of, aboutWorkers }) => !(aboutWorkers && hasMany) && (of === undefined || (of === 'clients' ? hasMany : of === task)))
 
 /** The charts that a lesson or an embedded page can ask for by name. */
 export const namedChartsFor = (task: Task, hasMany = false): readonly Chart[] => [
-  ...chartsFor(task, hasMany),
+  ...chartsFor(task, hasMany, !hasMany),
   ...(task === averagedAccuracy.of ? [averagedAccuracy] : []),
 ]

@@ -102,7 +102,7 @@ function smoothLine(rows: ChartRow[], key: string, values: ArrayLike<number>, pl
 /** The results of an evaluation that a chart shows. */
 interface Result {
   own: EvaluationColumn
-  averaged: EvaluationColumn
+  averaged?: EvaluationColumn
   factor: number
   worst(values: number[]): number
 }
@@ -114,7 +114,7 @@ export function resultRows(metrics: MetricsStore, axis: XAxis, smoothing: Smooth
   const lines = metrics.ranked().map(({ rank }) => workerKey(rank))
   const rowAt = (step: number): ChartRow => {
     const row = evaluationRow(metrics, axis, own, step, factor)
-    const common = shared(metrics, step, averaged)
+    const common = averaged && shared(metrics, step, averaged)
     return { ...row, worst: worst(lines.flatMap((key) => row[key] ?? [])), averaged: common === undefined ? undefined : common * factor }
   }
   const rows = drawnSteps(metrics, own).map(rowAt)

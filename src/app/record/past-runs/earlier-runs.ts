@@ -87,18 +87,20 @@ const earlierRun = ({ id, config }: Identified, metrics: MetricsStore, look: Run
 })
 
 function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
-  const curves = chartsFor(taskOf(config), hasClients(config)).flatMap(({ name, rows: rowsOf, summary: key }): [string, KeptPoint[]][] => {
-    if (key === undefined) return []
-    const overAxis = mapOf(xAxes, (axis) => rowsOf(metrics, axis, 'off'))
-    const smoothed = mapOf(smoothings, (smoothing) => rowsOf(metrics, 'steps', smoothing))
-    // The same points are drawn for every axis and smoothing, so their indices match.
-    const points = smoothed.off.flatMap(({ [key]: raw }, i) =>
-      raw === undefined
-        ? []
-        : [{ x: mapOf(xAxes, (axis) => overAxis[axis][i].x), y: mapOf(smoothings, (smoothing) => smoothed[smoothing][i][key] ?? raw) }],
-    )
-    return [[name, points]]
-  })
+  const curves = chartsFor(taskOf(config), hasClients(config), !hasClients(config)).flatMap(
+    ({ name, rows: rowsOf, summary: key }): [string, KeptPoint[]][] => {
+      if (key === undefined) return []
+      const overAxis = mapOf(xAxes, (axis) => rowsOf(metrics, axis, 'off'))
+      const smoothed = mapOf(smoothings, (smoothing) => rowsOf(metrics, 'steps', smoothing))
+      // The same points are drawn for every axis and smoothing, so their indices match.
+      const points = smoothed.off.flatMap(({ [key]: raw }, i) =>
+        raw === undefined
+          ? []
+          : [{ x: mapOf(xAxes, (axis) => overAxis[axis][i].x), y: mapOf(smoothings, (smoothing) => smoothed[smoothing][i][key] ?? raw) }],
+      )
+      return [[name, points]]
+    },
+  )
   return new Map(curves)
 }
 

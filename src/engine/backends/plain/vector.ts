@@ -70,6 +70,11 @@ class PlainVector implements Vector {
     return this
   }
 
+  setPart(start: number, w: Vector, from: number, count: number): this {
+    this.values.set((w as PlainVector).values.subarray(from, from + count), start)
+    return this
+  }
+
   zero(): this {
     this.values.fill(0)
     return this

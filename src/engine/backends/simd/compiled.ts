@@ -1,4 +1,6 @@
+import type { Base } from '../../models/types.ts'
 import type { NetworkPlan, Operation } from '../../plan/index.ts'
+import { holdBase, valuesOfBase } from '../base-weights.ts'
 import type { Heap } from './heap.ts'
 import { type BoundOperation, type Layout, stepOf } from './steps.ts'
 
@@ -25,7 +27,9 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
     bytes += floats * 4
     return address
   }
+  const base = plan.model.base && baseIn(heap, plan.model.base)
   const destroy = () => {
+    base?.release()
     for (const address of taken) heap.release(address)
   }
   try {
@@ -38,6 +42,7 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
       crops: take(plan.batch),
       seeds: take(plan.batch),
       table: take(plan.model.imageShape[2] * 256),
+      base: base?.copy,
     }
     // A plan can run with fewer images than it has room for, and the labels of the others must be valid.
     heap.bytes(layout.labels, labelBytes).fill(0)
@@ -49,3 +54,10 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
     throw error
   }
 }
+
+const baseIn = (heap: Heap, base: Base) =>
+  holdBase(heap, base, () => {
+    const address = heap.allocate(base.size)
+    valuesOfBase(base, heap.floats(address, base.size))
+    return { copy: address, release: () => heap.release(address) }
+  })

@@ -3,7 +3,6 @@
  * with any number of helpers.
  */
 
-import { buildModel, type ModelName } from '../../models/index.ts'
 import type { Model } from '../../models/types.ts'
 import { type BatchPart, partOf } from '../parts.ts'
 import { Plans } from '../plans.ts'
@@ -19,7 +18,8 @@ type HelpPurpose = 'gradient' | 'evaluation' | 'logits'
 /** A request to another thread to compute parts of a batch. */
 interface PartsJob {
   purpose: HelpPurpose
-  model: Pick<Model, 'name' | 'extras' | 'imageShape' | 'classes'>
+  /** the model itself the first time, and then its place among those that were sent */
+  model: Model | number
   parameters: Float32Array<ArrayBuffer>
   /** as in `ModelRunner` */
   state: Float32Array | null
@@ -46,6 +46,7 @@ interface Answer {
 /** Another thread, which computes parts of this one's batches. */
 export class Helper implements LayerHelper {
   private readonly waiting = new Map<number, (found: Answer['found']) => void>()
+  private readonly sent: Model[] = []
   private asked = 0
   private hasEnded = false
 
@@ -58,8 +59,9 @@ export class Helper implements LayerHelper {
 
   /** Resolves with null if the thread is gone or has failed. The caller then computes the parts itself. */
   computeParts(purpose: HelpPurpose, model: Model, at: Pick<PartsJob, 'parameters' | 'state'>, parts: Batch[]) {
-    const { name, extras, imageShape, classes } = model
-    const job = { purpose, model: { name, extras, imageShape, classes }, ...at, parts }
+    const place = this.sent.indexOf(model)
+    if (place < 0) this.sent.push(model)
+    const job = { purpose, model: place < 0 ? model : place, ...at, parts }
     return this.ask<PartResult[]>({ number: this.asked++, parts: job }, at.parameters.buffer)
   }
 
@@ -110,9 +112,10 @@ export async function helpWithBatches(port: ThreadPort, backend: BackendName): P
   const heap = await openHeap(backend)
   const plans = new Plans((plan) => compileForCpu(plan, heap))
   const computers = new Map<Model, PartComputer>()
+  const models: Model[] = []
 
   async function computeParts({ purpose, model: asked, parameters, state, parts }: PartsJob): Promise<PartResult[]> {
-    const model = buildModel(asked.name as ModelName, asked, asked.extras)
+    const model = models[typeof asked === 'number' ? asked : models.push(asked) - 1]
     const computer = computers.get(model) ?? new PartComputer(model, heap, plans)
     computers.set(model, computer)
     const at = new SimdVector(model.size, heap)

@@ -9,5 +9,5 @@ export const MAX_KERNEL_BYTES = 2 ** 32
 export function plannedBytes(model: Model, batchSize: number): number {
   const largest = Math.max(...learnedParts(model, batchSize).map(({ count }) => count))
   const plans = [compilePlan(model, largest, 'gradient'), compilePlan(model, EVALUATED_TOGETHER, 'evaluation')]
-  return 4 * plans.flatMap(({ memory }) => memory.slots).reduce((sum, size) => sum + size, 0)
+  return 4 * plans.flatMap(({ memory }) => memory.slots).reduce((sum, size) => sum + size, model.base?.size ?? 0)
 }

@@ -33,6 +33,7 @@ const MAX_IMAGES = 128
 
 const isWorthSharing = (operation: Operation): operation is Convolution =>
   (operation.op === 'conv-filter-gradient' || (operation.op === 'conv' && !operation.addend)) &&
+  !operation.weight.isBase &&
   operation.shape.kernel > 1 &&
   operation.shape.batch <= MAX_IMAGES &&
   operation.shape.channels >= MIN_CHANNELS &&

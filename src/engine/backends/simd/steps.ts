@@ -2,7 +2,7 @@
 
 import { dropoutOf } from '../../models/dropout.ts'
 import type { AttentionMask } from '../../models/types.ts'
-import type { ConvShape, Norm, Operation, OperationOf, Region } from '../../plan/index.ts'
+import { type ConvShape, type Norm, type Operation, type OperationOf, type Region, readsBase } from '../../plan/index.ts'
 import type { Kernels } from './heap.ts'
 
 /** Addresses that can differ in every call. */
@@ -21,6 +21,8 @@ export interface Layout {
   crops: number
   seeds: number
   table: number
+  /** of the model's frozen base, if it has one */
+  base?: number
 }
 
 /** An operation that is bound to its memory. */
@@ -141,15 +143,27 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   }),
 
   'layer-norm-gradient': ({ rows, columns, scale, bias, x, statistics, dy, addend, dx }, k, { of }) => ({
-    run({ parameters, gradient }) {
+    scratch: 2 * columns,
+    run({ parameters, gradient, scratch }) {
+      const into = scale.isBase ? [scratch, scratch + 4 * columns] : [gradient + 4 * scale.offset, gradient + 4 * bias.offset]
       const given = [of(x), of(dy), of(statistics), parameters + 4 * scale.offset, addend ? of(addend) : 0]
-      k.layerNormGradient(...given, of(dx), gradient + 4 * scale.offset, gradient + 4 * bias.offset, rows, columns)
+      k.layerNormGradient(...given, of(dx), ...into, rows, columns)
     },
   }),
 
   relu: ({ x, y }, k, { of }) => ({ run: () => k.relu(of(x), of(y), y.size) }),
   'relu-gradient': ({ y, dy, dx }, k, { of }) => ({ run: () => k.reluGradient(of(y), of(dy), of(dx), dx.size) }),
   add: ({ a, b, y }, k, { of }) => ({ run: () => k.add(of(a), of(b), of(y), y.size) }),
+  columns: ({ rows, from, to, shift, factor, x, addend, y }, k, { of }) => ({
+    run: () => k.columns(of(x), addend ? of(addend) : 0, of(y), rows, from, to, shift, factor),
+  }),
+  resize: ({ shape: { batch, height, width, channels }, side, factors, offsets, x, y }, k, { of }) => ({
+    scratch: height * side,
+    run({ scratch }) {
+      for (const [c, factor] of factors.entries())
+        k.resizeChannel(of(x) + 4 * (c % channels), of(y) + 4 * c, batch, height, width, channels, side, factor, offsets[c], scratch)
+    },
+  }),
   dropout({ batch, rate, index, x, y }, k, { of, seeds }) {
     const { threshold, factor } = dropoutOf(rate)
     return { run: () => k.dropout(of(x), seeds, of(y), batch, x.size / batch, index, threshold, factor) }
@@ -226,7 +240,9 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
 }
 
 export function stepOf(operation: Operation, kernels: Kernels, layout: Layout): BoundOperation {
-  return (makers[operation.op] as Maker<Operation['op']>)(operation, kernels, layout)
+  const bound = (makers[operation.op] as Maker<Operation['op']>)(operation, kernels, layout)
+  const { base } = layout
+  return base && readsBase(operation) ? { ...bound, run: (at) => bound.run({ ...at, parameters: base }) } : bound
 }
 
 /** Whether the faster Winograd kernels support this convolution. */

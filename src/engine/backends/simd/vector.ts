@@ -64,6 +64,11 @@ export class SimdVector implements Vector {
     return this
   }
 
+  setPart(start: number, w: Vector, from: number, count: number): this {
+    this.values().set((w as SimdVector).values().subarray(from, from + count), start)
+    return this
+  }
+
   zero(): this {
     this.values().fill(0)
     return this

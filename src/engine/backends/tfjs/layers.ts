@@ -1,4 +1,5 @@
 import * as tf from '@tensorflow/tfjs'
+import { tapsOf } from '../../backbone/resized.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
 import { type Layer, WHITENED } from '../../models/types.ts'
 import { attention } from './attention.ts'
@@ -62,6 +63,19 @@ export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerCont
     }
     case 'add':
       return tf.add(x, inputs[1])
+    case 'add-columns': {
+      const [wide, narrow] = inputs.map(({ shape }) => shape[shape.length - 1])
+      const paddings: [number, number][] = [
+        [0, 0],
+        [layer.first, wide - layer.first - narrow],
+      ]
+      return tf.add(x, tf.pad(tf.mul(inputs[1], layer.factor).reshape([-1, narrow]), paddings).reshape(x.shape))
+    }
+    case 'resize': {
+      const across = resizedLastAxis(x.transpose([0, 3, 1, 2]), layer.side)
+      const both = resizedLastAxis(across.transpose([0, 1, 3, 2]), layer.side).transpose([0, 3, 2, 1])
+      return tf.add(tf.mul(both, layer.factors), layer.offsets)
+    }
     case 'flatten':
       return x.reshape([x.shape[0], -1])
     case 'dense':
@@ -90,4 +104,12 @@ export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerCont
       layer satisfies never
       throw new Error('unreachable')
   }
+}
+
+/** tfjs has no bicubic interpolation, so it is a matrix product. */
+function resizedLastAxis(x: tf.Tensor, side: number): tf.Tensor {
+  const from = x.shape[x.rank - 1]
+  const matrix = new Float32Array(from * side)
+  for (const [i, taps] of tapsOf(from, side).entries()) for (const { at, weight } of taps) matrix[at * side + i] += weight
+  return tf.matMul(x.reshape([-1, from]), tf.tensor2d(matrix, [from, side])).reshape([...x.shape.slice(0, -1), side])
 }

@@ -1,8 +1,9 @@
 import * as tf from '@tensorflow/tfjs'
 import { normalize } from '../../data/stored-images.ts'
 import { initialState } from '../../models/index.ts'
-import type { Mode, Model, StateSlot } from '../../models/types.ts'
+import type { Base, Mode, Model, StateSlot } from '../../models/types.ts'
 import type { Vector } from '../../vector.ts'
+import { holdBase, valuesOfBase } from '../base-weights.ts'
 import { InParts } from '../in-parts.ts'
 import { countOf, modeOf } from '../plans.ts'
 import type { Batch, EvaluationResult, ModelRunner } from '../types.ts'
@@ -17,13 +18,14 @@ import { TfjsVector, tfjsVectors } from './vector.ts'
 export function tfjsRunner(model: Model): ModelRunner {
   const state = model.stateSize > 0 ? new TfjsVector(model.stateSize) : null
   state?.write(initialState(model))
+  const base = model.base && tensorsOfBase(model.base)
   const space = tfjsVectors(model.size)
   const inParts = new InParts({ model, space, state }, () => new TfjsVector(model.stateSize))
   /** of the last gradient, in parts */
   let losses: tf.Scalar[] = []
 
   const forward = (parameters: tf.Tensor[], batch: Batch, mode: Mode, replaceState: LayerContext['replaceState'] = () => {}) =>
-    outputOf(model, parameters, batch, {
+    outputOf(model, [...parameters, ...(base?.copy ?? [])], batch, {
       mode,
       seeds: batch.seeds,
       state: ({ offset, size }) => tf.slice((state as TfjsVector).tensor, offset, size),
@@ -101,14 +103,22 @@ export function tfjsRunner(model: Model): ModelRunner {
     dispose() {
       for (const loss of losses) loss.dispose()
       inParts.dispose()
+      base?.release()
       state?.dispose()
     },
   }
 }
 
+const tensorsOfBase = (base: Base) =>
+  holdBase(tf.backend(), base, () => {
+    const values = valuesOfBase(base)
+    const copy = base.parameters.map(({ offset, size, shape }) => tf.tensor(values.slice(offset, offset + size), shape))
+    return { copy, release: () => tf.dispose(copy) }
+  })
+
 /** Returns the output of the last node. */
 function outputOf(model: Model, parameters: tf.Tensor[], batch: Batch, context: Omit<LayerContext, 'parameter'>): tf.Tensor {
-  const byName = new Map(model.parameters.map((parameter, i) => [parameter.name, parameters[i]]))
+  const byName = new Map([...model.parameters, ...(model.base?.parameters ?? [])].map((parameter, i) => [parameter.name, parameters[i]]))
   const parameter: LayerContext['parameter'] = ({ name }) => byName.get(name) as tf.Tensor
   const values: tf.Tensor[] = []
   for (const { layer, inputs } of model.nodes) {

@@ -59,6 +59,17 @@ export class TfjsVector implements Vector {
     return this.replace(() => tf.clone(other))
   }
 
+  setPart(start: number, w: Vector, from: number, count: number): this {
+    const end = start + count
+    return this.replace(() =>
+      tf.concat1d([
+        ...(start > 0 ? [this.tensor.slice(0, start)] : []),
+        (w as TfjsVector).tensor.slice(from, count),
+        ...(end < this.size ? [this.tensor.slice(end)] : []),
+      ]),
+    )
+  }
+
   zero(): this {
     return this.replace(() => tf.zeros([this.size]))
   }

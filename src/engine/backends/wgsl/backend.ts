@@ -35,6 +35,13 @@ export async function openWgsl(choice: BackendChoice): Promise<Backend> {
   }
 }
 
+const BESIDE_PATIENCE_MS = 60_000
+
+export async function openBeside(choice: BackendChoice): Promise<{ backend: Backend; close(): void }> {
+  const gpu = await Gpu.open({ name: 'wgsl' }, BESIDE_PATIENCE_MS)
+  return { backend: gpu.backend(choice, defaultKernels(choice)), close: () => gpu.close() }
+}
+
 /** A self-test may take this many times as long as the compilation of one shader. */
 const TEST_PATIENCE = 3
 

@@ -1,3 +1,4 @@
+import { parametersIn } from '../../models/groups.ts'
 import type { Model } from '../../models/types.ts'
 import { compilePlan, type Operation } from '../../plan/index.ts'
 import { openDevice } from '../gpu.ts'
@@ -87,12 +88,10 @@ function kernelsOfStep({ backend, model, batch, workers, kernels: chosen = large
 }
 
 function bytesOf({ buffers }: Kernel, operation: Operation | null, left: Record<string, number>): number {
-  const parameters = operation ? Object.values(operation).reduce((sum, value) => sum + (isParameter(value) ? value.size : 0), 0) : 0
-  const sizes: Record<string, number> = { ...left, parameters, gradient: parameters }
+  const parameters = operation ? parametersIn(operation).reduce((sum, { size }) => sum + size, 0) : 0
+  const sizes: Record<string, number> = { ...left, parameters, base: parameters, gradient: parameters }
   return Object.values(buffers).reduce(
     (sum, { at, floats }) => sum + (isHalf(at) ? 2 : 4) * (floats ?? (typeof at === 'string' ? (sizes[at] ?? 0) : at.size)),
     0,
   )
 }
-
-const isParameter = (value: unknown): value is { size: number } => typeof value === 'object' && value !== null && 'init' in value

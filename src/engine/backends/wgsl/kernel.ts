@@ -10,6 +10,7 @@ import { accessTo, isHalf, storedType } from './storage.ts'
 export type KernelMemory =
   | Region
   | 'parameters'
+  | 'base'
   | 'gradient'
   | 'state'
   | 'labels'

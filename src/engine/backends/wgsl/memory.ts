@@ -1,4 +1,5 @@
 import { type NetworkPlan, regionsOf } from '../../plan/index.ts'
+import { type Held, holdBase, valuesOfBase } from '../base-weights.ts'
 import type { Commands, Place } from './commands.ts'
 import type { Kernel, KernelMemory } from './kernel.ts'
 import type { Slices } from './kernels/workgroups/slices.ts'
@@ -17,6 +18,7 @@ export class BufferMemory {
   /** bytes that one network needs */
   private readonly sizes: ReadonlyMap<Key, number>
   private readonly buffers = new Map<Key, GPUBuffer>()
+  private base: Held<GPUBuffer> | undefined
   /** number of networks for which there is room */
   readonly networks: number
 
@@ -64,6 +66,14 @@ export class BufferMemory {
       const label = typeof key === 'number' ? `slot ${key}` : key
       this.buffers.set(key, commands.buffer(bytes * (isCommon(key) ? 1 : this.networks), undefined, label))
     }
+    const { base } = this.plan.model
+    this.base =
+      base &&
+      holdBase(commands, base, () => {
+        const buffer = commands.buffer(base.size * 4, undefined, 'base')
+        commands.device.queue.writeBuffer(buffer, 0, valuesOfBase(base) as Float32Array<ArrayBuffer>)
+        return { copy: buffer, release: () => commands.destroy(buffer) }
+      })
     // Deno 2.9 crashes on an empty write.
     if (this.slices.table.length > 0) commands.device.queue.writeBuffer(this.placeOf('sums').buffer, 0, this.slices.table)
   }
@@ -71,7 +81,7 @@ export class BufferMemory {
   /** Returns where a network's part of the memory begins. */
   placeOf(at: KernelMemory, network = 0): Place {
     const key = this.keyOf(at)
-    return { buffer: this.buffers.get(key) as GPUBuffer, offset: network * this.distanceOf(key) }
+    return { buffer: (key === 'base' ? this.base?.copy : this.buffers.get(key)) as GPUBuffer, offset: network * this.distanceOf(key) }
   }
 
   /** Returns the kernel for several networks. */
@@ -88,6 +98,7 @@ export class BufferMemory {
   }
 
   destroy(commands: Commands): void {
+    this.base?.release()
     for (const buffer of this.buffers.values()) commands.destroy(buffer)
   }
 
@@ -97,4 +108,4 @@ export class BufferMemory {
 }
 
 /** Whether all networks read the same content. */
-const isCommon = (key: Key): boolean => key === 'sums'
+const isCommon = (key: Key): boolean => key === 'sums' || key === 'base'

@@ -38,7 +38,7 @@ const MAX_PREDICTIONS = 8_192
  * @param together as in `Backend`
  */
 export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...parts }: WgslParts, together = 1): ModelRunner {
-  const evaluationBatch = Math.min(parts.evaluationBatch, MAX_PREDICTIONS / model.positions)
+  const evaluationBatch = Math.min(parts.evaluationBatch, MAX_PREDICTIONS / model.positions, fittingIntoBinding(model))
   plans.use(model)
   const state = model.stateSize > 0 ? new GpuVector(model.stateSize, vectors) : null
   state?.write(initialState(model))
@@ -108,7 +108,7 @@ export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...
     },
 
     async prepare(batch, onProgress, evaluated = batch) {
-      const sizes: [Purpose, number][] = [['gradient', normalizedTogether(model, batch)]]
+      const sizes: [Purpose, number][] = [[model.size > 0 ? 'gradient' : 'logits', normalizedTogether(model, batch)]]
       if (evaluated > 0) sizes.push(['evaluation', evaluatedAtOnce(Math.min(evaluated, evaluationBatch))])
       let done = 0
       const advance = () => onProgress?.(++done / (2 * sizes.length))
@@ -130,6 +130,15 @@ export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...
       plans.leave(model)
     },
   }
+}
+
+/** WebGPU's default limit for a binding. */
+const BINDING_BYTES = 2 ** 27
+
+/** The largest power of two of examples with which every activation stays within that limit. */
+function fittingIntoBinding({ nodes }: Model): number {
+  const largest = Math.max(...nodes.map(({ shape }) => shape.reduce((bytes, size) => bytes * size, 4)))
+  return 1 << (31 - Math.clz32(Math.max(1, BINDING_BYTES / largest)))
 }
 
 /** In evaluation, examples do not affect each other, so the plan for the next power of two will do. */

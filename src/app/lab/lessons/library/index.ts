@@ -14,6 +14,7 @@ import { momentum, momentumOnCifar } from './momentum.ts'
 import { nonIid, nonIidOnCifar } from './non-iid.ts'
 import { cifarIdOf } from './on-cifar.ts'
 import { participation } from './participation.ts'
+import { personalization } from './personalization.ts'
 import { privacy } from './privacy.ts'
 import { secret } from './secret.ts'
 import { skewAndCure, skewAndCureOnCifar } from './skew-and-cure.ts'
@@ -31,6 +32,7 @@ const library = [
   compression,
   megabyte,
   goodStart,
+  personalization,
   participation,
   thousandPhones,
   misbehavingTabs,

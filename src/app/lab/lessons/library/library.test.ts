@@ -5,8 +5,8 @@ import { namedChartsFor } from '../../../record/charts/index.ts'
 import { configsOf, isAssignment, parseLesson } from '../schema.ts'
 import { allLessons, cifarEditions, editionOf, findLesson, storyLesson } from './index.ts'
 
-it('has eighteen lessons, each with an address of its own', () => {
-  expect(new Set(allLessons().map(({ id }) => id)).size).toBe(18)
+it('has nineteen lessons, each with an address of its own', () => {
+  expect(new Set(allLessons().map(({ id }) => id)).size).toBe(19)
 })
 
 it('five of them run on CIFAR-10 where it is at hand, and say what was seen there', () => {

@@ -1,4 +1,4 @@
-import { countedIn, hasClients, taskOf } from '../../../../engine/index.ts'
+import { countedIn, hasClients, isPersonalized, taskOf } from '../../../../engine/index.ts'
 import { drawnAs, workerLines } from '../../charts/chart.ts'
 import type { ChartPicture } from '../../charts/drawing/chart-file.tsx'
 import { chartsFor } from '../../charts/index.ts'
@@ -18,7 +18,7 @@ interface Shown {
 /** The charts of a run, drawn as on the screen. Empty charts are left out. */
 export function chartPicturesOf({ seats, config }: KeptRun, metrics: MetricsStore, { earlier, ...chosen }: Shown): ChartPicture[] {
   const workers = workerLines(seats.map(({ name }) => name))
-  const pictures = chartsFor(taskOf(config), hasClients(config)).map((chart): ChartPicture => {
+  const pictures = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map((chart): ChartPicture => {
     const { axis, smoothing, unit, xUnit } = drawnAs(chart, chosen, countedIn(config))
     return {
       ...chart,

@@ -8,6 +8,8 @@ export const reportTexts = {
     writingPage: 'Page that writes offline (.html)',
     namingPage: 'Page that names images offline (.html)',
     formPage: 'Page with a form for a row, offline (.html)',
+    ownModel: (name: string) => `Personal model of ${name}`,
+    peft: 'LoRA adapter for PEFT (.zip)',
     onnx: 'For onnxruntime (.onnx)',
     safetensors: 'For programs (.safetensors)',
     noModel: 'The tabs that train have the model after the first evaluation, until they reload',

@@ -1,7 +1,8 @@
 // Convolutions of any shape, as matrix products over windows of a padded image. With a 1x1 kernel, stride 1 and no border (a dense layer), the
 // convolution is a matrix product already.
 
-import { BLOCK, int16Multiply, int16Scratch, usesIntegers } from './int16-matmul'
+import { byPatches, FILTER_GRADIENT, FORWARD, hasQuantizedPatches, INPUT_GRADIENT, movePatches, PATCHES } from './im2col'
+import { BLOCK, int16Multiply, int16Scratch, isQuantized } from './int16-matmul'
 import { addTo, copyTo } from './lanes'
 import {
   multiply,
@@ -29,19 +30,6 @@ const MANY_WEIGHTS: i32 = 1 << 20
 const INPUTS: i32 = 32
 /** number of inputs for which the gradient of the weights is written at once */
 const WRITTEN: i32 = 64
-
-/** Whether a dense layer uses integers. Quantizing a value pays if it takes part in this many products. */
-function isQuantized(rows: i32, inputs: i32, outputs: i32): bool {
-  return usesIntegers && inputs % 16 === 0 && outputs % 16 === 0 && min(rows, min(inputs, outputs)) >= 32
-}
-
-/** number of patches that are copied into a matrix at once (im2col), to be quantized */
-const PATCHES: i32 = 256
-
-/** The same for a convolution. It must not depend on the batch, which threads divide as they like (shared-layers.ts). */
-function hasQuantizedPatches(kernel: i32, inputs: i32, outputs: i32): bool {
-  return kernel > 1 && outputs >= 64 && isQuantized(PATCHES, inputs, outputs)
-}
 
 /** Returns the number of floats of scratch for each of the three functions below. */
 export function convScratch(height: i32, width: i32, channels: i32, outChannels: i32, kernel: i32, border: i32): i32 {
@@ -88,13 +76,8 @@ export function conv(
     return
   }
   if (hasQuantizedPatches(kernel, inputs, outChannels)) {
-    const packed = scratch + ((<usize>(PATCHES * inputs)) << 2)
-    for (let first = 0; first < count; first += PATCHES) {
-      const many = min(PATCHES, count - first)
-      const at = (<usize>(first * outChannels)) << 2
-      movePatches(true, scratch, x, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
-      int16Multiply(scratch, false, weight, false, y + at, many, inputs, outChannels, bias, 0, packed)
-    }
+    // biome-ignore format: one line
+    byPatches(FORWARD, x, weight, bias, y, count, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, border, scratch)
     return
   }
   pack(weight, outChannels, inputs, outChannels, scratch)
@@ -165,13 +148,8 @@ export function convInputGradient(
   if (addend) memory.copy(dx, addend, size)
   else memory.fill(dx, 0, size)
   if (hasQuantizedPatches(kernel, inputs, outChannels)) {
-    const packed = scratch + ((<usize>(PATCHES * inputs)) << 2)
-    for (let first = 0; first < count; first += PATCHES) {
-      const many = min(PATCHES, count - first)
-      const at = (<usize>(first * outChannels)) << 2
-      int16Multiply(dy + at, false, weight, true, scratch, many, outChannels, inputs, 0, 0, packed)
-      movePatches(false, scratch, dx, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
-    }
+    // biome-ignore format: one line
+    byPatches(INPUT_GRADIENT, dx, weight, 0, dy, count, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, border, scratch)
     return
   }
   for (let first = 0; first < count; first += PIXELS) {
@@ -202,13 +180,8 @@ export function convFilterGradient(
   const inputs = kernel * kernel * channels
   const count = batch * outHeight * outWidth
   if (hasQuantizedPatches(kernel, inputs, outChannels)) {
-    const packed = scratch + ((<usize>(PATCHES * inputs)) << 2)
-    for (let first = 0; first < count; first += PATCHES) {
-      const many = min(PATCHES, count - first)
-      const at = (<usize>(first * outChannels)) << 2
-      movePatches(true, scratch, x, first, many, height, width, channels, outHeight, outWidth, kernel, stride, border)
-      int16Multiply(scratch, true, dy + at, false, gradient, inputs, many, outChannels, first ? gradient : 0, outChannels, packed)
-    }
+    // biome-ignore format: one line
+    byPatches(FILTER_GRADIENT, x, gradient, 0, dy, count, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, border, scratch)
     return
   }
   if (kernel === 1 && stride === 1 && border === 0) {
@@ -269,45 +242,5 @@ function spread(rows: usize, count: i32, columns: i32, to: usize): void {
     copyTo(to, rows, columns)
     rows += row
     to += row + ((<usize>ROW_PADDING) << 2)
-  }
-}
-
-/**
- * Adds patches [many, kernel, kernel, channels], which belong to the output pixels from `first` on, to the input pixels that they came from.
- * With `gathers`, it fills the patches from those pixels instead. Pixels in the border count as zeros.
- */
-function movePatches(
-  gathers: bool,
-  patches: usize,
-  pixels: usize,
-  first: i32,
-  many: i32,
-  height: i32,
-  width: i32,
-  channels: i32,
-  outHeight: i32,
-  outWidth: i32,
-  kernel: i32,
-  stride: i32,
-  border: i32,
-): void {
-  const pixel = (<usize>channels) << 2
-  const line = <usize>kernel * pixel
-  for (let i = first; i < first + many; i++) {
-    const left = (i % outWidth) * stride - border
-    const top = ((i / outWidth) % outHeight) * stride - border
-    const image = (i / outWidth / outHeight) * height
-    const begin = max(0, -left)
-    const end = min(kernel, width - left)
-    const skipped = <usize>begin * pixel
-    if (gathers && (end - begin < kernel || top < 0 || top + kernel > height)) memory.fill(patches, 0, <usize>kernel * line)
-    if (begin < end)
-      for (let ky = max(0, -top); ky < min(kernel, height - top); ky++) {
-        const inImage = pixels + <usize>((image + top + ky) * width + left) * pixel + skipped
-        const inPatch = patches + <usize>ky * line + skipped
-        if (gathers) memory.copy(inPatch, inImage, <usize>(end - begin) * pixel)
-        else addTo(inImage, inPatch, (end - begin) * channels)
-      }
-    patches += <usize>kernel * line
   }
 }

@@ -37,7 +37,7 @@ function reflected(position: i32, size: i32): i32 {
 
 /**
  * Computes y [batch, height, width, out], the values of each square of 2 x 2 pixels of x, with its lower right corner at the pixel, times filters
- * [2, 2, channels, out]. `out` must be a multiple of 4. Padding mode, pixels are the same as at the edge.
+ * [2, 2, channels, out]. `out` must be a multiple of 4. Beyond the edge, pixels are the same as at the edge.
  */
 export function whiten(x: usize, filters: usize, y: usize, batch: i32, height: i32, width: i32, channels: i32, out: i32): void {
   const pixel = (<usize>channels) << 2

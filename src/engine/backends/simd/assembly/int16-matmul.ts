@@ -15,6 +15,11 @@ export function enableIntegers(): void {
   usesIntegers = true
 }
 
+/** Whether a dense layer uses integers. Quantizing a value pays if it takes part in this many products. */
+export function isQuantized(rows: i32, inputs: i32, outputs: i32): bool {
+  return usesIntegers && inputs % 16 === 0 && outputs % 16 === 0 && min(rows, min(inputs, outputs)) >= 32
+}
+
 /** Returns the number of floats of scratch for a product with n columns and at most k terms in each sum. */
 export function int16Scratch(n: i32, k: i32): i32 {
   return usesIntegers ? ((n + 15) >> 4) * <i32>(panelBytes(min(k, BLOCK)) >> 2) : 0

@@ -1,4 +1,5 @@
 import { add } from './pointwise'
+import { addScaled } from './vector'
 
 /** Computes y [batch, patches, features] from x [batch, height, width, channels], or with a shift from x and its four shifted copies. */
 export function patches(x: usize, y: usize, batch: i32, height: i32, width: i32, channels: i32, size: i32, shift: i32): void {
@@ -61,4 +62,12 @@ export function firstRowGradient(dy: usize, dx: usize, batch: i32, rows: i32, co
   const row = (<usize>columns) << 2
   memory.fill(dx, 0, <usize>(batch * rows) * row)
   for (let n = 0; n < batch; n++) memory.copy(dx + <usize>(n * rows) * row, dy + <usize>n * row, row)
+}
+
+/** Computes y [rows, to] = addend (or zero) + factor x [rows, from], whose columns move right by `shift`. The narrower lies within the wider. */
+export function columns(x: usize, addend: usize, y: usize, rows: i32, from: i32, to: i32, shift: i32, factor: f32): void {
+  if (addend) memory.copy(y, addend, (<usize>(rows * to)) << 2)
+  else memory.fill(y, 0, (<usize>(rows * to)) << 2)
+  for (let r = 0; r < rows; r++)
+    addScaled(y + ((<usize>(r * to + max(0, shift))) << 2), factor, x + ((<usize>(r * from + max(0, -shift))) << 2), min(from, to))
 }

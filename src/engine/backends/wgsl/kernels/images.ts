@@ -1,5 +1,5 @@
 import type { OperationOf } from '../../../plan/index.ts'
-import type { Kernel } from '../kernel.ts'
+import { type Kernel, lines } from '../kernel.ts'
 
 /** Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has row, column and flags of each image (stored-images.ts). */
 export function images({ shape: { batch, height, width, channels }, x }: OperationOf<'images'>): Kernel {
@@ -32,7 +32,7 @@ for (var c = 0; c < ${channels}; c++) {
 }
 
 /**
- * Each thread computes four values of a pixel: those of the square of 2 x 2 pixels with its lower right corner there, times the filters. Padding mode,
+ * Each thread computes four values of a pixel: those of the square of 2 x 2 pixels with its lower right corner there, times the filters. Beyond the edge,
  * pixels are the same as at the edge.
  */
 export function whiten({ shape: { batch, height, width, channels }, filters, x, y }: OperationOf<'whiten'>): Kernel {
@@ -61,5 +61,28 @@ for (var square = 0; square < 4; square++) {
   }
 }
 store_y(i, sum);`,
+  }
+}
+
+/** Each thread computes one pixel, by bicubic interpolation as in backbone/resized.ts. */
+export function resize({ shape: { batch, height, width, channels }, side, factors, offsets, x, y }: OperationOf<'resize'>): Kernel {
+  const vector = (values: number[]) => `vec3f(${values.map((value) => value.toExponential())})`
+  return {
+    name: 'resize',
+    buffers: { x: { at: x, as: 'f32' }, y: { at: y, as: 'f32', writes: true } },
+    integers: {},
+    threads: batch * side * side,
+    body: `
+let center = (vec2f(vec2i(i % ${side}, i / ${side} % ${side})) + 0.5) * vec2f(${width}.0, ${height}.0) / ${side}.0 - 0.5;
+var sum = vec3f();
+for (var tap = 0; tap < 16; tap++) {
+  let place = vec2i(floor(center)) + vec2i(tap % 4 - 1, tap / 4 - 1);
+  let d = abs(center - vec2f(place));
+  let weights = select(((d - 5.0) * d + 8.0) * d * -0.75 + 3.0, (1.25 * d - 2.25) * d * d + 1.0, d <= vec2f(1.0));
+  let at = ((i / ${side * side} * ${height} + clamp(place.y, 0, ${height - 1})) * ${width} + clamp(place.x, 0, ${width - 1})) * ${channels};
+  sum += weights.x * weights.y * vec3f(${factors.map((_, c) => `load_x(at + ${c % channels})`)});
+}
+let pixel = sum * ${vector(factors)} + ${vector(offsets)};
+${lines(3, (c) => `store_y(i * 3 + ${c}, pixel[${c}]);`)}`,
   }
 }

@@ -1,6 +1,6 @@
 /* Which program of the GPU computes which operation. There may be two: one that runs everywhere, and a faster one for real GPUs. */
 
-import { type Operation, type OperationOf, pairUp, regionsOf } from '../../../plan/index.ts'
+import { type Operation, type OperationOf, pairUp, readsBase, regionsOf } from '../../../plan/index.ts'
 import type { Kernel } from '../kernel.ts'
 import { scaleLoss } from '../storage.ts'
 import type { Tiles } from '../tiles.ts'
@@ -11,9 +11,9 @@ import { crossEntropy } from './cross-entropy.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
 import { convFilterGradient, sharedFilterGradient } from './filter-gradient.ts'
 import { groupNorm, groupNormGradient } from './group-norm.ts'
-import { images, whiten } from './images.ts'
+import { images, resize, whiten } from './images.ts'
 import { layerNorm, layerNormGradient } from './layer-norm.ts'
-import { add, dropout, gelu, geluGradient, relu, reluGradient } from './pointwise.ts'
+import { add, columns, dropout, gelu, geluGradient, relu, reluGradient } from './pointwise.ts'
 import { maxPool, maxPoolGradient, meanPool, meanPoolGradient } from './pool.ts'
 import { rowSum } from './row-sum.ts'
 import { squaredError } from './squared-error.ts'
@@ -53,6 +53,8 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   relu: (operation) => [relu(operation)],
   'relu-gradient': (operation) => [reluGradient(operation)],
   add: (operation) => [add(operation)],
+  columns: (operation) => [columns(operation)],
+  resize: (operation) => [resize(operation)],
   dropout: (operation) => [dropout(operation)],
   'max-pool': (operation) => [maxPool(operation)],
   'max-pool-gradient': (operation) => maxPoolGradient(operation),
@@ -85,13 +87,15 @@ const byWorkgroups: { [K in Operation['op']]?: (...given: Parameters<Maker<K>>) 
 
 /** Returns one dispatch for a pair of operations, or null if their shapes do not allow it. */
 function pairByWorkgroups(first: Operation, second: Operation, all: Operation[], tiles: Tiles, slices: Slices): Kernel[] | null {
-  if (first.op === 'conv' && second.op === 'group-norm' && tiles.fusesNormalization) {
+  // A fused kernel reads the tensors of both from one buffer.
+  const fuses = tiles.fusesNormalization && !readsBase(first)
+  if (first.op === 'conv' && second.op === 'group-norm' && fuses) {
     const keepsX = all.slice(all.indexOf(second) + 1).some((later) => regionsOf(later).includes(first.y))
     return first.bias || first.addend ? null : workgroups.groupNorm(second, tiles, { conv: first, keepsX, slices })
   }
   if (first.op === 'conv' && second.op === 'gelu') return workgroups.conv(first, tiles, second)
   if (first.op !== 'conv-input-gradient') return null
-  if (second.op === 'group-norm-gradient' && tiles.fusesNormalization) return workgroups.groupNormGradient(second, tiles, slices, first)
+  if (second.op === 'group-norm-gradient' && fuses) return workgroups.groupNormGradient(second, tiles, slices, first)
   if (second.op === 'gelu-gradient') return workgroups.convInputGradient(first, tiles, second)
   return null
 }
@@ -119,5 +123,15 @@ export function kernelsOf(operations: Operation[], tiles: Tiles, lossScale = 1):
     return [first, second].flatMap((operation) => (operation ? kernelsOfOne(operation).map((kernel) => ({ kernel, operation })) : []))
   })
   const all = [...work, ...slices.sum().map((kernel) => ({ kernel, operation: null }))]
-  return { work: all.map(({ kernel, operation }) => ({ kernel: scaleLoss(kernel, operation, lossScale), operation })), slices }
+  return {
+    work: all.map(({ kernel, operation }) => ({ kernel: scaleLoss(withBase(kernel, operation), operation, lossScale), operation })),
+    slices,
+  }
+}
+
+/** Gives the kernel of a frozen layer the base in place of the parameters. */
+function withBase(kernel: Kernel, operation: Operation | null): Kernel {
+  if (!operation || !readsBase(operation)) return kernel
+  const buffers = Object.entries(kernel.buffers).map(([name, own]) => [name, own.at === 'parameters' ? { ...own, at: 'base' } : own])
+  return { ...kernel, buffers: Object.fromEntries(buffers) }
 }

@@ -36,7 +36,7 @@ export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>,
   const width = widthFor(columns, scale.offset, bias.offset)
   const as = typeOf(width)
   const slices = Math.ceil(rows / rowsPerSlice)
-  return [
+  const kernels: Kernel[] = [
     {
       name: 'layer norm gradient',
       buffers: {
@@ -107,6 +107,7 @@ store_gradient(g.scale + i, products);
 store_gradient(g.bias + i, sum);`,
     },
   ]
+  return scale.isBase ? kernels.slice(0, 1) : kernels
 }
 
 /** Returns WGSL for the sum of a value's components. */

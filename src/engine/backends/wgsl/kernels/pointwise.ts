@@ -45,6 +45,22 @@ store_y(i, select(load_x(i) * ${factor}, 0.0, bits < ${threshold}u));`,
   }
 }
 
+/** Each thread computes four values. */
+export function columns({ from, to, shift, factor, x, addend, y }: OperationOf<'columns'>): Kernel {
+  const as = typeOf(4)
+  return {
+    name: 'columns',
+    buffers: { x: { at: x, as }, ...(addend && { addend: { at: addend, as } }), y: { at: y, as, writes: true } },
+    integers: { inputs: from / 4, outputs: to / 4, shift: shift / 4 },
+    threads: y.size / 4,
+    body: `
+let column = i % g.outputs - g.shift;
+var value = ${addend ? 'load_addend(i)' : 'vec4f()'};
+if (column >= 0 && column < g.inputs) { value += ${factor.toExponential()} * load_x(i / g.outputs * g.inputs + column); }
+store_y(i, value);`,
+  }
+}
+
 function pointwise(
   name: string,
   inputs: Record<string, Region>,

@@ -57,6 +57,11 @@ export class GpuVector implements Vector {
     return this
   }
 
+  setPart(start: number, w: Vector, from: number, count: number): this {
+    this.kernels.commands.copy({ buffer: (w as GpuVector).buffer, offset: 4 * from }, { buffer: this.buffer, offset: 4 * start }, 4 * count)
+    return this
+  }
+
   zero(): this {
     this.kernels.commands.clear(this.buffer)
     return this

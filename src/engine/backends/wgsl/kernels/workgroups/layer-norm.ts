@@ -83,10 +83,10 @@ ${each((k) => `store_y(first + ${column(k)}, x${k} * inverse * load_parameters(g
 /** Computes dx [+ addend] by rows, as for software (../layer-norm.ts), and at the same time slices of the gradients of scale and bias. */
 export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>, { lanes }: Tiles, slices: Slices): Kernel[] | null {
   const { columns, scale, bias, x, statistics, dy, addend, dx } = operation
-  const lay = layOf(operation, MAX_ROUNDS, lanes)
+  const lay = layOf(operation, scale.isBase ? 1 : MAX_ROUNDS, lanes)
   if (!lay) return null
   const { rounds, groups, threads, integers, each, column, overRow } = lay
-  const [ofScale, ofBias] = [slices.reserve(scale, groups), slices.reserve(bias, groups)]
+  const [ofScale, ofBias] = [scale, bias].map((tensor) => (tensor.isBase ? { at: 0 } : slices.reserve(tensor, groups)))
   const as = typeOf(4)
   return [
     {
@@ -98,7 +98,7 @@ export function layerNormGradient(operation: OperationOf<'layer-norm-gradient'>,
         statistics: { at: statistics, as: 'f32' },
         ...(addend && { addend: { at: addend, as } }),
         dx: { at: dx, as, writes: true },
-        slices: { at: 'slices', as, writes: true, floats: 2 * groups * columns },
+        ...(!scale.isBase && { slices: { at: 'slices', as, writes: true, floats: 2 * groups * columns } }),
       },
       integers: { ...integers, rounds, scales: ofScale.at / 4, biases: ofBias.at / 4 },
       threads,
@@ -128,7 +128,7 @@ let scaled${k} = d${k} * scale${k};`,
 ${each((k) => `store_dx(first + ${column(k)}, inverse * (scaled${k} - means.x - x${k} * means.y)${addend ? ` + load_addend(first + ${column(k)})` : ''});`)}
   }
 }
-${each((k) =>
+${lines(scale.isBase ? 0 : lay.held, (k) =>
   [
     ['sum', 'biases'],
     ['product', 'scales'],

@@ -1,0 +1,63 @@
+import type { LessonInput } from '../schema.ts'
+
+const trials = [
+  { label: 'One shared model', config: {} },
+  { label: 'Personal head (FedPer)', config: { personal: 'fedper' } },
+  { label: 'Personal normalization (FedBN)', config: { personal: 'fedbn' } },
+  { label: 'Shared, then fine-tuned', config: { fineTuneSteps: 30 } },
+  { label: 'Everyone alone', config: { algorithm: { id: 'local' } } },
+]
+const common = { trials, charts: ['personalized', 'accuracy'], axis: 'steps' as const }
+
+export const personalization: LessonInput = {
+  id: 'shared-personal-or-alone',
+  title: 'Shared, personal or alone?',
+  summary: 'When does a personal model beat the shared one, and when does training alone beat both?',
+  audience: 'students',
+  config: {
+    model: 'cnn-tiny',
+    algorithm: { id: 'pr-sgd-m', localSteps: 2 },
+    workers: 8,
+    trainImages: 800,
+    testImages: 300,
+    batchSize: 16,
+    steps: 124,
+    evaluateEvery: 32,
+    learningRate: 0.02,
+    schedule: 'linear',
+    augment: false,
+    backend: 'simd',
+  },
+  controls: ['personal', 'fineTuneSteps', 'algorithm', 'alpha', 'partition', 'classesPerWorker', 'shift', 'trainImages', 'seed'],
+  steps: [
+    {
+      ...common,
+      title: 'Everyone is alike',
+      text: [
+        'A worker mostly cares about pictures like its own. How many of those its model names right is its personalized accuracy.',
+        'Personalization lets the models differ. A worker can keep the last layer to itself (FedPer), or the normalization layers (FedBN), or take a few steps alone at the end (fine-tuning). First, each has 100 pictures of all classes.',
+      ],
+      watch: 'the personalized accuracy at the end of each run.',
+      seen: 'SEEN1',
+      config: { alpha: 100 },
+    },
+    {
+      ...common,
+      title: 'Different, with few pictures',
+      text: ['Now each worker has its own mix of classes (label skew), and sees its pictures at its own angle (feature skew).'],
+      watch: 'both charts: what a personal model gains on pictures like its own, and what it loses on all pictures.',
+      seen: 'SEEN2',
+      config: { alpha: 0.5, shift: 'rotation' },
+    },
+    {
+      ...common,
+      title: 'Very different, with enough pictures',
+      text: ['Each worker has only three classes, still at its own angle, and five times as many pictures. Does it need the others?'],
+      watch: 'whether anything beats training alone, which sends nothing.',
+      seen: 'SEEN3',
+      config: { partition: 'classes', classesPerWorker: 3, shift: 'rotation', trainImages: 4000 },
+    },
+  ],
+  conclusion:
+    'Workers that are alike should share everything. If they differ and have little data, a personal model wins. With a narrow task and enough data, training alone is as good or better, so always compare with it.',
+}

@@ -1,0 +1,152 @@
+/*
+ * Parameter groups. Every tensor is shared (trained and sent), personal (trained and never sent) or frozen (not trained).
+ *
+ *     const grouped = withGroups(model, { personal: 'head', frozen: 'stage1' })
+ *
+ * The parameter vector of such a model is [shared | personal | frozen], and its state [shared | personal]. Frozen layers with large tensors are not in it,
+ * but in the model's `base`, of which a device has one copy. Files always have the layout of the model without groups.
+ */
+
+import { LabError } from '../errors.ts'
+import { sum } from '../sums.ts'
+import type { Group, Layer, Model, Node, Parameter, StateSlot } from './types.ts'
+
+/** Each is `none`, or presets and patterns with commas between them. */
+export type GroupChoice = Record<Group, string>
+
+export const hasGroups = ({ personal, frozen }: GroupChoice): boolean => personal !== 'none' || frozen !== 'none'
+
+/** The tensors of a layer, or of an operation of a plan. */
+export const parametersIn = (layer: object): Parameter[] =>
+  Object.values(layer).filter((value) => value instanceof Object && 'init' in value)
+
+export const isTrained = ({ group }: Parameter): boolean => group !== 'frozen'
+
+/** Number of values in a group; without one, of those that are shared. */
+export const sizeOfGroup = (tensors: readonly (Parameter | StateSlot)[], group?: Group): number =>
+  sum(tensors.map((tensor) => (tensor.group === group ? tensor.size : 0)))
+
+type Preset = (node: Node, isHead: boolean) => boolean
+const head: Preset = (_, isHead) => isHead
+const normalization: Preset = ({ layer }) => layer.op.endsWith('-norm')
+
+const presets = new Map<string, Preset>(
+  Object.entries({
+    head,
+    body: (_, isHead) => !isHead,
+    normalization,
+    fedper: head,
+    fedbn: normalization,
+    'ffa-lora': ({ name }) => name.endsWith('.lora_A'),
+  } satisfies Record<string, Preset>),
+)
+
+/** `*` stands for any text. This is no regular expression, which a pattern in a link could keep busy for hours. */
+function matches(name: string, pattern: string): boolean {
+  const [first, ...parts] = pattern.split('*')
+  const last = parts.pop()
+  if (last === undefined) return name === first
+  let at = first.length
+  for (const part of parts) {
+    at = name.indexOf(part, at)
+    if (at < 0) return false
+    at += part.length
+  }
+  return name.startsWith(first) && name.slice(at).endsWith(last)
+}
+
+/** Returns the names of the tensors that presets and patterns choose. @throws LabError `model` if one of them chooses none */
+export function tensorsChosenBy({ name: title, nodes, parameters }: Model, choice: string): Set<string> {
+  if (choice === 'none') return new Set()
+  const last = nodes.findLast(({ layer }) => parametersIn(layer).some(({ rate }) => rate !== 0))
+  const chosenBy = (pattern: string) => {
+    const preset = presets.get(pattern)
+    const found = preset
+      ? nodes.flatMap((node) => (preset(node, node === last) ? parametersIn(node.layer) : [])).filter(isTrained)
+      : parameters.filter(({ name }) => matches(name, pattern) || matches(name, `${pattern}.*`))
+    if (found.length > 0) return found.map(({ name }) => name)
+    throw new LabError(
+      'model',
+      `${JSON.stringify(pattern)} matches no trained tensor of ${title}; allowed: none, a preset (${[...presets.keys()].join(', ')}), or patterns with * over ${parameters.map(({ name }) => name).join(', ')}`,
+    )
+  }
+  return new Set(choice.split(',').flatMap((pattern) => chosenBy(pattern.trim())))
+}
+
+const known = new WeakMap<Model, Map<string, Model>>()
+
+/** As with `buildModel`, the result is always the same object. @throws LabError `model` */
+export function withGroups(model: Model, choice: GroupChoice): Model {
+  if (!hasGroups(choice)) return model
+  const [personal, frozen] = [tensorsChosenBy(model, choice.personal), tensorsChosenBy(model, choice.frozen)]
+  const key = JSON.stringify([choice.personal, choice.frozen])
+  const byChoice = known.get(model) ?? new Map<string, Model>()
+  const grouped =
+    byChoice.get(key) ?? regrouped(model, (name) => (frozen.has(name) ? 'frozen' : personal.has(name) ? 'personal' : undefined))
+  known.set(model, byChoice.set(key, grouped))
+  return grouped
+}
+
+/** Layers whose kernels can pass a gradient on without computing one for their tensors. */
+const skippingOps: readonly Layer['op'][] = ['conv', 'dense', 'layer-norm']
+
+/** Lays a model out by groups. Running statistics are personal if the bias of their layer is. */
+export function regrouped(model: Model, groupOf: (tensor: string) => Group | undefined): Model {
+  const [base, parameters, state]: [Parameter[], Parameter[], StateSlot[]] = [[], [], []]
+  let isBehindTrained = false
+  const nodes = model.nodes.map((node): Node => {
+    if (parametersIn(node.layer).some(({ isBase }) => isBase)) return node
+    const layer = structuredClone(node.layer)
+    const own = parametersIn(layer)
+    for (const tensor of own) tensor.group = groupOf(tensor.name)
+    isBehindTrained ||= own.some(isTrained)
+    if (own.some(isTrained) || !(skippingOps.includes(layer.op) || (layer.op === 'tokens' && !isBehindTrained))) parameters.push(...own)
+    else base.push(...own.map((tensor) => Object.assign(tensor, { isBase: true })))
+    if (layer.op === 'whiten') state.push(layer.filters)
+    if (layer.op === 'batch-norm')
+      for (const slot of [layer.mean, layer.variance])
+        state.push(Object.assign(slot, layer.bias.group === 'personal' && { group: 'personal' }))
+    return { ...node, layer }
+  })
+  const baseSize = layOut(base, model.base?.size)
+  return {
+    ...model,
+    nodes,
+    parameters,
+    size: layOut(parameters),
+    state,
+    stateSize: layOut(state),
+    ...(baseSize > 0 && { base: { parameters: [...(model.base?.parameters ?? []), ...base], size: baseSize } }),
+  }
+}
+
+/** Sorts tensors by group, gives them their offsets, and returns where they end. */
+function layOut(tensors: (Parameter | StateSlot)[], start = 0): number {
+  const order = [undefined, 'personal', 'frozen']
+  let end = start
+  for (const tensor of tensors.sort((a, b) => order.indexOf(a.group) - order.indexOf(b.group))) {
+    tensor.offset = end
+    end += tensor.size
+  }
+  return end
+}
+
+type Layout = readonly Pick<Parameter, 'name' | 'offset' | 'size'>[]
+
+/** Copies the tensors that two layouts have in common. */
+export function relaid(
+  values: Float32Array,
+  from: Layout,
+  to: Layout,
+  into: Float32Array = new Float32Array(sum(to.map(({ size }) => size))),
+) {
+  const offsets = new Map(to.map(({ name, offset }) => [name, offset]))
+  for (const { name, offset, size } of from) if (offsets.has(name)) into.set(values.subarray(offset, offset + size), offsets.get(name))
+  return into
+}
+
+/** What an algorithm sees of a model. */
+export function sharedPart(model: Model): Model {
+  const [parameters, state] = [model.parameters.filter(({ group }) => !group), model.state.filter(({ group }) => !group)]
+  return { ...model, parameters, size: sizeOfGroup(parameters), state, stateSize: sizeOfGroup(state) }
+}

@@ -1,0 +1,46 @@
+/* Local fine-tuning: after a run, each worker trains a copy of its model on its own shard. */
+
+import { Memory } from '../algorithms/memory.ts'
+import type { ModelRunner } from '../backends/types.ts'
+import type { Batches } from '../data/batches.ts'
+import { LabError } from '../errors.ts'
+import { innerMatrices, sizeOfGroup } from '../models/index.ts'
+import type { RunConfig } from '../settings/index.ts'
+import type { Vector } from '../vector.ts'
+import { yieldToMessages } from '../yield.ts'
+import { finishGradient } from './gradient.ts'
+import { plainSteps } from './own-tensors.ts'
+import { isFrozenAt } from './schedule.ts'
+import type { OnDevice, Snapshot } from './worker-state.ts'
+
+/** Fine-tunes, tests the result, and leaves the worker as it was. */
+export type FineTuning = <T extends object>(test: (runner: ModelRunner, at: Vector) => Promise<T>) => Promise<T & { tuned: Snapshot }>
+
+export const fineTuning =
+  ({ algorithm, own, runner: plain }: OnDevice, config: RunConfig, batches: Batches, isStopped: () => boolean): FineTuning =>
+  async (test) => {
+    const [runner, start] = own ? [own.whole, own.join(algorithm.model)] : [plain, algorithm.model]
+    const { model, space, state } = runner
+    const { fineTuneSteps: steps, fineTuneRate, learningRate } = config
+    const before = await state?.read()
+    const memory = new Memory(space)
+    try {
+      const [x, g] = [memory.vector('model', start), memory.scratch()]
+      const takeStep = plainSteps(config, memory, [...innerMatrices(model), ...innerMatrices(model, 'personal')])
+      const trained = model.size - sizeOfGroup(model.parameters, 'frozen')
+      for (let step = 0; step < steps && !isStopped(); step++) {
+        await yieldToMessages()
+        await runner.gradient(x, { ...batches.take(), isFrozen: isFrozenAt(config, config.steps) }, g)
+        if (!Number.isFinite(await runner.loss()))
+          throw new LabError('diverged', `fineTuneRate: got ${fineTuneRate}, with which fine-tuning has diverged; take a smaller one`)
+        await finishGradient(g, x, model, config)
+        await takeStep(x, g, { learningRate: fineTuneRate * learningRate * (1 - step / steps) })
+        // Weight decay has moved the frozen tensors too.
+        if (trained < model.size) x.setPart(trained, start, trained, model.size - trained)
+      }
+      return { ...(await test(runner, x)), tuned: { parameters: await x.read(), state: state && (await state.read()) } }
+    } finally {
+      if (before) state?.write(before)
+      memory.dispose()
+    }
+  }

@@ -1,0 +1,25 @@
+/* What happens to a gradient before an optimizer gets it. */
+
+import { optimizerOf } from '../algorithms/index.ts'
+import { decayOfGradients } from '../algorithms/local-step.ts'
+import { lengthOf } from '../algorithms/vector-algebra.ts'
+import type { Model } from '../models/index.ts'
+import type { RunConfig } from '../settings/index.ts'
+import type { Vector } from '../vector.ts'
+
+/** Clips the gradient at a point, scales the parts that learn faster or more slowly, and adds the weight decay. */
+export async function finishGradient(gradient: Vector, at: Vector, model: Model, config: RunConfig): Promise<void> {
+  if (config.clipNorm > 0) await clip(gradient, config.clipNorm)
+  const parts = model.parameters.filter(({ rate }) => rate !== undefined)
+  for (const { rate = 1, offset, size } of parts) gradient.scalePart(rate, offset, size)
+  const decay = decayOfGradients(optimizerOf(config), config.weightDecay)
+  if (decay > 0) gradient.add(decay, at)
+  for (const { rate, offset, size } of parts) if (rate === 0) gradient.scalePart(0, offset, size)
+}
+
+/** g <- g min(1, maxNorm / ||g||) (Pascanu et al. 2013) */
+async function clip(gradient: Vector, maxNorm: number): Promise<void> {
+  if (gradient.gpu) return gradient.gpu.clip(maxNorm)
+  const length = lengthOf(await gradient.read())
+  if (length > maxNorm) gradient.scale(maxNorm / length)
+}
