@@ -129,10 +129,12 @@ function zodWithoutEval(): Plugin {
  * WebKit evaluates a worker's entry again when a chunk imports from it: the second copy then takes the messages, and knows of nothing that
  * the first was told. So what workers share with their chunks is a chunk of its own, and a build in which it is not fails.
  */
-const sharedInWorkers = { name: 'shared', test: /\/src\/(cluster|engine(\/speed)?|p2p)\/index\.ts$/ }
+const sharedInWorkers: Rolldown.CodeSplittingGroup = { name: 'shared', tags: ['$initial'], test: /\/src\/(cluster|engine|p2p)\// }
 
-/** These layers do nothing when they are imported, so a page leaves out the modules that it does not use, with their schemas. */
-const treeshake = { moduleSideEffects: [{ test: /\/src\/(cluster|engine|export|form|p2p)\/.*\.ts$/, sideEffects: false }] }
+/** These layers do nothing when they are imported, so a page or thread leaves out the modules that it does not use, with their schemas. */
+const treeshake = {
+  moduleSideEffects: [{ test: /\/src\/(cluster|engine|export|form|p2p)\/.*\.ts$/, sideEffects: false }],
+}
 
 function unsharedEntries(): Plugin {
   return {
@@ -278,7 +280,7 @@ export default defineConfig({
   worker: {
     format: 'es',
     plugins: () => [unsharedEntries(), zodWithoutEval()],
-    rolldownOptions: { checks, output: { codeSplitting: { groups: [sharedInWorkers] } } },
+    rolldownOptions: { checks, treeshake, output: { codeSplitting: { groups: [sharedInWorkers] } } },
   },
   build: {
     target: 'es2023',

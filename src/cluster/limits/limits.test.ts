@@ -138,3 +138,13 @@ it('the meter leaves out first steps, and knows for whom each has waited', () =>
   meter.add(stepEvent(0, 3, { computeMs: 20, ...times, waitedFor: 1, waitedForMs: 9 }))
   expect(meter.workers()).toEqual([{ rank: 0, busyMs: 17, exchangeMs: 8, waitedFor: [{ rank: 1, ms: 9 }] }])
 })
+
+it('says that tabs of one browser could compress what WebRTC is busy with', async () => {
+  const workers = [0, 1, 2, 3].map((rank) => pace(rank, 90, 10))
+  const textOf = async (compressUpdates: boolean) => {
+    const limit = await findLimit({ config: parseRunConfig({ model: 'resnet20-bn', compressUpdates }), workers, oneBrowser: { cores: 2 } })
+    return limitText(limit as Limit, nameOf)
+  }
+  expect(await textOf(false)).toContain('2 bits per value')
+  expect(await textOf(true)).toBe('Computing takes 90 % of the time.')
+})

@@ -17,6 +17,7 @@ import {
   parseRunConfig,
   type RunConfig,
   type RunConfigInput,
+  stepsPerRound,
   sum,
   type WaitedFor,
 } from '../../engine/index.ts'
@@ -56,6 +57,8 @@ export interface Limit {
   stepSeconds: number
   /** Null if no single setting saves a fifth of the time, and for runs with very many workers. */
   advice: Advice | null
+  /** Tabs of one browser send so much that WebRTC slows their computing down, and they could compress it. */
+  isBusyWithWebRtc?: true
 }
 
 interface Advice {
@@ -103,11 +106,20 @@ export async function findLimit(run: RunPace): Promise<Limit | null> {
   const { by, ms, rank } = times.reduce((a, b) => (b.ms > a.ms ? b : a))
   const limit = { by, share: Math.min(1, ms / stepMs), rank, stepSeconds: stepMs / 1000 }
   const canGain = workers.length > 1 && workers.length <= MAX_WORKERS && second.busyMs <= (1 - WORTHWHILE) * stepMs
-  return { ...limit, advice: canGain ? await findAdvice(run, limit) : null }
+  return { ...limit, advice: canGain ? await findAdvice(run, limit) : null, ...(isBusyWithWebRtc(run) && { isBusyWithWebRtc: true }) }
 }
 
+/** As many as ResNet20 has, with a round after every fourth step (docs/benchmarks.md, Real tabs against the simulator). */
+const MANY_VALUES_PER_STEP = 60_000
+
+const isBusyWithWebRtc = ({ config, oneBrowser }: RunPace): boolean =>
+  Boolean(oneBrowser && config.workers > 1 && config.workers >= oneBrowser.cores) &&
+  config.links === 'webrtc' &&
+  parametersOf(config) / stepsPerRound(config) > MANY_VALUES_PER_STEP &&
+  configWith(config, { compressUpdates: true }) !== null
+
 /** Describes the limit in one or two sentences for everybody. */
-export function limitText({ by, share, rank, stepSeconds, advice }: Limit, nameOf: (rank: number) => string): string {
+export function limitText({ by, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Limit, nameOf: (rank: number) => string): string {
   const percent = `${Math.round(100 * share)} %`
   const worker = rank === null ? '' : nameOf(rank)
   const due = {
@@ -115,7 +127,9 @@ export function limitText({ by, share, rank, stepSeconds, advice }: Limit, nameO
     slowest: `The others wait for ${worker} to finish computing, ${percent} of the time.`,
     links: `Sending takes ${percent} of the time${worker && `, mostly because the connection of ${worker} is slow`}.`,
   }[by]
-  if (!advice) return due
+  const remedy =
+    'WebRTC needs the same cores. Compressed updates with the compressor “identity” and 2 bits per value would free most of that.'
+  if (!advice) return isBusyWithWebRtc ? `${due} ${remedy}` : due
   return `${due} ${advice.change ?? `Without ${worker}`}, each ${countedIn(advice.config)} would take about ${secondsText(advice.stepSeconds)} instead of ${secondsText(stepSeconds)}.`
 }
 

@@ -3,7 +3,7 @@ import { byteTable } from '../data/stored-images.ts'
 import { randomStream } from '../random.ts'
 import { filtersFrom, productsOf } from './whitening.ts'
 
-it('finds filters that turn neighboring pixels into independent numbers of the same size, and their negatives', () => {
+it('finds filters that turn neighboring pixels into independent numbers of the same size, and their negatives', async () => {
   const random = randomStream(1, 'whitening')
   // Smooth pictures: each pixel is nearly the one on its left, in all channels.
   const [count, side] = [40, 16]
@@ -15,7 +15,7 @@ it('finds filters that turn neighboring pixels into independent numbers of the s
   }
   const table = byteTable({ mean: [0.5, 0.5, 0.5], std: [0.25, 0.25, 0.25] })
   const products = productsOf({ bytes, crops: new Int8Array(count * 3), table }, [side, side, 3])
-  const filters = filtersFrom(products)
+  const filters = await filtersFrom(products)
   const filter = (at: number) => Array.from({ length: 12 }, (_, i) => filters[i * 24 + at])
   /** the mean product of what two filters make of a square */
   const together = (a: number[], b: number[]) =>

@@ -3,7 +3,6 @@
  * turns each square of pixels into numbers that are independent of each other and equally large. Networks then learn faster.
  */
 
-import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
 import type { ModelRunner } from '../backends/types.ts'
 import { normalize, type StoredImages } from '../data/stored-images.ts'
 import type { Communicator } from '../trainer/communicator.ts'
@@ -38,7 +37,9 @@ export function productsOf(images: StoredImages, imageShape: Model['imageShape']
 }
 
 /** Returns filters [values, 2 values] for the principal components of squares with these mean products, and for their negatives. */
-export function filtersFrom(products: Float32Array): Float32Array {
+export async function filtersFrom(products: Float32Array): Promise<Float32Array> {
+  // Most training threads never need it.
+  const { EigenvalueDecomposition, Matrix } = await import('ml-matrix')
   const values = Math.sqrt(products.length)
   const { eigenvectorMatrix, realEigenvalues } = new EigenvalueDecomposition(Matrix.from1DArray(values, values, products), {
     assumeSymmetric: true,
@@ -73,7 +74,7 @@ export async function whitenTogether(
   const { offset, size } = layer.filters
   const values = await state.read()
   if (values.subarray(offset, offset + size).every((value) => value === 0)) {
-    values.set(filtersFrom(mean), offset)
+    values.set(await filtersFrom(mean), offset)
     state.write(values)
   }
   return values
