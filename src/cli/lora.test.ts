@@ -94,6 +94,8 @@ it('PEFT gets transposed factors, and a head that ignores the patch tokens', () 
     return file.readFloatLE(start + data_offsets[0] + 4 * (row * shape[1] + column))
   }
   expect(at('dinov2.encoder.layer.10.mlp.fc1.lora_B', 7, 2)).toBe(Math.fround(wave(2 * 1_536 + 7, '10.fc1.lora_B.weight')))
+  for (const name of ['attention.key', 'k_proj'])
+    expect(at(`dinov2.encoder.layer.11.attention.${name}.lora_A`, 0, 1)).toBe(Math.fround(wave(3, '11.key.lora_A.weight')))
   expect([at('classifier', 4, 5), at('classifier', 4, 384)]).toEqual([Math.fround(wave(54, 'head.weight')), 0])
 })
 

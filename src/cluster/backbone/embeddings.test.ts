@@ -19,9 +19,10 @@ const backend = await openBackend(await chooseBackend('simd'))
 /** Runs with a network whose rows are some pixels of the picture, and counts what it is asked for. */
 async function run(input: RunConfigInput, more: { userExamples?: Examples[] } = {}) {
   const counts = { opened: 0, looked: 0, ended: 0 }
-  const embed: Embed = async (picture) => {
-    counts.looked++
-    return Uint8Array.from({ length: width }, (_, i) => rowByte(picture[8 * i] / 128 - 1))
+  const embed: Embed = async (pictures) => {
+    const count = pictures.length / (32 * 32 * 3)
+    counts.looked += count
+    return Uint8Array.from({ length: count * width }, (_, i) => rowByte(pictures[8 * i] / 128 - 1))
   }
   const insights: Insight[] = []
   const progress: number[] = []
@@ -46,7 +47,7 @@ it('looks at each image once, for all workers and runs, and shows the images ins
   const settings = { trainImages: 40, testImages: 10 }
   const first = await run(settings)
   expect(first.counts).toEqual({ opened: 1, looked: 50, ended: 1 })
-  expect([...new Set(first.progress.map((fraction) => Math.round(50 * fraction)))]).toEqual([...new Array(51).keys()])
+  expect([...new Set(first.progress.map((fraction) => Math.round(50 * fraction)))]).toEqual([0, 8, 16, 20, 28, 30, 38, 46, 50])
   expect(first.shown).toHaveLength(2)
   for (const { strip, own } of first.shown)
     for (const { images, labels } of [strip, own]) expect(images.length / labels.length).toBe(32 * 32 * 3)

@@ -15,15 +15,17 @@ export function peftFiles(trained: TrainedModel): Record<string, Uint8Array<Arra
     throw new LabError('model', `this ${trained.model} has no adapters for PEFT; allowed: ${backbone.name} with a LoRA rank above 0`)
   const { loraRank, loraAlpha, inputSize } = loraOf(trained)
   const modules = new Set<string>()
-  const tensors = tensorsOf(modelOf(trained), trained.weights).map((tensor): Tensor => {
+  const tensors = tensorsOf(modelOf(trained), trained.weights).flatMap((tensor): Tensor | Tensor[] => {
     if (tensor.name === 'head.bias') return { ...tensor, name: `${PREFIX}classifier.bias` }
     // That classifier also reads the mean of the patch tokens, which gets zeros.
     if (tensor.name === 'head.weight') return transposed(tensor, `${PREFIX}classifier.weight`, 2 * backbone.width)
     const [block, target, factor] = tensor.name.split('.')
     const module = `dinov2.encoder.layer.${block}.${target === 'fc1' ? 'mlp' : 'attention.attention'}.${target}`
-    // Later versions of transformers call them q_proj, k_proj and v_proj. PEFT renames the tensors for those, but not the targets.
-    modules.add(module).add(module.replace(/attention\.(.)\w+$/, '$1_proj'))
-    return transposed(tensor, `${PREFIX}${module}.${factor}.weight`)
+    // Later versions of transformers call them q_proj, k_proj and v_proj, and PEFT renames nothing.
+    return [...new Set([module, module.replace(/attention\.(.)\w+$/, '$1_proj')])].map((name) => {
+      modules.add(name)
+      return transposed(tensor, `${PREFIX}${name}.${factor}.weight`)
+    })
   })
   const config = {
     peft_type: 'LORA',

@@ -185,7 +185,7 @@ describe('a plan', () => {
       expect(logits.size).toBe(5 * model.positions * model.classes)
       expect(results?.size).toBe(purpose === 'logits' ? undefined : 3 * 5 * model.positions)
       const trained = operations.filter(({ op }) => op.endsWith('gradient')).flatMap(parametersOf)
-      const names = trained.map(({ name }) => name).sort()
+      const names = trained.flatMap(({ name, isBase }) => (isBase ? [] : name)).sort()
       expect(names).toEqual(purpose === 'gradient' ? model.parameters.map(({ name }) => name).sort() : [])
     }
   })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
-import { photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
+import { fineTuningRun, isWorthFineTuning, photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
 
 const pictures = [{ key: 'Cat', count: 20 }]
 
@@ -27,4 +27,10 @@ it('the photo network is needed in tabs that learn, and tabs of older releases c
     memberOf('f', 5, { photos: undefined }),
   ])
   expect(photoAdviceOn(room)).toEqual({ lacking: ['Tab c', 'Tab f'], busy: ['Tab b'] })
+})
+
+it('offers fine-tuning for many pictures on which a linear probe errs, in a run of bounded length', () => {
+  expect([isWorthFineTuning(510, 0.91), isWorthFineTuning(60, 0.8), isWorthFineTuning(510, 0.99)]).toEqual([true, false, false])
+  const config = parseRunConfig({ ...fineTuningRun(['cat', 'dog'], 3, 20_000), workers: 3 })
+  expect(config).toMatchObject({ model: 'dinov2-small', learningRate: 0.004, steps: 125 })
 })
