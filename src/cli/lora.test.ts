@@ -39,7 +39,7 @@ function madeUp(settings: Lora) {
   return { config, plain, weights, trained: trainedIn(config, weights) }
 }
 
-describe.skipIf(!packed)('with the published weights', { timeout: 120_000 }, () => {
+describe.skipIf(!packed)('with the published weights', () => {
   it.each<[BackendName, number, number]>([
     ['simd', 0, 1e-3],
     ['simd', 1, 1e-3],

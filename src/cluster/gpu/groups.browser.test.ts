@@ -2,18 +2,17 @@ import { expect, it } from 'vitest'
 import { chooseBackend, openBackend, type RunConfigInput, workloadOf } from '../../engine/index.ts'
 import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 
-const patient = { timeout: 240_000 }
 const open = async (hardware: boolean) => openBackend({ ...(await chooseBackend('wgsl')), hardware })
 
 it.each<[RunConfigInput, boolean]>([
   [{ ...withBatchNorm, personal: 'fedbn', fineTuneSteps: 2 }, false],
   [{ frozen: '*2', personal: 'head' }, true],
-])('WebGPU trains with parameter groups as the CPU does (%#)', patient, async (settings, hardware) => {
+])('WebGPU trains with parameter groups as the CPU does (%#)', async (settings, hardware) => {
   const config = smallRun(settings)
   await expectAsOnCpu(config, await trained(config, await open(hardware)))
 })
 
-it.each([false, true])('two workers compute LoRA on one base as the CPU does (kernels for hardware: %s)', patient, async (hardware) => {
+it.each([false, true])('two workers compute LoRA on one base as the CPU does (kernels for hardware: %s)', async (hardware) => {
   const { model } = workloadOf(
     smallRun({ model: 'dinov2-small', inputSize: 28, loraBlocks: 2, loraAlpha: 6, loraTargets: 'query,value,fc1' }),
   )

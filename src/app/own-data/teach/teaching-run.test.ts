@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { parseRunConfig } from '../../../engine/index.ts'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
 import { fineTuningRun, isWorthFineTuning, photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
 
