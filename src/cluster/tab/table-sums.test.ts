@@ -92,6 +92,17 @@ it('uses the columns that any tab has chosen, and trains only with tables that h
   expect(await agreed(pages[0])).toBe('A run is under way. Stop it first.')
 })
 
+it.each([1, 2, 3])('agrees although frame %i between two tabs is lost with their channel', async (lost) => {
+  const [, sender, receiver] = await room(3, 3)
+  let frames = 0
+  vi.spyOn(sender.room, 'sendData').mockImplementation((to, kind, frame) => {
+    if (to === receiver.id && ++frames === lost) world.rooms.network.sever(sender.id, to)
+    else Room.prototype.sendData.call(sender.room, to, kind, frame)
+  })
+  expect(await agreed(receiver)).toEqual(agreeHere(towns.slice(0, 3), { label: 'dear' }).layout)
+  expect(frames).toBeGreaterThan(3)
+})
+
 it('says when a tab leaves meanwhile, and agrees without it afterwards', async () => {
   const pages = await room(4, 4)
   world.kill(pages[2])

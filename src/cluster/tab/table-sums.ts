@@ -220,13 +220,24 @@ export class TableSums {
     const own = table && owners.includes(self) ? table : { name: '', rows: 0, columns: [], notes: [] }
     const part = validation ? validated(own, validation, owners.indexOf(self)) : sumsOf(own, wanted)
     const partners = gatherPartners(members.indexOf(self), members.length).map((rank) => members[rank])
-    let [receive, goOn]: [Summing['receive'], () => void] = [null, () => {}]
+    let receive: Summing['receive'] = null
+    const outboxes = new Map(partners.map((partner) => [partner, { frames: [] as ArrayBuffer[], sent: 0 }]))
+    // Frames may be lost with their channel, so a new channel gets all of them again. The exchange drops those that it has had.
+    const goOn = () => {
+      for (const [partner, outbox] of outboxes) {
+        if (!room.reaches([partner])) outbox.sent = 0
+        while (room.reaches([partner]) && outbox.sent < outbox.frames.length) room.sendData(partner, 'sums', outbox.frames[outbox.sent++])
+      }
+    }
     const exchange = new Exchange({
       run: id,
       self,
       roster: { number: 1, members },
       transport: {
-        send: (to, frame) => room.sendData(to, 'sums', frame),
+        send(to, frame) {
+          outboxes.get(to)?.frames.push(frame)
+          goOn()
+        },
         onMessage(handler) {
           receive = handler
         },
@@ -235,10 +246,7 @@ export class TableSums {
       mixing: () => [],
       rosterChanged: (number) => new RosterChanged(number),
     })
-    const linked = new Promise<void>((resolve) => {
-      goOn = () => void (room.reaches(partners) && resolve())
-    })
-    const sums = Promise.all([part, linked]).then(async ([own]) => {
+    const sums = Promise.resolve(part).then(async (own) => {
       const values = piecesOf(own)
       await exchange.average([{ kind: 'evaluation', values }])
       return sumsFrom(values, members.length)

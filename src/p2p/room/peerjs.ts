@@ -2,19 +2,10 @@
 
 import type { DataConnection, Peer, PeerOptions } from 'peerjs'
 import type { PeerId } from '../wire/types.ts'
-import { reasons, wayIn } from './reach.ts'
+import { PeerConnection } from './peer-connection.ts'
+import { reasons } from './reach.ts'
 import { randomHex } from './session.ts'
-import type {
-  Certificates,
-  Connection,
-  ConnectionHandlers,
-  Measurement,
-  Registration,
-  RegistrationHandlers,
-  Signaling,
-  SignalingServer,
-  SignalingState,
-} from './signaling.ts'
+import type { Connection, Registration, RegistrationHandlers, Signaling, SignalingServer, SignalingState } from './signaling.ts'
 import { UncollectedConnections } from './uncollected.ts'
 
 const HEARTBEAT_EVERY_S = 15
@@ -28,11 +19,6 @@ const MAX_RETRY_MS = 4_000
 const QUIET_S = 4
 /** After this time without any message, the socket is replaced. */
 const DEAF_S = 10
-/**
- * Browsers themselves check several times in 10 s whether the other one is alive, on a thread that training does not block. So a busy tab is never
- * mistaken for a dead one, and tabs need no heartbeats. When the browser reports that the other one is silent, it gets this much more time.
- */
-const NO_LIFE_MS = 8_000
 
 /**
  * Signaling and channels through PeerJS, which is loaded with the first registration.
@@ -177,87 +163,3 @@ class PeerRegistration implements Registration {
     this.handlers.onState(state)
   }
 }
-
-class PeerConnection implements Connection {
-  private handlers: ConnectionHandlers | null = null
-  private dataConnection: DataConnection | null = null
-  private ended = false
-  private noLife: ReturnType<typeof setTimeout> | undefined
-
-  constructor(
-    readonly peer: PeerId,
-    readonly onDone: () => void,
-  ) {}
-
-  listen(handlers: ConnectionHandlers): void {
-    this.handlers = handlers
-  }
-
-  get certificates(): Certificates | null {
-    const connection = this.dataConnection?.peerConnection
-    const own = fingerprintOf(connection?.localDescription)
-    const theirs = fingerprintOf(connection?.remoteDescription)
-    return own && theirs ? { own, theirs } : null
-  }
-
-  get isAnswered(): boolean {
-    // Node has an empty description if there is none yet.
-    return Boolean(this.dataConnection?.peerConnection?.remoteDescription?.sdp)
-  }
-
-  attach(dataConnection: DataConnection): void {
-    if (this.ended) return dataConnection.close()
-    this.dataConnection = dataConnection
-    const { peerConnection } = dataConnection
-    // PeerJS does not notice when two browsers reach each other but cannot agree on their encryption.
-    peerConnection.addEventListener('connectionstatechange', () => {
-      if (/failed|closed/.test(peerConnection.connectionState)) this.end(reasons.noWay)
-    })
-    dataConnection.on('open', () => {
-      this.onDone()
-      this.watchLife(dataConnection.peerConnection)
-      this.handlers?.onOpen(dataConnection.dataChannel)
-    })
-    dataConnection.on('data', (data) => this.handlers?.onData(data as ArrayBuffer))
-    dataConnection.on('close', () => this.end('its channel closed'))
-    dataConnection.on('error', () => this.end(reasons.noWay))
-  }
-
-  async measure(): Promise<Measurement | null> {
-    if (this.ended || !this.dataConnection) return null
-    const { peerConnection, dataChannel } = this.dataConnection
-    const report = await peerConnection.getStats()
-    for (const stats of report.values())
-      if (stats.type === 'data-channel' && stats.dataChannelIdentifier === dataChannel.id)
-        return { sent: stats.bytesSent, received: stats.bytesReceived, way: wayIn(report) }
-    return null
-  }
-
-  private watchLife(connection: RTCPeerConnection): void {
-    connection.addEventListener('iceconnectionstatechange', () => {
-      clearTimeout(this.noLife)
-      if (connection.iceConnectionState === 'disconnected') this.noLife = setTimeout(() => this.end('it shows no sign of life'), NO_LIFE_MS)
-    })
-  }
-
-  end(reason: string): void {
-    if (this.ended) return
-    this.close()
-    this.handlers?.onClose(reason)
-  }
-
-  close(): void {
-    if (this.ended) return
-    this.ended = true
-    clearTimeout(this.noLife)
-    this.onDone()
-    this.dataConnection?.close()
-  }
-}
-
-/** Returns the fingerprint of the certificate that one side of a connection has announced. */
-const fingerprintOf = (description?: RTCSessionDescription | null): string =>
-  /^a=fingerprint:(.+)$/m
-    .exec(description?.sdp ?? '')?.[1]
-    .trim()
-    .toUpperCase() ?? ''
