@@ -30,6 +30,8 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
   const members = new Map<string, RunWorker>()
   /** the personal tensors of each worker between rounds */
   const personal: Record<string, Float32Array[]> = { a: [], b: [], c: [], d: [] }
+  /** the state of the first worker's model between rounds */
+  const states: WorkerState['modelState'][] = []
   let saved: WorkerState | undefined
   const create = async (self: string, options: Pick<RunWorkerOptions, 'roster'> & Partial<RunWorkerOptions>) => {
     const member = await createRunWorker({
@@ -46,6 +48,7 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
       },
       onRoundEnd: async (save) => {
         if (self === 'c') saved = await save()
+        if (self === 'a' && input.whitening) states.push((await save()).modelState)
         if (input.personal) personal[self].push((await save()).personal?.memory?.vectors.model as Float32Array)
       },
       ...options,
@@ -70,7 +73,7 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
   const first = await Promise.all(early.map((id) => members.get(id)?.run()))
   const last = await Promise.all(arrivals)
   for (const member of members.values()) member.dispose()
-  return { finished: [first[0], first[1], ...last], events, personal }
+  return { finished: [first[0], first[1], ...last], events, personal, states }
 }
 
 it.each<[AlgorithmConfig, 'with its state' | 'with nothing']>([
@@ -108,6 +111,17 @@ it.each(['none', 'masks'] as const)('personal tensors outlast changes of the ros
     expect(scales).toEqual(scales.toSorted((a, b) => b - a))
     expect(scales.at(-1)).toBeLessThan(0.01)
   }
+})
+
+it.each([
+  ['whitening filters', { model: 'fast-gn' }],
+  ['frozen statistics', { model: 'fast-narrow-bn', freezeBatchNorm: 0.8, calibrationImages: 12 }],
+] as const)('%s outlast changes of the roster with secure aggregation', async (_, input) => {
+  const masked = { algorithm: { id: 'dmsgd' }, privacy: { id: 'masks' }, whitening: true, steps: 8, evaluateEvery: 0 } as const
+  const { states } = await runWithArrivals({ ...masked, ...input }, 'with its state')
+  const [before, after] = [states[3], states.at(-1)].map((state) => Array.from(state ?? []))
+  expect(Math.max(...before)).toBeGreaterThan(1)
+  expect(after).toEqual(before.map((value) => expect.closeTo(value, 5)))
 })
 
 it.each(['fedavg', 'diloco', 'scaffold', 'd-muon', 'gt-dsum'])(

@@ -227,12 +227,15 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     await exchange.renewed(() => options.renewRoster(`${reason}. Training continues ${where}.`))
     return replaced
   }
+  // The first state has the filters that whiten images.
+  const restartFrom = async (last: Snapshot | null) =>
+    (await place.open(withModel({ ...(last ?? start), state: last?.state ?? start.state }))).device
   const trainer = new Trainer({
     ...options,
     denseDown: definition.denseDown ?? false,
     weight,
     device,
-    restartFrom: hasSecureAggregation(config) ? async (last) => (await place.open(withModel(last ?? start))).device : null,
+    restartFrom: hasSecureAggregation(config) ? restartFrom : null,
     randomness: (step) => (options.repeatable ? randomStream(config.seed, 'noise', worker, step) : secretStream()),
     recovery: place.canBeReplaced ? { start, replace, fallsBack: options.backend.fallsBack } : null,
     batches,

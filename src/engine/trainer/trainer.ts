@@ -306,8 +306,12 @@ export class Trainer {
   private async forgetOwn(): Promise<void> {
     const { restartFrom, config } = this.parts
     if (!restartFrom || this.standing === 'new') return
-    const isCommon = findAlgorithm(config.algorithm)?.commonModel
-    const model = isCommon ? { parameters: await this.device.now.algorithm.model.read(), state: null } : this.contexts.averaged
+    let model = this.contexts.averaged
+    if (findAlgorithm(config.algorithm)?.commonModel) {
+      const { parameters, state } = await this.device.copy()
+      // Frozen statistics would never be learned again.
+      model = { parameters, state: isFrozenAt(config, this.step - 1) ? state : (model?.state ?? null) }
+    }
     this.device.moveTo(await restartFrom(model))
     this.losses.forget()
   }
