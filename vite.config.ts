@@ -9,8 +9,8 @@ import { tsImport } from 'tsx/esm/api'
 import { build, defineConfig, type Plugin, type Rolldown } from 'vite'
 import { libraryFiles } from './scripts/bundle-library.mts'
 import { manualFiles } from './scripts/render-manual.mts'
-import { plainRoot } from './src/cli/paths.ts'
 import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
+import { plainRoot } from './src/cli/system/paths.ts'
 
 /** `npm run dev`: signaling and data sets beside Vite's own pages and socket, on the same port. */
 function labServer(): Plugin {

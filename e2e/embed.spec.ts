@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import type { Page } from '@playwright/test'
 import type { EmbedMessage } from '../src/app/shell/embed/messages.ts'
-import { builtLabFolder } from '../src/cli/paths.ts'
+import { builtLabFolder } from '../src/cli/system/paths.ts'
 import { entriesIn, expect, test } from './lab-fixture.ts'
 
 /** Somebody's own site with the published article, whose frames come from this lab. `/frame?ADDRESS` has a single frame. */

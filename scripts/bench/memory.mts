@@ -9,7 +9,7 @@ import { cpus, tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { labScript } from '../../src/cli/paths.ts'
+import { labScript } from '../../src/cli/system/paths.ts'
 import { csvOf } from '../../src/export/index.ts'
 
 const file = fileURLToPath(new URL('../../docs/results/memory.csv', import.meta.url))

@@ -1,7 +1,7 @@
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { pipeline } from 'node:stream'
 import type { Browser, BrowserContext } from 'playwright'
-import { launchChromium } from '../../src/cli/chromium.ts'
+import { launchChromium } from '../../src/cli/system/chromium.ts'
 import { DASHBOARD } from '../../src/cli/tabs/pages.ts'
 import { medianOf } from '../../src/engine/index.ts'
 import { beginProfile, machine, readFlags, serveLab } from '../harness.mts'

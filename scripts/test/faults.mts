@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Fault, faults, Swarm } from '../../e2e/faults.ts'
 import type { Tab } from '../../e2e/lab-fixture.ts'
-import { launchChromium } from '../../src/cli/chromium.ts'
+import { launchChromium } from '../../src/cli/system/chromium.ts'
 import { medianOf, parseRunConfig } from '../../src/engine/index.ts'
 import { beginTable, readFlags } from '../harness.mts'
 import { setUp } from '../setup.mjs'

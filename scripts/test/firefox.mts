@@ -3,7 +3,7 @@
 import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
 import { expect, int16Runs, quickRun, Tab } from '../../e2e/lab-fixture.ts'
-import { launchChromium } from '../../src/cli/chromium.ts'
+import { launchChromium } from '../../src/cli/system/chromium.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
 import { serveLab } from '../harness.mts'
 import { runScript } from '../setup.mjs'

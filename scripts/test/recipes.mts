@@ -8,7 +8,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, promisify } from 'node:util'
-import { projectFolder } from '../../src/cli/paths.ts'
+import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { RunSummary } from '../../src/cluster/index.ts'
 import { modelsFor, modelsWithRecipe } from '../../src/engine/index.ts'
 

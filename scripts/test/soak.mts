@@ -3,7 +3,7 @@
  * algorithm's invariants must hold again, and memory must not grow. Otherwise the exit code is 1.
  */
 import { parseArgs } from 'node:util'
-import { createRunWorker, type RunWorker } from '../../src/cluster/run-worker.ts'
+import { createRunWorker, type RunWorker } from '../../src/cluster/worker/run-worker.ts'
 import {
   type AlgorithmConfig,
   chooseBackend,

@@ -11,8 +11,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import express from 'express'
 import { chromium } from 'playwright'
-import { launchOptionsFor } from '../../src/cli/chromium.ts'
-import { projectFolder } from '../../src/cli/paths.ts'
+import { launchOptionsFor } from '../../src/cli/system/chromium.ts'
+import { projectFolder } from '../../src/cli/system/paths.ts'
 
 const LIMIT_MS = 600_000
 const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-toolchains-'))

@@ -5,7 +5,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { readRecordFile } from '../../src/cli/records.ts'
+import { readRecordFile } from '../../src/cli/runs/records.ts'
 import { GOAL, outcomeOf } from '../../src/cluster/records/index.ts'
 import { findAlgorithm, isCompressed, partnersOf, readPastConfig } from '../../src/engine/index.ts'
 import { drawFigure, type Figure, figureWidths, svgOf } from '../../src/export/index.ts'

@@ -1,7 +1,7 @@
 // Writes the manual's reference of commands and settings, and the library's types of settings: npx tsx scripts/tools/reference.mts
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { projectFolder } from '../../src/cli/paths.ts'
-import { referencePages } from '../../src/cli/reference-pages.ts'
+import { referencePages } from '../../src/cli/help/reference-pages.ts'
+import { projectFolder } from '../../src/cli/system/paths.ts'
 
 for (const [file, text] of Object.entries(referencePages())) await writeFile(path.join(projectFolder, file), text)

@@ -18,7 +18,7 @@ import {
   runFields,
   withRecipe,
 } from '../form/index.ts'
-import { addConfigFlags, configOfFlags } from './config-flags.ts'
+import { addConfigFlags, configOfFlags } from './flags/config-flags.ts'
 
 /** The words that PowerShell makes of a command: each kind of quotes ends at the next one of its kind. */
 function wordsInPowerShell(command: string): string[] {

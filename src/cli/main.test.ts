@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
-import { labScript } from './paths.ts'
 import { refuseCopiedSigns } from './program.ts'
+import { labScript } from './system/paths.ts'
 
 it.each([
   ['—workers', '—workers: begins with the dash “—”, which programs do not read; write --workers'],

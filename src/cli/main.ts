@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { shortLines } from './help-style.ts'
-import { Interrupted } from './interrupt.ts'
-import { commandName, isPackage, projectFolder, shellWord, userFolder } from './paths.ts'
+import { shortLines } from './help/help-style.ts'
 import { labProgram, refuseCopiedSigns } from './program.ts'
-import { widenVectors } from './wide-vectors.ts'
+import { Interrupted } from './system/interrupt.ts'
+import { commandName, isPackage, projectFolder, shellWord, userFolder } from './system/paths.ts'
+import { widenVectors } from './system/wide-vectors.ts'
 
 /** The exit code that shells report for a process killed by SIGPIPE: 128 + 13. */
 const CLOSED_PIPE = 141

@@ -19,10 +19,10 @@ import { traceCommand } from './commands/trace.ts'
 import { verifyCommand } from './commands/verify.ts'
 import { workerCommand } from './commands/worker.ts'
 import { writeCommand } from './commands/write.ts'
-import { withExamples } from './examples.ts'
-import { styled } from './help-style.ts'
-import { commandName, isPackage } from './paths.ts'
-import { takingPaths } from './user-paths.ts'
+import { withExamples } from './help/examples.ts'
+import { styled } from './help/help-style.ts'
+import { commandName, isPackage } from './system/paths.ts'
+import { takingPaths } from './system/user-paths.ts'
 
 /** The whole command line. */
 export function labProgram(): Command {

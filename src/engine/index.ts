@@ -1,5 +1,20 @@
-export { withCompression } from './algorithms/compression.ts'
 export * from './algorithms/index.ts'
+export * from './backbone/index.ts'
+export * from './backends/index.ts'
+export { adviceIn, asSentence, LabError, messageOf, shortened, shown, WRONG_VALUE } from './base/errors.ts'
+export { randomStream, secretStream, shuffle } from './base/random.ts'
+export { inBrowser } from './base/runtime.ts'
+export { meanOf, medianOf, sum } from './base/sums.ts'
+export type { Vector } from './base/vector.ts'
+export { sleep, yieldToMessages } from './base/yield.ts'
+export * from './compression/index.ts'
+export { type Averaging, decode, eachValue, type FewerBits, type Message, type MessageKind, scalarCount } from './compression/message.ts'
+export { withCompression } from './compression/updates.ts'
+export * from './data/index.ts'
+export * from './modalities/index.ts'
+export { bitsPerCharacter, isText } from './modalities/text-runs.ts'
+export * from './models/index.ts'
+export { whitenTogether } from './models/whitening.ts'
 export {
   ADAM_BOX,
   decayOfGradients,
@@ -8,7 +23,8 @@ export {
   MUON_SGD_BOX,
   type OptimizerConfig,
   optimizerSchema,
-} from './algorithms/local-step.ts'
+} from './optimizers/index.ts'
+export * from './pipeline/index.ts'
 export {
   attackNames,
   DIVERGED,
@@ -18,44 +34,17 @@ export {
   sendingFactor,
   taughtExamples,
   weakenedAggregation,
-} from './attacks.ts'
-export * from './backbone/index.ts'
-export * from './backends/index.ts'
-export { type Canary, canaryOf, withCanary } from './canary.ts'
-export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_TAUGHT, splitNames } from './class-names.ts'
-export * from './compressors/index.ts'
-export * from './data/index.ts'
-export { adviceIn, asSentence, LabError, messageOf, shortened, shown, WRONG_VALUE } from './errors.ts'
+} from './protection/attacks.ts'
+export { type Canary, canaryOf, withCanary } from './protection/canary.ts'
+export { type Guess, INVERSION_STEPS, invertGradient } from './protection/inversion.ts'
 export {
-  type EvaluationEvent,
-  evaluationEvent,
-  type FinishedEvent,
-  inOrder,
-  type MetricEvent,
-  measured,
-  metricEvent,
-  type PayloadByKind,
-  type PayloadKind,
-  payloadKinds,
-  type RefusedEvent,
-  readMetricEvent,
-  type StepEvent,
-  stepEvent,
-  type VectorKind,
-  type ViewEvent,
-  type WaitedFor,
-} from './events.ts'
-export { type Guess, INVERSION_STEPS, invertGradient } from './inversion.ts'
-export { type Averaging, decode, eachValue, type FewerBits, type Message, type MessageKind, scalarCount } from './message.ts'
-export * from './modalities/index.ts'
-export * from './models/index.ts'
-export { whitenTogether } from './models/whitening.ts'
-export { allowedNames, didYouMean } from './near-names.ts'
-export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './participation.ts'
-export * from './pipeline/index.ts'
-export { differentialPrivacyOf, dpSgdOf, hasSecureAggregation, mayDifferInSize, privacyIssues, privacyUnitOf } from './privacy.ts'
-export { randomStream, secretStream, shuffle } from './random.ts'
-export { evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './rounds.ts'
+  differentialPrivacyOf,
+  dpSgdOf,
+  hasSecureAggregation,
+  mayDifferInSize,
+  privacyIssues,
+  privacyUnitOf,
+} from './protection/privacy.ts'
 export {
   apart as ruleApart,
   inOneLine as ruleInOneLine,
@@ -69,11 +58,10 @@ export {
   withName as withRuleName,
   withNumber,
 } from './rules/index.ts'
-export { inBrowser } from './runtime.ts'
 export * from './selection/index.ts'
-export * from './settings/aliases.ts'
 export * from './settings/index.ts'
 export { pathOfName, withStoredNames } from './settings/stored-names.ts'
+export * from './settings/versions/aliases.ts'
 export {
   CONFIG_VERSION,
   isVersion,
@@ -83,11 +71,12 @@ export {
   storedConfig,
   upToDate,
   versionOfNew,
-} from './settings/versions.ts'
-export { meanOf, medianOf, sum } from './sums.ts'
+} from './settings/versions/versions.ts'
 export * from './tables/index.ts'
-export { decodeText, parseJsonText, TextError, textStream } from './text-bytes.ts'
-export { bitsPerCharacter, isText } from './text-runs.ts'
+export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_TAUGHT, splitNames } from './text/class-names.ts'
+export { allowedNames, didYouMean } from './text/near-names.ts'
+export { decodeText, parseJsonText, TextError, textStream } from './text/text-bytes.ts'
+export { describeRange, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './text/typed-number.ts'
 export * from './topology/index.ts'
 export * from './trained/index.ts'
 export type { AsGiven } from './trained/trained-model.ts'
@@ -111,6 +100,25 @@ export {
 export { DELTA, epsilonAfter, noisyGradient, passesIn } from './trainer/dp-sgd.ts'
 export { Evaluator } from './trainer/evaluation.ts'
 export {
+  type EvaluationEvent,
+  evaluationEvent,
+  type FinishedEvent,
+  inOrder,
+  type MetricEvent,
+  measured,
+  metricEvent,
+  type PayloadByKind,
+  type PayloadKind,
+  payloadKinds,
+  type RefusedEvent,
+  readMetricEvent,
+  type StepEvent,
+  stepEvent,
+  type VectorKind,
+  type ViewEvent,
+  type WaitedFor,
+} from './trainer/events.ts'
+export {
   balancedChoice,
   type Insight,
   type JointPredictions,
@@ -122,10 +130,9 @@ export {
   uniformChoice,
 } from './trainer/insight.ts'
 export { OwnTensors } from './trainer/own-tensors.ts'
+export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './trainer/participation.ts'
+export { evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './trainer/rounds.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
 export type { Standing } from './trainer/trainer.ts'
 export { Trainer, type TrainerParts } from './trainer/trainer.ts'
 export type { OnDevice, Snapshot, WorkerState } from './trainer/worker-state.ts'
-export { describeRange, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './typed-number.ts'
-export type { Vector } from './vector.ts'
-export { sleep, yieldToMessages } from './yield.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { evaluationEvent, finishedEvent, stepEvent } from '../cluster/events.fixture.ts'
 import { metricHeader, metricLines } from '../cluster/index.ts'
+import { evaluationEvent, finishedEvent, stepEvent } from '../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig, storedConfig } from '../engine/index.ts'
 import { zeroPayload } from '../p2p/index.ts'
 import { csvOf, eventTable, forPasting, forSpreadsheets, type SheetForm, toCsv, usualSheetForm, workerTable } from './csv.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { evaluationEvent } from '../../cluster/events.fixture.ts'
+import { evaluationEvent } from '../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../engine/index.ts'
 import { memberOf, roomWith, runWith } from '../base/state.fixture.ts'
 import type { ShownPhase } from '../base/state.ts'

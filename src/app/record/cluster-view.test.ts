@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { stepEvent } from '../../cluster/events.fixture.ts'
+import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { memberOf, roomWith, runWith, without } from '../base/state.fixture.ts'
 import type { ShownRun } from '../base/state.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { evaluationEvent, finishedEvent } from '../../cluster/events.fixture.ts'
 import { simulate } from '../../cluster/index.ts'
+import { evaluationEvent, finishedEvent } from '../../cluster/results/events.fixture.ts'
 import { chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { conclusion, type EarlierResult, type EndedRun } from './conclusion.ts'
 import { storeOf } from './metrics/store.fixture.ts'

@@ -1,6 +1,6 @@
 import { createRoot } from 'react-dom/client'
 import { expect, it, vi } from 'vitest'
-import { stepEvent } from '../../cluster/events.fixture.ts'
+import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { openReplay } from '../lab/past-runs/replay.ts'
 import { useLab } from '../lab/store.ts'
 import { storeOf } from '../record/metrics/store.fixture.ts'

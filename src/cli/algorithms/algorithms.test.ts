@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { type AlgorithmDefinition, algorithms, chooseBackend, openBackend } from '../../engine/index.ts'
-import { projectFolder } from '../paths.ts'
+import { projectFolder } from '../system/paths.ts'
 import { computedBytes, measuredBytes, setting } from './bytes.ts'
 
 const methods: readonly AlgorithmDefinition[] = algorithms

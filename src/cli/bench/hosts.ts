@@ -3,9 +3,9 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Browser, Page } from 'playwright'
-import { launchChromium } from '../chromium.ts'
-import { plainRoot } from '../paths.ts'
-import { makeReady } from '../set-up.ts'
+import { launchChromium } from '../system/chromium.ts'
+import { plainRoot } from '../system/paths.ts'
+import { makeReady } from '../system/set-up.ts'
 import { type BenchPort, createBenchPort } from './page/port.ts'
 
 /** The place where engines are measured: this process or Chromium. */

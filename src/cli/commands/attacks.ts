@@ -21,15 +21,15 @@ import {
   topologyNames,
   upToDate,
 } from '../../engine/index.ts'
-import { AliasedOption, withValueAliases } from '../aliased-option.ts'
-import { addDefaultsFlag, tellCorrected } from '../config-flags.ts'
 import { ensureDataset } from '../datasets/index.ts'
-import { listOf, parseNumber, parseWholeFrom1 } from '../flag-values.ts'
-import { interruptSignal } from '../interrupt.ts'
+import { AliasedOption, withValueAliases } from '../flags/aliased-option.ts'
+import { addDefaultsFlag, tellCorrected } from '../flags/config-flags.ts'
+import { listOf, parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
 import { loadBackbone, looksFor } from '../pictures/index.ts'
-import { progressLine } from '../progress.ts'
-import { jsonText, makeResultsFolder, writeWhole } from '../results.ts'
-import { usualPlace } from '../user-paths.ts'
+import { jsonText, makeResultsFolder, writeWhole } from '../runs/results.ts'
+import { interruptSignal } from '../system/interrupt.ts'
+import { progressLine } from '../system/progress.ts'
+import { usualPlace } from '../system/user-paths.ts'
 
 interface Flags extends Pick<RunConfig, 'topology' | 'attackers' | 'workers' | 'steps' | 'seed'> {
   algorithms: string[]

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { styled } from '../help-style.ts'
+import { styled } from '../help/help-style.ts'
 import { benchCommand } from './bench.ts'
 
 it.each([

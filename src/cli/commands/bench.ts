@@ -10,8 +10,8 @@ import { benchKernels } from '../bench/kernel-suite.ts'
 import { type EngineName, engineNames } from '../bench/page/port.ts'
 import { type RegisterRow, registersOfStep } from '../bench/registers.ts'
 import { deviceTable, engineTable, estimateTable, kernelTable, registerTable } from '../bench/tables.ts'
-import { SOFTWARE_GPU_HELP } from '../chromium.ts'
-import { listOf, oneOf, parseNumber, parseWholeFrom1 } from '../flag-values.ts'
+import { listOf, oneOf, parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
+import { SOFTWARE_GPU_HELP } from '../system/chromium.ts'
 
 interface Flags {
   seconds: number

@@ -1,7 +1,7 @@
 import { Argument, Command } from 'commander'
 import { completionScript, type Shell, shells } from '../completion/index.ts'
-import { parseOneOf } from '../flag-values.ts'
-import { labScript } from '../paths.ts'
+import { parseOneOf } from '../flags/flag-values.ts'
+import { labScript } from '../system/paths.ts'
 
 /** `lab completion SHELL`: prints a script for the shell to source. */
 export function completionCommand(): Command {

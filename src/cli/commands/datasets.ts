@@ -1,7 +1,6 @@
 import path from 'node:path'
 import { Argument, Command } from 'commander'
 import { backbone, datasetFormats, type FormatName, fileFormatOf, formatNames, LabError, speeches } from '../../engine/index.ts'
-import { withValueAliases } from '../aliased-option.ts'
 import {
   BACKBONE,
   ensureBackbone,
@@ -13,10 +12,11 @@ import {
   prepareDataset,
 } from '../datasets/index.ts'
 import type { DatasetProgress } from '../datasets/prepare-dataset.ts'
-import { parseOneOf } from '../flag-values.ts'
-import { Interrupted, interruptSignal } from '../interrupt.ts'
-import { datasetsFolder } from '../paths.ts'
-import { progressLine } from '../progress.ts'
+import { withValueAliases } from '../flags/aliased-option.ts'
+import { parseOneOf } from '../flags/flag-values.ts'
+import { Interrupted, interruptSignal } from '../system/interrupt.ts'
+import { datasetsFolder } from '../system/paths.ts'
+import { progressLine } from '../system/progress.ts'
 
 interface DatasetsOptions {
   from?: string

@@ -3,11 +3,11 @@ import path from 'node:path'
 import { Command } from 'commander'
 import { peftFiles, writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
 import { ConfigError, usesBackbone } from '../../engine/index.ts'
-import { builtLabFolder } from '../paths.ts'
 import { loadBackbone } from '../pictures/index.ts'
-import { readModel } from '../read-files.ts'
-import { ResultsError, writeWhole } from '../results.ts'
-import { makeReady } from '../set-up.ts'
+import { ResultsError, writeWhole } from '../runs/results.ts'
+import { builtLabFolder } from '../system/paths.ts'
+import { readModel } from '../system/read-files.ts'
+import { makeReady } from '../system/set-up.ts'
 
 interface ExportFlags {
   onnx?: string

@@ -1,9 +1,8 @@
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import type { RunSpeed } from '../../engine/speed/index.ts'
-import { AliasedOption } from '../aliased-option.ts'
-import { oneOf, parseOneOf, parseWholeFrom1 } from '../flag-values.ts'
-import { interruptSignal } from '../interrupt.ts'
+import { AliasedOption } from '../flags/aliased-option.ts'
+import { oneOf, parseOneOf, parseWholeFrom1 } from '../flags/flag-values.ts'
 import {
   besidePublished,
   besideText,
@@ -29,7 +28,6 @@ import {
   usualSeeds,
   verdictText,
 } from '../paper/index.ts'
-import { shellWord, shownCommand } from '../paths.ts'
 import {
   addMachineFlags,
   countRuns,
@@ -41,7 +39,9 @@ import {
   type Settings,
   tableText,
 } from '../sweep/index.ts'
-import { usualPlace } from '../user-paths.ts'
+import { interruptSignal } from '../system/interrupt.ts'
+import { shellWord, shownCommand } from '../system/paths.ts'
+import { usualPlace } from '../system/user-paths.ts'
 
 interface PaperFlags extends MachineFlags {
   scale: Scale

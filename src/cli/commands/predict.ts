@@ -11,7 +11,7 @@ import {
   pictureShapeOf,
 } from '../../engine/index.ts'
 import { loadBackbone, readPictures, rowsOfFiles } from '../pictures/index.ts'
-import { readModel } from '../read-files.ts'
+import { readModel } from '../system/read-files.ts'
 import { addReadingFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
 import { predictRows } from '../tables/predict-rows.ts'
 

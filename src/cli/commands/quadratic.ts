@@ -20,8 +20,8 @@ import {
 } from '../../cluster/index.ts'
 import { ConfigError } from '../../engine/index.ts'
 import { flagOf } from '../../form/index.ts'
-import { AliasedOption } from '../aliased-option.ts'
-import { offering } from '../flag-values.ts'
+import { AliasedOption } from '../flags/aliased-option.ts'
+import { offering } from '../flags/flag-values.ts'
 
 /** The results of one algorithm with one k. */
 type MethodRow = Pick<Curve, 'method' | 'k' | 'diverged'> & Milestones

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { TASK } from '../../cluster/records/index.ts'
-import { labScript, projectFolder } from '../paths.ts'
-import { recordsPage } from '../records.ts'
+import { recordsPage } from '../runs/records.ts'
+import { labScript, projectFolder } from '../system/paths.ts'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-record-'))
 const at = (...names: string[]) => path.join(folder, ...names)

@@ -17,12 +17,12 @@ import {
 } from '../../cluster/records/index.ts'
 import { ConfigError, messageOf, parseRunConfig } from '../../engine/index.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
-import { parseWholeFrom1 } from '../flag-values.ts'
-import { Interrupted } from '../interrupt.ts'
-import { progressLine } from '../progress.ts'
-import { readRecordFile, recordsPage } from '../records.ts'
-import { makeResultsFolder, ResultsError, summaryIn } from '../results.ts'
-import { usualPlace } from '../user-paths.ts'
+import { parseWholeFrom1 } from '../flags/flag-values.ts'
+import { readRecordFile, recordsPage } from '../runs/records.ts'
+import { makeResultsFolder, ResultsError, summaryIn } from '../runs/results.ts'
+import { Interrupted } from '../system/interrupt.ts'
+import { progressLine } from '../system/progress.ts'
+import { usualPlace } from '../system/user-paths.ts'
 import { carryOut } from './simulate.ts'
 
 interface Flags {

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { Command } from 'commander'
-import { isPackage, projectFolder } from '../paths.ts'
 import { sweepsIn, writeReport } from '../report/files.ts'
+import { isPackage, projectFolder } from '../system/paths.ts'
 
 /** `lab report`: writes the results of sweeps as a page in Markdown. */
 export function reportCommand(): Command {

@@ -1,13 +1,13 @@
 import { Command, InvalidArgumentError } from 'commander'
 import { backbone, cifarFormats } from '../../engine/index.ts'
 import { ICE_EXPECTED, parseIceServer } from '../../p2p/index.ts'
-import { AliasedOption } from '../aliased-option.ts'
 import { BACKBONE } from '../datasets/index.ts'
-import { parseNumber } from '../flag-values.ts'
-import { openBrowser } from '../open-browser.ts'
-import { progressLine } from '../progress.ts'
+import { AliasedOption } from '../flags/aliased-option.ts'
+import { parseNumber } from '../flags/flag-values.ts'
 import type { LabServer } from '../server/index.ts'
-import { makeReady } from '../set-up.ts'
+import { openBrowser } from '../system/open-browser.ts'
+import { progressLine } from '../system/progress.ts'
+import { makeReady } from '../system/set-up.ts'
 
 const DEFAULT_PORT = 5173
 

@@ -14,14 +14,10 @@ import {
   pdfOf,
   svgOf,
 } from '../../export/index.ts'
-import { oneOf, parseNumber } from '../flag-values.ts'
-import { interruptSignal } from '../interrupt.ts'
-import { openBrowser } from '../open-browser.ts'
-import { shellWord, shownCommand } from '../paths.ts'
+import { oneOf, parseNumber } from '../flags/flag-values.ts'
 import { sweepsIn } from '../report/files.ts'
 import { methodsIn } from '../report/page.ts'
-import { makeResultsFolder, ResultsError, writeWhole } from '../results.ts'
-import { makeReady } from '../set-up.ts'
+import { makeResultsFolder, ResultsError, writeWhole } from '../runs/results.ts'
 import { defaultsIn } from '../sweep/defaults.ts'
 import {
   ArtifactTransfer,
@@ -38,7 +34,11 @@ import {
   work,
 } from '../sweep/index.ts'
 import { withUserData } from '../sweep/of-user-data.ts'
-import { usualPlace } from '../user-paths.ts'
+import { interruptSignal } from '../system/interrupt.ts'
+import { openBrowser } from '../system/open-browser.ts'
+import { shellWord, shownCommand } from '../system/paths.ts'
+import { makeReady } from '../system/set-up.ts'
+import { usualPlace } from '../system/user-paths.ts'
 
 interface SweepFlags extends MachineFlags {
   out?: string

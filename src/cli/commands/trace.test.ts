@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { labScript, projectFolder } from '../paths.ts'
+import { labScript, projectFolder } from '../system/paths.ts'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'tabswarm-trace-'))
 afterAll(() => rmSync(folder, { recursive: true }))

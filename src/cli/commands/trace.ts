@@ -4,7 +4,7 @@ import { Command } from 'commander'
 import { readMetricHeader, readMetricLine } from '../../cluster/index.ts'
 import { ConfigError, type MetricEvent, messageOf } from '../../engine/index.ts'
 import { traceOf } from '../../export/index.ts'
-import { ResultsError, writeWhole } from '../results.ts'
+import { ResultsError, writeWhole } from '../runs/results.ts'
 
 /** `lab trace RUN`: writes a run's timeline. */
 export function traceCommand(): Command {

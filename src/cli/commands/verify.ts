@@ -2,9 +2,9 @@ import path from 'node:path'
 import { Command, Option } from 'commander'
 import { type CaseResult, type HandedCase, type VerifyPort, verifyModelCase, verifyTrajectory } from '../../cluster/index.ts'
 import { backendNames, chooseBackend, isOnGpu, openBackend, type RunConfig } from '../../engine/index.ts'
-import { launchChromium, SOFTWARE_GPU_HELP } from '../chromium.ts'
-import { oneOf } from '../flag-values.ts'
-import { makeReady } from '../set-up.ts'
+import { oneOf } from '../flags/flag-values.ts'
+import { launchChromium, SOFTWARE_GPU_HELP } from '../system/chromium.ts'
+import { makeReady } from '../system/set-up.ts'
 import { type CaseFile, readCase, readModelCase } from '../verify/cases.ts'
 
 /** `lab verify FILE...`: computes reference cases on a backend, and prints a line for each. */

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { continueText, DEFAULT_TEMPERATURE } from '../../engine/index.ts'
-import { parseNumber } from '../flag-values.ts'
-import { readModel } from '../read-files.ts'
+import { parseNumber } from '../flags/flag-values.ts'
+import { readModel } from '../system/read-files.ts'
 
 interface WriteOptions {
   length: number

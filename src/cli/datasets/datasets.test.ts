@@ -23,7 +23,7 @@ import {
   prepareImages,
 } from '../../engine/index.ts'
 import { claims } from '../paper/index.ts'
-import { projectFolder } from '../paths.ts'
+import { projectFolder } from '../system/paths.ts'
 import { findLocalSource, findUsualSource, openFileDataset, prepareDataset } from './index.ts'
 import { storePrepared } from './store.ts'
 

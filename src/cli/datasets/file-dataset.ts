@@ -2,7 +2,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { type Dataset, LabError, parseManifest, preparedDataset, speeches } from '../../engine/index.ts'
-import { ownDatasetsFolder, shownCommand } from '../paths.ts'
+import { ownDatasetsFolder, shownCommand } from '../system/paths.ts'
 
 /**
  * Opens a prepared data set in a folder. Images are read when they are needed.

@@ -17,7 +17,7 @@ import {
   prepareImages,
   speeches,
 } from '../../engine/index.ts'
-import { datasetsFolder, downloadsFolder, shownCommand } from '../paths.ts'
+import { datasetsFolder, downloadsFolder, shownCommand } from '../system/paths.ts'
 import { download } from './download.ts'
 import { type DownloadProgress, describeDownload } from './download-progress.ts'
 import { findFileDataset, openFileDataset } from './file-dataset.ts'

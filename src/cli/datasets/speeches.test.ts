@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { type Dataset, loadShard, PASSAGE_BYTES, partitionOf, speeches, textOf } from '../../engine/index.ts'
-import { datasetsFolder } from '../paths.ts'
+import { datasetsFolder } from '../system/paths.ts'
 import { openFileDataset } from './index.ts'
 
 let dataset: Dataset

@@ -4,8 +4,8 @@ import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { LabError, type PublishedSet, type PythonVersion } from '../../engine/index.ts'
-import { projectFolder, userFolder } from '../paths.ts'
-import { meantInput } from '../user-paths.ts'
+import { projectFolder, userFolder } from '../system/paths.ts'
+import { meantInput } from '../system/user-paths.ts'
 import { findLocalSource, isOther, type LocalSource, looksOfficial } from './local-source.ts'
 
 /** The folders from which the search starts. */

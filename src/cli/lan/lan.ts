@@ -1,5 +1,5 @@
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
-import { lanCertificateFile } from '../paths.ts'
+import { lanCertificateFile } from '../system/paths.ts'
 import { type Certificate, lanCertificate } from './certificate.ts'
 
 const EVERY_INTERFACE = '0.0.0.0'

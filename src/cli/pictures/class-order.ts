@@ -10,7 +10,7 @@ import {
   splitNames,
   type TrainedModel,
 } from '../../engine/index.ts'
-import type { InterruptedRun } from '../interrupted-run.ts'
+import type { InterruptedRun } from '../runs/interrupted-run.ts'
 
 /*
  * Decides which folder is which class, and says so. A model only knows numbers of classes, so a run that continues keeps the order that it had.

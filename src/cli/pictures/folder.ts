@@ -16,7 +16,7 @@ import {
   type SideFile,
   unpackZip,
 } from '../../engine/index.ts'
-import { openPieces, readTextFile } from '../read-files.ts'
+import { openPieces, readTextFile } from '../system/read-files.ts'
 import { type ClassOrder, inOrder } from './class-order.ts'
 import { listFiles } from './list-files.ts'
 import { joinedOwners, type Owner, readOwners } from './owners.ts'

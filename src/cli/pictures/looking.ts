@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os'
 import { embeddingLine, embedInThreads, MAX_EMBEDDING_THREADS, type OpenEmbedders, withRows } from '../../cluster/index.ts'
 import { backbone } from '../../engine/index.ts'
 import { ensureBackbone, hasBackbone } from '../datasets/index.ts'
-import { progressLine } from '../progress.ts'
+import { progressLine } from '../system/progress.ts'
 import { startThread } from '../threads/index.ts'
 import { readPictures } from './read-pictures.ts'
 

@@ -1,5 +1,5 @@
 import { foldedName, LabError, named, readCells, roughCells, shortened, TextError } from '../../engine/index.ts'
-import { readTextFile } from '../read-files.ts'
+import { readTextFile } from '../system/read-files.ts'
 
 /** Somebody who owns pictures. */
 export interface Owner {

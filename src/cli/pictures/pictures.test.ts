@@ -7,7 +7,7 @@ import sharp from 'sharp'
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { OpenedRun } from '../../cluster/index.ts'
 import type { TrainedModel } from '../../engine/index.ts'
-import { preparedBy } from '../user-data.fixture.ts'
+import { preparedBy } from '../runs/user-data.fixture.ts'
 import type { runOfFolder } from './index.ts'
 
 /** Pictures of a single color each, wider than high, in several formats. */

@@ -23,8 +23,8 @@ import {
   type TrainedModel,
 } from '../../engine/index.ts'
 import { numberIn } from '../../form/index.ts'
-import { givenSettings } from '../config-flags.ts'
-import { progressLine } from '../progress.ts'
+import { givenSettings } from '../flags/config-flags.ts'
+import { progressLine } from '../system/progress.ts'
 import { CLASSES_FILE, classLine, classTable, type Earlier, orderFor } from './class-order.ts'
 import { listFolder, type PictureFolder } from './folder.ts'
 import { rowsOfFiles } from './looking.ts'

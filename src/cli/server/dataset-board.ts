@@ -10,7 +10,7 @@ import {
   prepareBackbone,
   prepareDataset,
 } from '../datasets/index.ts'
-import { shownCommand } from '../paths.ts'
+import { shownCommand } from '../system/paths.ts'
 
 const stageTexts: Record<DatasetProgress['stage'], string> = {
   download: 'downloading',

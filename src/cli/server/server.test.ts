@@ -13,7 +13,7 @@ import { officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
 import { cifarFormats, openFetchDataset, textOf } from '../../engine/index.ts'
 import type { DatasetStatuses } from '../../form/index.ts'
 import { lanCertificate } from '../lan/index.ts'
-import { ownDatasetsFolder } from '../paths.ts'
+import { ownDatasetsFolder } from '../system/paths.ts'
 import { type LabServer, startServer } from './index.ts'
 import { keptRoomSecret, whyRefused } from './server.ts'
 

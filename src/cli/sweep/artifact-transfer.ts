@@ -3,7 +3,7 @@ import { appendFile, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
-import { CHECKPOINT_FILE } from '../results.ts'
+import { CHECKPOINT_FILE } from '../runs/results.ts'
 import type { Database, Query } from './database.ts'
 
 const METRICS = 'metrics.jsonl'

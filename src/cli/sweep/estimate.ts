@@ -1,6 +1,6 @@
 import { computingSeconds } from '../../cluster/index.ts'
 import { measureRunSpeed, type RunSpeed, speedKeyOf } from '../../engine/speed/index.ts'
-import { inNode } from '../tunings.ts'
+import { inNode } from '../system/tunings.ts'
 import { countRuns, type SweepPlan } from './plan.ts'
 import { settingsText } from './table.ts'
 

@@ -15,8 +15,8 @@ import {
   type Source,
 } from '../../engine/index.ts'
 import { asFlag, chosenInput, type Draft, draftOf, scriptDraft, toInput } from '../../form/index.ts'
-import { findUserFiles } from '../user-data.ts'
-import { meantInput } from '../user-paths.ts'
+import { findUserFiles } from '../runs/user-data.ts'
+import { meantInput } from '../system/user-paths.ts'
 import { keyOf } from './plan.ts'
 import type { SweepFile } from './sweep-file.ts'
 

@@ -20,7 +20,7 @@ import {
   TextError,
 } from '../../engine/index.ts'
 import { allFields, checkDraft, type Draft, numberIn, numberNote, runFields } from '../../form/index.ts'
-import { readTextFile } from '../read-files.ts'
+import { readTextFile } from '../system/read-files.ts'
 import { TABLE, type TableWords, tableWords } from '../tables/choice.ts'
 import type { DataOfSweep } from './of-user-data.ts'
 import { isRuleNumber } from './rule-numbers.ts'

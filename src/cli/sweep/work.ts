@@ -18,8 +18,8 @@ import {
   usesBackbone,
 } from '../../engine/index.ts'
 import { BACKBONE, ensureBackbone, ensureDataset } from '../datasets/index.ts'
-import { savedIn } from '../interrupted-run.ts'
-import { ResultsError, recordRun, summaryIn } from '../results.ts'
+import { savedIn } from '../runs/interrupted-run.ts'
+import { ResultsError, recordRun, summaryIn } from '../runs/results.ts'
 import { startThread } from '../threads/index.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { QueueError } from './database.ts'

@@ -21,7 +21,7 @@ import {
   type TableLayout,
 } from '../../engine/index.ts'
 import { asFlag } from '../../form/index.ts'
-import { offering } from '../flag-values.ts'
+import { offering } from '../flags/flag-values.ts'
 
 export const TABLE = modalities.tabular.user.prefix
 

@@ -14,7 +14,7 @@ import {
   shown,
   type Table,
 } from '../../engine/index.ts'
-import { meantInput } from '../user-paths.ts'
+import { meantInput } from '../system/user-paths.ts'
 
 export const WHERE = `a CSV or Excel file, several with commas between them, a folder of them, or an example: ${exampleTables.map(({ name }) => name).join(', ')}`
 

@@ -15,10 +15,10 @@ import {
   type TableModel,
   type TableScore,
 } from '../../engine/index.ts'
-import { givenSettings } from '../config-flags.ts'
+import { givenSettings } from '../flags/config-flags.ts'
 import type { Earlier } from '../pictures/class-order.ts'
 import type { UserFiles } from '../pictures/index.ts'
-import { progressLine } from '../progress.ts'
+import { progressLine } from '../system/progress.ts'
 import { agreeOn } from './agreed.ts'
 import { refuseTableFlags, TABLE, type TableWords, tableWords, wordsOfLayout } from './choice.ts'
 import { WHERE } from './files.ts'

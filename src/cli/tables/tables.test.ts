@@ -7,9 +7,8 @@ import { agreeHere, encodeTable, exampleTables, parseRunConfig, readLayout, read
 import { repetitionOf, sweepOf } from '../../form/index.ts'
 import { simulateCommand } from '../commands/simulate.ts'
 import type { Earlier } from '../pictures/class-order.ts'
+import { preparedBy } from '../runs/user-data.fixture.ts'
 import { keysIn, planOfSweep, type RunRecord, readSweep, tableOf, tableText, withUserData } from '../sweep/index.ts'
-
-import { preparedBy } from '../user-data.fixture.ts'
 import { runOfTables } from './index.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-tables-'))

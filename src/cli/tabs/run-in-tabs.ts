@@ -2,9 +2,9 @@
 
 import type { BrowserChoice } from '../../../scripts/playwright.d.mts'
 import { type BackendChoice, type Examples, isPersonalized, type RunConfig, usesBackbone } from '../../engine/index.ts'
-import { launchChromium } from '../chromium.ts'
-import { MODEL_FILE, personalFile, type RecordedRun, type RunRecorder } from '../results.ts'
-import type { RunProgress } from '../run-progress.ts'
+import { MODEL_FILE, personalFile, type RecordedRun, type RunRecorder } from '../runs/results.ts'
+import type { RunProgress } from '../runs/run-progress.ts'
+import { launchChromium } from '../system/chromium.ts'
 import { TabCluster } from './tab-cluster.ts'
 
 /** Opens `config.workers` tabs in a new room, and trains. @throws TabsError; the signal's reason if it fires before training */

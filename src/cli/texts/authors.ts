@@ -16,8 +16,8 @@ import {
   unpackZip,
 } from '../../engine/index.ts'
 import { listFiles } from '../pictures/list-files.ts'
-import { progressLine } from '../progress.ts'
-import { openPieces } from '../read-files.ts'
+import { progressLine } from '../system/progress.ts'
+import { openPieces } from '../system/read-files.ts'
 
 /*
  * Reads the texts in a folder, a ZIP file or a single file, and says who has written them. They may be larger than the longest string, and than half of

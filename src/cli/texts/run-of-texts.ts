@@ -12,7 +12,7 @@ import {
   type Pool,
   type RunConfig,
 } from '../../engine/index.ts'
-import { givenSettings } from '../config-flags.ts'
+import { givenSettings } from '../flags/config-flags.ts'
 import { CLASSES_FILE, type ClassOrder, classTable, type Earlier, inOrder, orderFor } from '../pictures/class-order.ts'
 import { refuseOwners, type UserFiles } from '../pictures/index.ts'
 import { type Author, readAuthors, WHERE } from './authors.ts'

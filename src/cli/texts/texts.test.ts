@@ -4,7 +4,7 @@ import path from 'node:path'
 import { strToU8, zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { PASSAGE_BYTES, textOf } from '../../engine/index.ts'
-import { preparedBy } from '../user-data.fixture.ts'
+import { preparedBy } from '../runs/user-data.fixture.ts'
 import { runOfTexts } from './index.ts'
 
 let root: string

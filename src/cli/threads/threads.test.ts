@@ -1,6 +1,6 @@
 import { beforeAll, expect, it, vi } from 'vitest'
-import { withEvents } from '../../cluster/events.fixture.ts'
 import { type SimulationResult, simulate, simulateInThreads, startBatchHelpers } from '../../cluster/index.ts'
+import { withEvents } from '../../cluster/results/events.fixture.ts'
 import {
   type Backend,
   type BackendChoice,

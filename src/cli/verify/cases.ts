@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import type { ModelCaseFiles } from '../../cluster/index.ts'
 import { parseJsonText, shown, TextError } from '../../engine/index.ts'
-import { readTextFile } from '../read-files.ts'
+import { readTextFile } from '../system/read-files.ts'
 
 /** A reference file on disk, recognized by its format. */
 export type CaseFile = { kind: 'trajectory'; file: string; json: unknown } | { kind: 'model'; folder: string }

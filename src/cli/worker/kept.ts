@@ -4,7 +4,7 @@ import path from 'node:path'
 import { deserialize, serialize } from 'node:v8'
 import type { StateStore } from '../../cluster/index.ts'
 import type { TabStorage } from '../../p2p/index.ts'
-import { jsonText, writeWhole } from '../results.ts'
+import { jsonText, writeWhole } from '../runs/results.ts'
 
 const STATE = '.state'
 

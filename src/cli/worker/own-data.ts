@@ -3,8 +3,8 @@
 import { concatBytes } from '@noble/hashes/utils.js'
 import { ConfigError, defaultsFor, parseRunConfig, pictureSizes, shown } from '../../engine/index.ts'
 import type { OwnData } from '../../library/index.ts'
+import { findUserFiles } from '../runs/user-data.ts'
 import { choiceOf, readTables, TABLE, type TableWords, wishesOf } from '../tables/index.ts'
-import { findUserFiles } from '../user-data.ts'
 
 /** @throws ConfigError, LabError `dataset` */
 export async function readOwnData(dataset: string, words: TableWords): Promise<OwnData> {

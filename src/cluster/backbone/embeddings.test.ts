@@ -11,7 +11,7 @@ import {
   rowByte,
 } from '../../engine/index.ts'
 import { readSafetensors, trainedIn, workersFrom, writeOnnx, writeSafetensors } from '../model-files/index.ts'
-import { simulate } from '../simulation.ts'
+import { simulate } from '../simulation/simulation.ts'
 
 const { width } = backbone
 const backend = await openBackend(await chooseBackend('simd'))

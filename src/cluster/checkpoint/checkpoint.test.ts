@@ -2,7 +2,7 @@ import { zipSync } from 'fflate'
 import { expect, it } from 'vitest'
 import { parseRunConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
-import { evaluationEvent, stepEvent } from '../events.fixture.ts'
+import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { type Checkpoint, npyHeader, readCheckpoint, writeCheckpoint } from './checkpoint.ts'
 
 const long = Float32Array.from({ length: 5_000 }, (_, i) => i / 7)

@@ -15,7 +15,7 @@ import {
   yieldToMessages,
 } from '../../engine/index.ts'
 import { crc32, type LinkModel } from '../../p2p/index.ts'
-import type { SimulatedWorkerState } from '../simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import { readDirectory, readEntry, ZipWriter } from './zip.ts'
 
 /** A run between two rounds, with everything needed to continue it. */

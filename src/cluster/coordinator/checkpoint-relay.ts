@@ -6,9 +6,9 @@
 import { parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
 import { readCheckpoint, writeCheckpoint } from '../checkpoint/index.ts'
-import { type Run, RunRefused } from '../run.ts'
-import type { SimulatedWorkerState } from '../simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import type { RunCoordinator } from './coordinator.ts'
+import { type Run, RunRefused } from './run.ts'
 
 /** Long enough for the slowest round and for a large model over a slow link. */
 const TIMEOUT_MS = 180_000

@@ -5,7 +5,7 @@ import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
 import type { Room } from '../../p2p/index.ts'
 import { RoomWorld as Rooms, run } from '../../p2p/room/room-world.fixture.ts'
 import { type FakeNetwork, slowNetwork } from '../../p2p/room/signaling.fixture.ts'
-import { finishedEvent, stepEvent } from '../events.fixture.ts'
+import { finishedEvent, stepEvent } from '../results/events.fixture.ts'
 import { RunCoordinator } from './coordinator.ts'
 import type { WorkerOrder } from './own-worker.ts'
 

@@ -6,9 +6,8 @@
 
 import type { ColumnChoice, MetricEvent, RunConfigInput } from '../../engine/index.ts'
 import type { PeerId, Room, RoomState, Roster, TabStorage } from '../../p2p/index.ts'
-import { partnersOf } from '../partners.ts'
-import { type Run, RunRefused, type RunState } from '../run.ts'
-import type { SimulatedWorkerState } from '../simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import { partnersOf } from '../worker/partners.ts'
 import { CheckpointRelay } from './checkpoint-relay.ts'
 import { HistoryRelay } from './history-relay.ts'
 import { MetricsRelay } from './metrics-relay.ts'
@@ -29,6 +28,7 @@ import {
   readMessage,
   readWorkerBefore,
 } from './plan.ts'
+import { type Run, RunRefused, type RunState } from './run.ts'
 import { RunHost } from './run-host.ts'
 import { nameProblem } from './taught-classes.ts'
 import { rosterToCome, workerOf } from './workers.ts'

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { MetricEvent } from '../../engine/index.ts'
 import type { Room } from '../../p2p/index.ts'
 import type { Forger } from '../../p2p/room/room-world.fixture.ts'
-import { evaluationEvent, stepEvent } from '../events.fixture.ts'
+import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { config, facts, freshWorld, type Page, phases } from './coordinator-world.fixture.ts'
 import { nothingSaid, planOf } from './plan.ts'
 

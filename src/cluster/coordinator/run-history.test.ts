@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { MetricEvent } from '../../engine/index.ts'
-import { evaluationEvent, stepEvent } from '../events.fixture.ts'
+import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { freshWorld } from './coordinator-world.fixture.ts'
 import { partsOf, RunHistory } from './history-relay.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { evaluationEvent } from '../events.fixture.ts'
+import { evaluationEvent } from '../results/events.fixture.ts'
 import { config, freshWorld, phases } from './coordinator-world.fixture.ts'
 
 const world = freshWorld()

@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, type RunConfigInput } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
-import { createRunWorker, type Training } from '../run-worker.ts'
-import { createSimulation } from '../simulation.ts'
+import { createSimulation } from '../simulation/simulation.ts'
+import { createRunWorker, type Training } from '../worker/run-worker.ts'
 import { watchDriver } from './driver.fixture.ts'
 import { expectAsOnCpu, openDataset, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 

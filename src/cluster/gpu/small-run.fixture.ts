@@ -8,7 +8,7 @@ import {
   type RunConfig,
   type RunConfigInput,
 } from '../../engine/index.ts'
-import { simulate } from '../simulation.ts'
+import { simulate } from '../simulation/simulation.ts'
 
 export const smallRun = (settings: RunConfigInput = {}): RunConfig =>
   parseRunConfig({

@@ -15,8 +15,8 @@ import {
   withGroups,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
-import { mixingOf } from '../partners.ts'
 import { runQuadratic } from '../reference/index.ts'
+import { mixingOf } from '../worker/partners.ts'
 
 export interface Rehearsal {
   config: RunConfig

@@ -15,9 +15,9 @@ import {
   withGroups,
 } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
-import { sharedOf } from '../run-model.ts'
-import type { SimulatedWorkerState } from '../simulation.ts'
-import { MODEL } from '../worker-device.ts'
+import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import { sharedOf } from '../worker/run-model.ts'
+import { MODEL } from '../worker/worker-device.ts'
 
 /** Returns the model that a run has trained: the weights, and what is known about the images. */
 export const trainedIn = (

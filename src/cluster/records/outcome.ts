@@ -15,7 +15,7 @@ import {
   shown,
   userDataOf,
 } from '../../engine/index.ts'
-import type { RunSummary } from '../summary.ts'
+import type { RunSummary } from '../results/summary.ts'
 import type { RunRecord } from './record.ts'
 
 const count = z.int().min(0)

@@ -8,8 +8,8 @@ import {
   shapes10,
   topologyNames,
 } from '../../engine/index.ts'
-import { simulate } from '../simulation.ts'
-import type { RunSummary } from '../summary.ts'
+import type { RunSummary } from '../results/summary.ts'
+import { simulate } from '../simulation/simulation.ts'
 import {
   dataSha256Of,
   outcomeOf,

@@ -9,7 +9,7 @@ import {
   type RunConfigInput,
   shown,
 } from '../../engine/index.ts'
-import { mixingOf } from '../partners.ts'
+import { mixingOf } from '../worker/partners.ts'
 import { reproducibleBackends } from './outcome.ts'
 import type { RunRecord } from './record.ts'
 

@@ -1,6 +1,6 @@
 import type { chooseBackend, OpenDataset, TuningStore } from '../../engine/index.ts'
 import type { MachineMemory } from '../limits/index.ts'
-import type { Cores } from '../placement.ts'
+import type { Cores } from '../simulation/placement.ts'
 import type { StartThread } from '../threads/index.ts'
 import type { CheckpointStore } from './stored-simulation.ts'
 import type { StateStore } from './worker-states.ts'

@@ -1,8 +1,8 @@
 import type { BackendChoice, Examples, Insight, MetricEvent, RunConfig, WorkerState } from '../../engine/index.ts'
 import type { DirectLink, PeerId, Roster, Stall } from '../../p2p/index.ts'
-import type { Faults } from '../fault-injection.ts'
-import type { TrainingFacts } from '../run-worker.ts'
-import type { SimulatedWorkerState } from '../simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import type { TrainingFacts } from '../worker/run-worker.ts'
+import type { Faults } from './fault-injection.ts'
 
 /** Commands from the page to its training worker. Buffers are transferred. */
 export type WorkerCommand =

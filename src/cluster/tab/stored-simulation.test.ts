@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, parseRunConfig } from '../../engine/index.ts'
-import { createSimulation, type Simulation, type SimulationOptions } from '../simulation.ts'
+import { createSimulation, type Simulation, type SimulationOptions } from '../simulation/simulation.ts'
 import { type CheckpointStore, StoredSimulation, storedWorkers } from './stored-simulation.ts'
 
 const config = parseRunConfig({

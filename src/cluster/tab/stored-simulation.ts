@@ -4,9 +4,9 @@
  */
 
 import { messageOf, type PieceReader, type RunConfig } from '../../engine/index.ts'
+import { Checkpointing } from '../checkpoint/checkpointing.ts'
 import { checkpointPieces, openCheckpoint } from '../checkpoint/index.ts'
-import { Checkpointing } from '../checkpointing.ts'
-import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation.ts'
+import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/simulation.ts'
 
 /** Most bytes that are stored of one run. While it is written, the save before is there as well. */
 const MAX_BYTES = 600_000_000

@@ -38,7 +38,7 @@ import {
 } from '../../engine/index.ts'
 import { Exchange, gatherPartners, type PeerId, type Room } from '../../p2p/index.ts'
 import { isActive, keepsOut, lineUp, planOf, type RunCoordinator } from '../coordinator/index.ts'
-import { RunRefused } from '../run.ts'
+import { RunRefused } from '../coordinator/run.ts'
 
 /** Long enough to open channels over a slow network. */
 const TIMEOUT_MS = 30_000

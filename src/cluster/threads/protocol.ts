@@ -1,8 +1,8 @@
 import type { BackendChoice, Examples, Insight, LabError, MetricEvent, RunConfig } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
-import type { TrainingFacts } from '../run-worker.ts'
-import type { SimulatedWorkerState } from '../simulation.ts'
-import type { SimulatedTime } from '../whole-run.ts'
+import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import type { SimulatedTime } from '../simulation/whole-run.ts'
+import type { TrainingFacts } from '../worker/run-worker.ts'
 
 /** Commands to a thread. It computes only one of these: some of a simulation's workers, parts of a worker's batches, or the rows of pictures. */
 export type ThreadCommand =

@@ -15,7 +15,7 @@ import {
   workloadOf,
 } from '../../engine/index.ts'
 import { embedHere, type LoadBackbone } from '../backbone/embeddings.ts'
-import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation.ts'
+import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation/simulation.ts'
 import { answerPictures } from './embed-in-threads.ts'
 import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 

@@ -4,8 +4,8 @@
  */
 
 import { type Backend, type Insight, LabError, type MetricEvent, type ThreadPort } from '../../engine/index.ts'
-import type { TrainingFacts } from '../run-worker.ts'
-import type { SimulatedWorkerState } from '../simulation.ts'
+import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import type { TrainingFacts } from '../worker/run-worker.ts'
 import type { ThreadCommand, ThreadEvent } from './protocol.ts'
 
 /** A thread in which `serveThread` listens at the other end of the port. */

@@ -1,10 +1,10 @@
 /* A simulation that uses all cores of a CPU: its workers are spread over several threads. */
 
 import type { BackendChoice } from '../../engine/index.ts'
-import type { TrainingFacts } from '../run-worker.ts'
-import { type SimulatedWorkerState, type Simulation, type SimulationOptions, savedWorker } from '../simulation.ts'
-import { type SimulatedTime, type SimulationResult, type WholeRunOptions, wholeRun } from '../whole-run.ts'
-import { mergedCounts, refuseMissingClass } from '../worker-data.ts'
+import { type SimulatedWorkerState, type Simulation, type SimulationOptions, savedWorker } from '../simulation/simulation.ts'
+import { type SimulatedTime, type SimulationResult, type WholeRunOptions, wholeRun } from '../simulation/whole-run.ts'
+import type { TrainingFacts } from '../worker/run-worker.ts'
+import { mergedCounts, refuseMissingClass } from '../worker/worker-data.ts'
 import type { ThreadCommand } from './protocol.ts'
 import { type StartThread, ThreadLink, type ThreadListener } from './thread-link.ts'
 

@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { LabError, type MetricEvent, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
-import { withLast } from '../checkpointing.ts'
-import { withEvents } from '../events.fixture.ts'
-import { allSaved, type SimulatedWorkerState } from '../simulation.ts'
+import { withLast } from '../checkpoint/checkpointing.ts'
+import { withEvents } from '../results/events.fixture.ts'
+import { allSaved, type SimulatedWorkerState } from '../simulation/simulation.ts'
 import { serveThread } from './serve-thread.ts'
 import { createThreadedSimulation, simulateInThreads } from './threaded-simulation.ts'
 

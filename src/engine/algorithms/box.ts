@@ -3,8 +3,8 @@
  * can change it into a rule of their own.
  */
 
+import { type OptimizerConfig, optimizerLines } from '../optimizers/index.ts'
 import { letter, programOf, ruleAlgorithm, typeset } from '../rules/index.ts'
-import { type OptimizerConfig, optimizerLines } from './local-step.ts'
 import type { Equations } from './notation.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 

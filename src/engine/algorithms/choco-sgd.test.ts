@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { plainVectors } from '../backends/index.ts'
-import { exactTopK } from '../compressors/index.ts'
-import { decode, type Message } from '../message.ts'
+import { Memory } from '../base/memory.ts'
+import { exactTopK } from '../compression/index.ts'
+import { decode, type Message } from '../compression/message.ts'
 import { chocoSgd } from './choco-sgd.ts'
-import { Memory } from './memory.ts'
 import type { SettlingContext } from './types.ts'
 
 /** Exchanges the values of two workers, both of which have to call. */

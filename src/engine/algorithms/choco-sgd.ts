@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { mixedCopies, separateCopies } from '../compression/public-copies.ts'
+import { localStep } from '../optimizers/index.ts'
 import { gamma } from './hyperparameters.ts'
-import { localStep } from './local-step.ts'
-import { mixedCopies, separateCopies } from './public-copies.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ gamma })

@@ -1,4 +1,4 @@
-import { muon } from './local-step.ts'
+import { muon } from '../optimizers/index.ts'
 import { exchange, line } from './notation.ts'
 import { hyperparameters, muonBox, muonLines, muonWith } from './own-muon.ts'
 import type { AlgorithmDefinition } from './types.ts'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { localStep } from './local-step.ts'
+import { localStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({})

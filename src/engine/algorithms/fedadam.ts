@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod'
+import { localStep } from '../optimizers/index.ts'
 import { localSteps } from './hyperparameters.ts'
-import { localStep } from './local-step.ts'
 import { type Equation, exchange, gradientStep, line, meanOf } from './notation.ts'
 import type { AlgorithmDefinition, AlgorithmParts } from './types.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { localStep } from '../optimizers/index.ts'
 import { localSteps, outerLr } from './hyperparameters.ts'
-import { localStep } from './local-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Message } from '../message.ts'
+import type { Message } from '../compression/message.ts'
 import { beta, lambda } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 

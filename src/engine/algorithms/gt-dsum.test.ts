@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { plainVectors } from '../backends/index.ts'
-import { createCompressor } from '../compressors/index.ts'
+import { Memory } from '../base/memory.ts'
+import { createCompressor } from '../compression/index.ts'
 import { parseRunConfig } from '../settings/index.ts'
 import { gtDsum } from './gt-dsum.ts'
-import { Memory } from './memory.ts'
 import type { SettlingContext } from './types.ts'
 
 it('tells the mean gradient of the steps that there were, also in a round that a change of roster has cut short', async () => {

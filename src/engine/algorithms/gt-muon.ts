@@ -1,4 +1,4 @@
-import { localStep } from './local-step.ts'
+import { localStep } from '../optimizers/index.ts'
 import { exchange } from './notation.ts'
 import { hyperparameters, muonBox, muonLines, muonWith } from './own-muon.ts'
 import type { AlgorithmDefinition } from './types.ts'

@@ -1,5 +1,6 @@
 /* The list of all algorithms. To add one, write its file and name it here: form, flags, checks and documents read this list. */
 
+import type { OptimizerConfig } from '../optimizers/index.ts'
 import { centralized } from './centralized.ts'
 import { chocoSgd } from './choco-sgd.ts'
 import { cser } from './cser.ts'
@@ -35,7 +36,6 @@ import { gtMuon } from './gt-muon.ts'
 import { gut } from './gut.ts'
 import { kGt } from './k-gt.ts'
 import { local } from './local.ts'
-import type { OptimizerConfig } from './local-step.ts'
 import { momentumTracking } from './momentum-tracking.ts'
 import { motef } from './motef.ts'
 import { noloco } from './noloco.ts'
@@ -130,8 +130,8 @@ export const optimizerOf = ({ algorithm, optimizer }: { algorithm: AlgorithmConf
 export const partnersOf = ({ algorithm }: { algorithm: AlgorithmConfig }): AlgorithmDefinition['partners'] =>
   findAlgorithm(algorithm)?.partners ?? 'neighbors'
 
+export { Memory, type Remembered } from '../base/memory.ts'
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './box.ts'
-export { Memory, type Remembered } from './memory.ts'
 export type { Equation } from './notation.ts'
 export { pullOf } from './pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, Counted, Exchanged, StepContext } from './types.ts'

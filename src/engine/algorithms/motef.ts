@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { mixedCopies } from '../compression/public-copies.ts'
 import { beta, gamma } from './hyperparameters.ts'
-import { mixedCopies } from './public-copies.ts'
 import type { AlgorithmDefinition } from './types.ts'
 import { center } from './vector-algebra.ts'
 

@@ -1,7 +1,7 @@
 /* What the algorithms have in common that take Muon's step along an estimate v of the mean gradient. */
 
 import { z } from 'zod'
-import { type MuonConfig, optimizerSchema } from './local-step.ts'
+import { type MuonConfig, optimizerSchema } from '../optimizers/index.ts'
 import { line } from './notation.ts'
 
 export const hyperparameters = z.object({

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Vector } from '../vector.ts'
+import type { Vector } from '../base/vector.ts'
 import { beta, localSteps, s } from './hyperparameters.ts'
 import { factorOf, pullOnOtherGraphs } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'

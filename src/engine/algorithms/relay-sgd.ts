@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { localStep } from './local-step.ts'
+import { localStep } from '../optimizers/index.ts'
 import { exchange, gradientStep, line } from './notation.ts'
 import type { AlgorithmDefinition, Counted } from './types.ts'
 

@@ -4,14 +4,14 @@
  */
 
 import type { z } from 'zod'
-import type { Compressor } from '../compressors/types.ts'
-import type { VectorKind } from '../events.ts'
-import type { Averaging, Message } from '../message.ts'
-import type { Vector } from '../vector.ts'
-import type { OptimizerConfig } from './local-step.ts'
-import type { Memory } from './memory.ts'
+import type { Memory } from '../base/memory.ts'
+import type { Vector } from '../base/vector.ts'
+import type { Averaging, Message } from '../compression/message.ts'
+import type { Compressor } from '../compression/types.ts'
+import type { OptimizerConfig } from '../optimizers/index.ts'
+import type { Matrix } from '../optimizers/orthogonal.ts'
+import type { VectorKind } from '../trainer/events.ts'
 import type { Equations } from './notation.ts'
-import type { Matrix } from './orthogonal.ts'
 
 /**
  * Everything that an algorithm can see and do in a step. It never learns whether its neighbors are tabs or objects in the same process. Gossip with

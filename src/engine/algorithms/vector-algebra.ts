@@ -1,4 +1,4 @@
-import type { Vector } from '../vector.ts'
+import type { Vector } from '../base/vector.ts'
 import type { StepContext } from './types.ts'
 
 /** Takes one momentum step: x = x - eta m, or with Nesterov x = x - eta (g + beta m), where m is the new momentum. */

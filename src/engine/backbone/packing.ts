@@ -4,10 +4,10 @@
  * browser make the same file.
  */
 
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
+import { sum } from '../base/sums.ts'
 import { embeddingModel, PATCH } from '../models/dinov2.ts'
 import type { Parameter } from '../models/index.ts'
-import { sum } from '../sums.ts'
 import { backbone } from './network.ts'
 import { resized } from './resized.ts'
 

@@ -1,7 +1,7 @@
 /* Finds out what this device can compute with, and chooses a backend. */
 
-import { LabError } from '../errors.ts'
-import { inBrowser } from '../runtime.ts'
+import { LabError } from '../base/errors.ts'
+import { inBrowser } from '../base/runtime.ts'
 import type { backendNames } from '../settings/index.ts'
 import { findGpu, HALVES, requestAdapter } from './gpu.ts'
 import type { BackendChoice, BackendName, WgslName } from './types.ts'

@@ -1,4 +1,4 @@
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 
 /** Enough for a software driver that compiles on a busy CPU. */
 const DEFAULT_PATIENCE_MS = 600_000

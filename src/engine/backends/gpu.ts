@@ -1,5 +1,5 @@
-import { LabError, messageOf } from '../errors.ts'
-import { inBrowser } from '../runtime.ts'
+import { LabError, messageOf } from '../base/errors.ts'
+import { inBrowser } from '../base/runtime.ts'
 import { Deadline } from './deadline.ts'
 
 /** the WebGPU feature for 16-bit floats in shaders */

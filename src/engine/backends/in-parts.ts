@@ -1,4 +1,4 @@
-import type { Vector } from '../vector.ts'
+import type { Vector } from '../base/vector.ts'
 import { learnedParts, partOf } from './parts.ts'
 import { countOf } from './plans.ts'
 import type { Batch, ModelRunner } from './types.ts'

@@ -1,8 +1,8 @@
 /* What every engine that computes gradients must be able to do, whether it uses the GPU, the CPU or TensorFlow.js. */
 
+import type { Vector, VectorSpace } from '../base/vector.ts'
 import type { StoredImages } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
-import type { Vector, VectorSpace } from '../vector.ts'
 
 /** the backends of the lab's own engine, which runs compiled plans */
 export const compiledNames = ['wgsl', 'wgsl-f16', 'simd', 'fma', 'int16'] as const

@@ -1,8 +1,8 @@
 /* Which images a worker sees in each step. */
 
 import type { Batch } from '../backends/types.ts'
-import { LabError } from '../errors.ts'
-import { mixBits, type RandomSource, type RandomState, randomStream, shuffle } from '../random.ts'
+import { LabError } from '../base/errors.ts'
+import { mixBits, type RandomSource, type RandomState, randomStream, shuffle } from '../base/random.ts'
 import { recordsIn } from './dataset.ts'
 import { nextTokenBatch, startsIn } from './passages.ts'
 import type { Examples } from './shard.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { LabError } from '../errors.ts'
-import { sum } from '../sums.ts'
+import { LabError } from '../base/errors.ts'
+import { sum } from '../base/sums.ts'
 import { decompress } from './decompress.ts'
 
 /*

@@ -4,7 +4,7 @@
  */
 
 import type { Batch } from '../backends/types.ts'
-import { randomStream, shuffle } from '../random.ts'
+import { randomStream, shuffle } from '../base/random.ts'
 import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
 import type { Dataset } from './dataset.ts'
 import type { DrawVersion, Partition } from './partition.ts'

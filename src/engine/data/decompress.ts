@@ -1,4 +1,4 @@
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import type { NamedBytes } from './dataset.ts'
 
 /** The largest official file, the training images of EMNIST ByClass, has 547 MB, so anything much larger is not one of them. */

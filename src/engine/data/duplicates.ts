@@ -1,6 +1,6 @@
 /* Finds examples that are there several times. A copy of a training example in the test set would be recognized, and not predicted. */
 
-import { mixBits } from '../random.ts'
+import { mixBits } from '../base/random.ts'
 import { placesOf, type TableLayout } from './layout.ts'
 import type { Examples } from './shard.ts'
 

@@ -1,6 +1,6 @@
 /* Reads a prepared data set from a web server, as tabs do. */
 
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import type { Dataset, OpenDataset } from './dataset.ts'
 import { parseManifest, type StoredFile } from './manifest.ts'
 import { openOpfsDataset } from './opfs-dataset.ts'

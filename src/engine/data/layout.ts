@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
+import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../text/class-names.ts'
 
 export const MAX_COLUMNS = 1_000
 /** Most numbers in a row. A column has one, or one for each of its categories. */

@@ -1,7 +1,7 @@
 /* The description that lies beside the files of a prepared data set. Every field is checked, because the files may come from another server. */
 
 import { z } from 'zod'
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import { blocksSchema, storedBytes } from './blocks.ts'
 import { type DatasetManifest, imageBytes } from './dataset.ts'
 import { MAX_INPUTS } from './layout.ts'

@@ -1,6 +1,6 @@
 /* Data sets that a browser has prepared from official files and keeps in its own storage, so that they work without a server. */
 
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import type { Dataset, DatasetManifest, PublishedSet } from './dataset.ts'
 import { parseManifest } from './manifest.ts'
 import { type PreparedDataset, prepareImages } from './prepare.ts'

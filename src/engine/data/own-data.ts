@@ -1,10 +1,10 @@
 /* People can bring pictures, texts or tables of their own to a run. Here these are checked, and divided into those to learn from and those to test with. */
 
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
+import { randomStream, shuffle } from '../base/random.ts'
+import { sum } from '../base/sums.ts'
 import { MIN_EXAMPLES, modalityOf, nounsOf } from '../modalities/index.ts'
-import { randomStream, shuffle } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
-import { sum } from '../sums.ts'
 import { imageBytes } from './dataset.ts'
 import { firstCopies } from './duplicates.ts'
 import { type ImagesChoice, shownImagesOf } from './images-of-run.ts'

@@ -1,5 +1,5 @@
-import { LabError } from '../errors.ts'
-import { randomStream, shuffle } from '../random.ts'
+import { LabError } from '../base/errors.ts'
+import { randomStream, shuffle } from '../base/random.ts'
 import type { Partition } from './partition.ts'
 
 /** Stands for the owner of images that no worker may have. */

@@ -1,9 +1,9 @@
 /* Divides the images of a data set among the workers. Their shards are IID, or non-IID with label skew from a Dirichlet distribution or fixed classes. */
 
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
+import { gamma, type RandomSource, randomStream, shuffle } from '../base/random.ts'
+import { sum } from '../base/sums.ts'
 import { userDataOf } from '../modalities/index.ts'
-import { gamma, type RandomSource, randomStream, shuffle } from '../random.ts'
-import { sum } from '../sums.ts'
 
 /** Consecutive images of one class: positions [start, start + count) in the class's list. */
 export interface Piece {

@@ -3,8 +3,8 @@
  * what to tell the user about them. Files are paths with / between names, starting from the folder that somebody named or dropped.
  */
 
-import { byName, foldedName } from '../class-names.ts'
-import { LabError, shortened } from '../errors.ts'
+import { LabError, shortened } from '../base/errors.ts'
+import { byName, foldedName } from '../text/class-names.ts'
 
 /** Files and folders that operating systems, network drives and archives put beside pictures. */
 const OF_SYSTEMS =

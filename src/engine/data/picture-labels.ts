@@ -5,9 +5,9 @@
  * - folders have the numbers of ImageNet, such as n01443537, whose names are in `words.txt`
  */
 
-import { byName, foldedName } from '../class-names.ts'
-import { LabError, shortened } from '../errors.ts'
-import { TextError } from '../text-bytes.ts'
+import { LabError, shortened } from '../base/errors.ts'
+import { byName, foldedName } from '../text/class-names.ts'
+import { TextError } from '../text/text-bytes.ts'
 import { classesIn, type FolderOfClasses, isSplit, named as listed, type PictureClass } from './picture-folder.ts'
 
 /** A file among the images, or beside them, that may say what they show. */

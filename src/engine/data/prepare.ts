@@ -1,6 +1,6 @@
 /* Turns official files into the form that tabs can load in parts: images sorted by class, in files of limited size, with a description. */
 
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import { type DatasetManifest, imageBytes, type OfficialFiles, type PublishedSet, type Records } from './dataset.ts'
 import { placesByOwner } from './owners.ts'
 import { fileFormatOf } from './sets/index.ts'

@@ -1,4 +1,4 @@
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import { readBlocks } from './blocks.ts'
 import { type Dataset, type DatasetManifest, imageBytes } from './dataset.ts'
 import { type StoredFile, storedFiles, trainRecordsOf } from './manifest.ts'

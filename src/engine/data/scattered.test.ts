@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { randomStream, shuffle } from '../random.ts'
+import { randomStream, shuffle } from '../base/random.ts'
 import type { Dataset } from './dataset.ts'
 import { readScattered } from './scattered.ts'
 

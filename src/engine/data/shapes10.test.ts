@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type Batch, openBackend } from '../backends/index.ts'
+import { randomStream, shuffle } from '../base/random.ts'
 import { ModelBuilder } from '../models/builder.ts'
-import { randomStream, shuffle } from '../random.ts'
 import { IMAGE_BYTES } from './sets/cifar.fixture.ts'
 import { shapes10 } from './shapes10.ts'
 import { byteTable } from './stored-images.ts'

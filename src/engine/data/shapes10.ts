@@ -2,7 +2,7 @@
 
 import cosine from '@stdlib/math-base-special-cos'
 import sine from '@stdlib/math-base-special-sin'
-import { randomStream } from '../random.ts'
+import { randomStream } from '../base/random.ts'
 import { type Dataset, type DatasetManifest, imageBytes } from './dataset.ts'
 
 /** width and height of an image in pixels */

@@ -1,6 +1,6 @@
 /* Loads only those images of a data set that a worker learns from. */
 
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import { type Dataset, imageBytes, recordsIn } from './dataset.ts'
 import { NOBODY, partitionByOwner, placesByOwner } from './owners.ts'
 import { type DrawVersion, type Partition, type PartitionName, partition } from './partition.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { decodeAs } from '../text-bytes.ts'
+import { decodeAs } from '../text/text-bytes.ts'
 import { guessedTextLines, leftOutTextLines, openText } from './text-files.ts'
 
 /** A file in an encoding that has a byte for each character. */

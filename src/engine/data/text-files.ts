@@ -5,9 +5,9 @@
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
-import { shortened } from '../errors.ts'
-import { olderEncoding } from '../older-encodings.ts'
-import { decodeAs, TextError, textStream } from '../text-bytes.ts'
+import { shortened } from '../base/errors.ts'
+import { olderEncoding } from '../text/older-encodings.ts'
+import { decodeAs, TextError, textStream } from '../text/text-bytes.ts'
 import { named } from './picture-folder.ts'
 
 /** Why a file is not among the texts. */

@@ -1,4 +1,4 @@
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 
 /** A file that can be read in pieces, such as a Blob. */
 export interface PieceReader {

@@ -1,12 +1,12 @@
 /* The kinds of data that a run can learn from. Only this file finds out which one a run or a model has; others read its definition. */
 
 import { isPretrained, isTextModel } from '../models/index.ts'
-import { bitsPerCharacter, isText } from '../text-runs.ts'
 import { embeddings } from './embeddings.ts'
 import { images } from './images.ts'
 import type { DataChoice, Nouns, Task, UserData } from './modality.ts'
 import { tabular } from './tabular.ts'
 import { text } from './text.ts'
+import { bitsPerCharacter, isText } from './text-runs.ts'
 
 export * from './modality.ts'
 

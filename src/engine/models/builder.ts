@@ -1,7 +1,7 @@
 /* Builds a model layer by layer. The builder computes the shapes, and lays out parameters in the order in which layers are added. */
 
+import { LabError } from '../base/errors.ts'
 import type { ImageShape } from '../data/dataset.ts'
-import { LabError } from '../errors.ts'
 import {
   type AttentionMask,
   type Init,

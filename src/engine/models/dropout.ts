@@ -4,7 +4,7 @@
  * engines choose the same ones, on any number of threads, and a gradient can be computed again. The kernels repeat what is written here.
  */
 
-import { mixBits } from '../random.ts'
+import { mixBits } from '../base/random.ts'
 
 /** What the kernels need to know of a rate: values whose 32 bits are below `threshold` become 0, and the others are multiplied by `factor`. */
 export const dropoutOf = (rate: number) => ({ threshold: Math.round(rate * 2 ** 32), factor: Math.fround(1 / (1 - rate)) })

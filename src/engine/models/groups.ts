@@ -7,8 +7,8 @@
  * but in the model's `base`, of which a device has one copy. Files always have the layout of the model without groups.
  */
 
-import { LabError } from '../errors.ts'
-import { sum } from '../sums.ts'
+import { LabError } from '../base/errors.ts'
+import { sum } from '../base/sums.ts'
 import type { Group, Layer, Model, Node, Parameter, StateSlot } from './types.ts'
 
 /** Each is `none`, or presets and patterns with commas between them. */

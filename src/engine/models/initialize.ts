@@ -1,4 +1,4 @@
-import { normal, type RandomSource, randomStream } from '../random.ts'
+import { normal, type RandomSource, randomStream } from '../base/random.ts'
 import type { Model, Parameter } from './types.ts'
 
 const drawn = new WeakMap<Model, { seed: number; values: Float32Array }>()

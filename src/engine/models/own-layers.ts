@@ -5,8 +5,8 @@
  */
 
 import { z } from 'zod'
-import { LabError, shown } from '../errors.ts'
-import { allowedNames } from '../near-names.ts'
+import { LabError, shown } from '../base/errors.ts'
+import { allowedNames } from '../text/near-names.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
 import { denseAsUsual, withHead } from './rows.ts'
 import type { DataShape, Model, ModelExtras } from './types.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
+import { randomStream } from '../base/random.ts'
 import { byteTable } from '../data/stored-images.ts'
-import { randomStream } from '../random.ts'
 import { filtersFrom, productsOf } from './whitening.ts'
 
 it('finds filters that turn neighboring pixels into independent numbers of the same size, and their negatives', async () => {

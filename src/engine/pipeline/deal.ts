@@ -1,16 +1,16 @@
 /* Divides a user's examples among simulated workers. */
 
 import { concatBytes } from '@noble/hashes/utils.js'
+import { LabError } from '../base/errors.ts'
+import { sum } from '../base/sums.ts'
 import { firstCopies } from '../data/duplicates.ts'
 import { shownImagesOf } from '../data/images-of-run.ts'
 import { setAside } from '../data/own-data.ts'
 import { partitionByOwner } from '../data/owners.ts'
 import { partition } from '../data/partition.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
-import { LabError } from '../errors.ts'
 import { MIN_EXAMPLES, nounsOf } from '../modalities/index.ts'
 import type { RunConfig } from '../settings/index.ts'
-import { sum } from '../sums.ts'
 
 /** All examples of a source. */
 export interface Pool {

@@ -7,7 +7,7 @@
 
 import type { TableLayout } from '../data/layout.ts'
 import { modalities, userDataOf } from '../modalities/index.ts'
-import { hasSecureAggregation, privacyIssues } from '../privacy.ts'
+import { hasSecureAggregation, privacyIssues } from '../protection/privacy.ts'
 import { ConfigError, configFields, MAX_WORKERS, overlaid, parseRunConfig, type RunConfig, type RunConfigInput } from '../settings/index.ts'
 import { MIN_SECURE_AGGREGATION_WORKERS, mlpRecipe, privateRecipe, tableRecipe } from '../tables/recipe.ts'
 import { addedSums } from '../tables/sums.ts'

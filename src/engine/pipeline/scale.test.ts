@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { randomStream } from '../random.ts'
+import { randomStream } from '../base/random.ts'
 import { cropNotes, imageFor, scaledImage } from './scale.ts'
 
 const random = randomStream(1, 'pixels')

@@ -1,10 +1,10 @@
 /* Tables that are all here as a source: they agree on their columns as tabs would. */
 
+import { LabError } from '../base/errors.ts'
+import { sum } from '../base/sums.ts'
 import { predictsNumber, type TableLayout } from '../data/layout.ts'
 import { named } from '../data/picture-folder.ts'
-import { LabError } from '../errors.ts'
 import { MIN_EXAMPLES } from '../modalities/index.ts'
-import { sum } from '../sums.ts'
 import {
   agreeHere,
   auditSpellings,

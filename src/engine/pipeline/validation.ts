@@ -3,6 +3,9 @@
  * sums leave it, which secure aggregation can add up: the number of rows, the differences of the two errors, and their squares.
  */
 
+import { randomStream, shuffle } from '../base/random.ts'
+import { sum } from '../base/sums.ts'
+import { yieldToMessages } from '../base/yield.ts'
 import { BatchStream } from '../data/batches.ts'
 import { firstCopies } from '../data/duplicates.ts'
 import { imagesOf } from '../data/images-of-run.ts'
@@ -11,13 +14,10 @@ import { setAside } from '../data/own-data.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
 import { byteTable } from '../data/stored-images.ts'
 import { initialParameters } from '../models/index.ts'
-import { randomStream, shuffle } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
-import { sum } from '../sums.ts'
 import { classify } from '../trained/classify.ts'
 import { openOnCpu } from '../trained/on-cpu.ts'
 import { modelOf } from '../trained/trained-model.ts'
-import { yieldToMessages } from '../yield.ts'
 
 /** Fewer rows in all cannot tell the models apart, and wider ones make the MLP slow. */
 const [MIN_ROWS, MAX_WIDTH] = [600, 200]

@@ -1,6 +1,6 @@
 import type { Algorithm, AlgorithmParts, Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
-import type { Message } from '../message.ts'
-import type { Vector } from '../vector.ts'
+import type { Vector } from '../base/vector.ts'
+import type { Message } from '../compression/message.ts'
 import { beginsAsModel, MODEL, type Moment, numberAt } from './meaning.ts'
 import type { Operation, Program, Source } from './schedule.ts'
 

@@ -4,7 +4,7 @@
  *     𝑥ₜ₊₁ ← 𝑥ₜ − η⋅m̂        is        x_{t+1} = x_{t} - eta*m_hat
  */
 
-import { inLatin } from '../typed-number.ts'
+import { inLatin } from '../text/typed-number.ts'
 
 /** Greek letters by the names that LaTeX gives them, in the order of Unicode. Sigma has a second form. */
 export const greek =

@@ -10,7 +10,7 @@
  * This file turns such a text into a tree. What the names mean is decided in `meaning.ts`.
  */
 
-import { readNumber } from '../typed-number.ts'
+import { readNumber } from '../text/typed-number.ts'
 import { plainLines } from './copied.ts'
 import { isInPieces } from './pages.ts'
 import { BETWEEN } from './steps.ts'

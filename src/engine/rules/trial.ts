@@ -3,10 +3,10 @@
  * one matrix with a row for each worker. It shares no vectors, messages or exchange with training, so it can also check the algorithms of the lab.
  */
 
-import { Memory } from '../algorithms/memory.ts'
 import type { AlgorithmParts, StepContext } from '../algorithms/types.ts'
-import type { Message } from '../message.ts'
-import type { Vector } from '../vector.ts'
+import { Memory } from '../base/memory.ts'
+import type { Vector } from '../base/vector.ts'
+import type { Message } from '../compression/message.ts'
 import { ruleAlgorithm } from './algorithm.ts'
 import type { Rule } from './read.ts'
 

@@ -3,7 +3,7 @@
 import type { Backend, BackendChoice, SelfTest } from '../backends/types.ts'
 import type { Gpu } from '../backends/wgsl/backend.ts'
 import type { Kernels } from '../backends/wgsl/tiles.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../base/errors.ts'
 import { gpuStepMs, type Workload } from './workload.ts'
 
 /** Keeps one device, with its compiled shaders, from run to run. */

@@ -1,7 +1,7 @@
 import type { Backend, Batch, SelfTest } from '../backends/types.ts'
+import { yieldToMessages } from '../base/yield.ts'
 import { commonParameters } from '../models/index.ts'
 import type { Model } from '../models/types.ts'
-import { yieldToMessages } from '../yield.ts'
 
 /** Every engine computes m = MOMENTUM m + g; x = x - LEARNING_RATE m. */
 export const MOMENTUM = 0.9

@@ -3,7 +3,7 @@
 import { trialBatch } from '../backends/trial-data.ts'
 import type { Backend } from '../backends/types.ts'
 import { type Model, withGroups } from '../models/index.ts'
-import { dpSgdOf } from '../privacy.ts'
+import { dpSgdOf } from '../protection/privacy.ts'
 import { hasClients, plainModelOf, type RunConfig } from '../settings/index.ts'
 import { type LabLoop, labLoop, stepMsOf } from './training-loop.ts'
 

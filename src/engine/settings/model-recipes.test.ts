@@ -3,7 +3,7 @@ import { algorithms } from '../algorithms/index.ts'
 import { modalities } from '../modalities/index.ts'
 import { parseRunConfig, type RunConfig } from './index.ts'
 import { modelsWithRecipe, recipeFields } from './model-recipes.ts'
-import { storedConfig, upToDate } from './versions.ts'
+import { storedConfig, upToDate } from './versions/versions.ts'
 
 const recipeIn = (config: RunConfig) => Object.fromEntries(recipeFields.map((name) => [name, config[name]]))
 const plain = recipeIn(parseRunConfig({}))

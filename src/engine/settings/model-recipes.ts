@@ -12,10 +12,10 @@ import { findAlgorithm } from '../algorithms/index.ts'
 import { cifarFormats } from '../data/sets/cifar-formats.ts'
 import { userDataOf } from '../modalities/index.ts'
 import type { ModelName } from '../models/index.ts'
-import { readNumber } from '../typed-number.ts'
-import { DEFAULT_ALGORITHM } from './communication.ts'
+import { readNumber } from '../text/typed-number.ts'
+import { DEFAULT_ALGORITHM } from './fields/communication.ts'
+import { modelsFor } from './fields/model.ts'
 import type { RunConfig } from './index.ts'
-import { modelsFor } from './model.ts'
 
 /** Every setting that a recipe may give a value. */
 export const recipeFields = [

@@ -6,9 +6,9 @@
  */
 
 import { algorithms } from '../algorithms/index.ts'
-import { shown } from '../errors.ts'
-import { isPrivacySwitch, storedPath, storedValue, switchedPrivacy } from './aliases.ts'
+import { shown } from '../base/errors.ts'
 import { ConfigError, variantSettings } from './index.ts'
+import { isPrivacySwitch, storedPath, storedValue, switchedPrivacy } from './versions/aliases.ts'
 
 type Written = Record<string, unknown>
 

@@ -1,10 +1,10 @@
 /* Measures how fast this device trains the model of a run, so that its duration can be told before it starts. */
 
 import { Memory, optimizerOf } from '../algorithms/index.ts'
-import { localStep } from '../algorithms/local-step.ts'
 import { type Backend, isOnGpu } from '../backends/index.ts'
 import { imagesOf } from '../data/index.ts'
 import { commonParameters, innerMatrices, loraOf, type Model } from '../models/index.ts'
+import { localStep } from '../optimizers/index.ts'
 import { BackendSelector, type SelectorOptions } from '../selection/selector.ts'
 import { SEED } from '../selection/training-loop.ts'
 import { cpuStepMs, gpuStepMs, workloadOf } from '../selection/workload.ts'

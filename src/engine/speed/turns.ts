@@ -1,4 +1,4 @@
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../base/errors.ts'
 /** Engines take turns in this many rounds, so that other load on the device affects all of them alike. */
 export const ROUNDS = 3
 

@@ -2,8 +2,8 @@
 
 import { strToU8, unzipSync, zipSync } from 'fflate'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { randomStream } from '../base/random.ts'
 import { tableSource } from '../pipeline/index.ts'
-import { randomStream } from '../random.ts'
 import { auditNewRows, inputsIn, type ReadOptions, readTable, type Table, UNTICKED, wishesFor } from './index.ts'
 import { header, workbook } from './read/workbook.fixture.ts'
 

@@ -3,13 +3,13 @@
  * that leak the target. It is worked out where the rows are, and sent nowhere.
  */
 
+import { shortened, shown } from '../base/errors.ts'
+import { randomStream, shuffle } from '../base/random.ts'
+import { meanOf, sum } from '../base/sums.ts'
 import type { TableLayout } from '../data/layout.ts'
 import { named } from '../data/picture-folder.ts'
 import { rowValue } from '../data/rows.ts'
-import { shortened, shown } from '../errors.ts'
-import { didYouMean } from '../near-names.ts'
-import { randomStream, shuffle } from '../random.ts'
-import { meanOf, sum } from '../sums.ts'
+import { didYouMean } from '../text/near-names.ts'
 import type { NamedOutline, Wanted, WantedColumn } from './fit.ts'
 import { bulkOf, sampledRows, sentinelIn } from './outliers.ts'
 import { MIN_OF_CATEGORY, outlineOf } from './outline.ts'

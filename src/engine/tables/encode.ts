@@ -1,11 +1,11 @@
 /* Turns the cells of a table into the rows that a model learns from. Everything is centered, so a missing cell, which becomes 0, is an average one. */
 
+import { LabError } from '../base/errors.ts'
+import { mixBits } from '../base/random.ts'
 import { binsOf, placesOf, type TableLayout, widthOf } from '../data/layout.ts'
 import { setAside } from '../data/own-data.ts'
 import { rowByte } from '../data/rows.ts'
 import type { Examples } from '../data/shard.ts'
-import { LabError } from '../errors.ts'
-import { mixBits } from '../random.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { labeledRows, labelsIn } from './sums.ts'
 import { byNameIn, codesAmong, MAX_ROW_BYTES, numbersOf, rowsAt, type Table } from './table.ts'

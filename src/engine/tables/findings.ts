@@ -1,12 +1,12 @@
 /* What a model of a table says about rows, how good it is on those that were set aside, and which columns it depends on. */
 
+import { asSentence } from '../base/errors.ts'
+import { randomStream, shuffle } from '../base/random.ts'
+import { meanOf, sum } from '../base/sums.ts'
 import { type LaidOutColumn, numberSteps, placesOf, predictsNumber, type TableLayout, widthOf } from '../data/layout.ts'
-import { asSentence } from '../errors.ts'
-import { randomStream, shuffle } from '../random.ts'
-import { meanOf, sum } from '../sums.ts'
+import { readAllowed } from '../text/typed-number.ts'
 import { classify } from '../trained/classify.ts'
 import { modelOf, type TrainedModel } from '../trained/trained-model.ts'
-import { readAllowed } from '../typed-number.ts'
 import { inputsIn } from './encode.ts'
 import { labelsIn } from './sums.ts'
 import { type Column, rowsAt, type Table } from './table.ts'

@@ -5,10 +5,10 @@
  */
 
 import { z } from 'zod'
-import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
+import { sum } from '../base/sums.ts'
 import { type LaidOutColumn, MAX_COLUMNS, MAX_INPUTS, type TableLayout } from '../data/layout.ts'
-import { didYouMean } from '../near-names.ts'
-import { sum } from '../sums.ts'
+import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../text/class-names.ts'
+import { didYouMean } from '../text/near-names.ts'
 import { isNamedAsId, MIN_OF_CATEGORY, type Outline, type OutlinedColumn } from './outline.ts'
 import { byNameIn, keyOfName, MAX_ROW_BYTES } from './table.ts'
 import { conversion } from './units.ts'

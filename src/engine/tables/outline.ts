@@ -4,8 +4,8 @@
  */
 
 import { z } from 'zod'
-import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../class-names.ts'
 import { MAX_COLUMNS } from '../data/layout.ts'
+import { byName, MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../text/class-names.ts'
 import { byNameIn, type Column, shortName, type Table } from './table.ts'
 
 /** A category that fewer rows have could be a person, so it is not named. */

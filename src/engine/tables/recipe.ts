@@ -1,8 +1,8 @@
 /* How tables are learned unless somebody chooses otherwise. Tabs and the command line take it from here, so both get the same model. */
 
+import { LabError } from '../base/errors.ts'
 import { batchesPerPass } from '../data/batches.ts'
 import type { TableLayout } from '../data/layout.ts'
-import { LabError } from '../errors.ts'
 import { epochOf, learnedOf } from '../pipeline/epoch.ts'
 import type { RunConfigInput } from '../settings/index.ts'
 import { noiseFor } from '../trainer/dp-sgd.ts'

@@ -3,8 +3,8 @@
  * be added up under masks. Smallest and largest values are not used, because each of them is a cell of somebody's row.
  */
 
+import { LabError } from '../base/errors.ts'
 import type { LaidOutColumn, TableLayout } from '../data/layout.ts'
-import { LabError } from '../errors.ts'
 import type { Wanted, WantedColumn } from './fit.ts'
 import { withoutOutliers } from './outliers.ts'
 import { MIN_OF_CATEGORY, outlineOf } from './outline.ts'

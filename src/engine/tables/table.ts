@@ -1,6 +1,6 @@
 /* What a table is, whatever file it came from: columns of numbers, dates or categories, kept compactly because there may be a million rows. */
 
-import { foldedName, MAX_CLASS_NAME_LENGTH } from '../class-names.ts'
+import { foldedName, MAX_CLASS_NAME_LENGTH } from '../text/class-names.ts'
 import { conversion } from './units.ts'
 
 export const MAX_ROWS = 1_000_000

@@ -1,4 +1,4 @@
-import { randomStream } from '../random.ts'
+import { randomStream } from '../base/random.ts'
 import type { Column, Table } from './table.ts'
 
 /** Makes a table of cells by column. Null is missing. */

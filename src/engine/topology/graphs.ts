@@ -1,7 +1,7 @@
 /* The shapes of networks in which workers exchange with a few others: rings, grids, random pairs and so on, and their mixing matrices. */
 
-import { LabError } from '../errors.ts'
-import { randomStream, shuffle } from '../random.ts'
+import { LabError } from '../base/errors.ts'
+import { randomStream, shuffle } from '../base/random.ts'
 import { base2Length, base2Pairs } from './base-2.ts'
 
 /** The workers that each worker sends to. This is symmetric except in graphs with one-way links. */

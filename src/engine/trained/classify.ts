@@ -1,7 +1,7 @@
 import exp from '@stdlib/math-base-special-exp'
+import { LabError } from '../base/errors.ts'
 import { imageBytes } from '../data/dataset.ts'
 import { byteTable } from '../data/stored-images.ts'
-import { LabError } from '../errors.ts'
 import { openOnCpu } from './on-cpu.ts'
 import type { TrainedModel } from './trained-model.ts'
 

@@ -1,8 +1,8 @@
 import exp from '@stdlib/math-base-special-exp'
+import { LabError } from '../base/errors.ts'
+import { randomStream } from '../base/random.ts'
+import { yieldToMessages } from '../base/yield.ts'
 import { textOf, tokenReader, tokensOf } from '../data/vocabulary.ts'
-import { LabError } from '../errors.ts'
-import { randomStream } from '../random.ts'
-import { yieldToMessages } from '../yield.ts'
 import { Stepwise } from './stepwise.ts'
 import { modelOf, type TrainedModel } from './trained-model.ts'
 

@@ -1,7 +1,7 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
-import type { Canary } from '../canary.ts'
 import { tokensOf } from '../data/vocabulary.ts'
+import type { Canary } from '../protection/canary.ts'
 import { Stepwise } from './stepwise.ts'
 import { modelOf, type TrainedModel } from './trained-model.ts'
 

@@ -1,7 +1,7 @@
 import type { Backend, ModelRunner } from '../backends/types.ts'
+import type { Vector } from '../base/vector.ts'
 import { withBackbone } from '../models/dinov2.ts'
 import type { Model } from '../models/index.ts'
-import type { Vector } from '../vector.ts'
 import { modelOf, type TrainedModel } from './trained-model.ts'
 
 let opened: Promise<Backend> | null = null

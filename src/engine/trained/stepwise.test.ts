@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { openSimd } from '../backends/simd/backend.ts'
+import { randomStream } from '../base/random.ts'
 import { byteTable, textFormat } from '../data/index.ts'
 import { buildModel, initialParameters, textModelNames } from '../models/index.ts'
-import { randomStream } from '../random.ts'
 import { Stepwise } from './stepwise.ts'
 
 it.each(textModelNames)('%s, read token by token, gives the same logits as read at once', async (name) => {

@@ -5,7 +5,7 @@
 
 import erfc from '@stdlib/math-base-special-erfc'
 import exp from '@stdlib/math-base-special-exp'
-import { LabError } from '../errors.ts'
+import { LabError } from '../base/errors.ts'
 import type { Layer, Model, Parameter } from '../models/index.ts'
 
 type Row = Float64Array<ArrayBuffer>

@@ -1,8 +1,8 @@
 import { backbone } from '../backbone/network.ts'
+import { LabError, shortened } from '../base/errors.ts'
 import { type ImageShape, pictureSizes } from '../data/dataset.ts'
 import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
 import { headOf, type TableLayout } from '../data/layout.ts'
-import { LabError, shortened } from '../errors.ts'
 import { userDataOf } from '../modalities/index.ts'
 import {
   buildModel,

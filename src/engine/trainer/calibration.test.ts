@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { chooseBackend, openBackend } from '../backends/index.ts'
+import { randomStream } from '../base/random.ts'
 import { buildModel, initialParameters } from '../models/index.ts'
-import { randomStream } from '../random.ts'
 import { calibrate } from './calibration.ts'
 
 it.each([

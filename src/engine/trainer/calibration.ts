@@ -5,10 +5,10 @@
  */
 
 import type { Backend, ModelRunner } from '../backends/types.ts'
+import type { Vector } from '../base/vector.ts'
+import { yieldToMessages } from '../base/yield.ts'
 import type { Examples } from '../data/shard.ts'
 import type { Model } from '../models/types.ts'
-import type { Vector } from '../vector.ts'
-import { yieldToMessages } from '../yield.ts'
 
 export interface CalibrationParts {
   backend: Pick<Backend, 'runner'>

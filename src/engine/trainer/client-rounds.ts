@@ -8,12 +8,12 @@
  */
 
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
+import { normal } from '../base/random.ts'
+import { yieldToMessages } from '../base/yield.ts'
 import { type ClientBatches, type Turn, turnsOf } from '../data/clients.ts'
-import type { VectorKind } from '../events.ts'
-import { differentialPrivacyOf } from '../privacy.ts'
-import { normal } from '../random.ts'
-import { yieldToMessages } from '../yield.ts'
+import { differentialPrivacyOf } from '../protection/privacy.ts'
 import type { RoundArray } from './communicator.ts'
+import type { VectorKind } from './events.ts'
 import type { Losses } from './losses.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { StepContexts } from './step-contexts.ts'
@@ -112,7 +112,7 @@ export class ClientRounds {
         let share = 1
         const average = async (vectors: Exchanged, numbers?: Float32Array) => {
           if (noise && numbers)
-            throw new Error(`${config.algorithm.id} sends numbers that noise does not hide; name it in engine/privacy.ts`)
+            throw new Error(`${config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`)
           const arrays = await this.contexts.copies(vectors)
           if (start) {
             share = shareWithin(longest, arrays[0].values, start.model)

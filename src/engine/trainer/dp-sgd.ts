@@ -3,12 +3,12 @@ import exp from '@stdlib/math-base-special-exp'
 import { partOf } from '../backends/parts.ts'
 import { countOf } from '../backends/plans.ts'
 import type { Batch, ModelRunner } from '../backends/types.ts'
+import { normal, type RandomSource } from '../base/random.ts'
+import type { Vector } from '../base/vector.ts'
 import { drawnClients } from '../data/clients.ts'
-import type { MetricEvent } from '../events.ts'
-import { differentialPrivacyOf, mayDifferInSize } from '../privacy.ts'
-import { normal, type RandomSource } from '../random.ts'
+import { differentialPrivacyOf, mayDifferInSize } from '../protection/privacy.ts'
 import { hasClients, imagesPerWorker, type RunConfig } from '../settings/index.ts'
-import type { Vector } from '../vector.ts'
+import type { MetricEvent } from './events.ts'
 
 /*
  * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is clipped to at most `clip`, and the sum

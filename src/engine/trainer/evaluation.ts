@@ -1,14 +1,14 @@
 /* Measures how good the models are. Every worker tests its own, and all of them together test the mean of their models. */
 
 import type { Algorithm } from '../algorithms/types.ts'
+import { sum } from '../base/sums.ts'
+import type { Vector } from '../base/vector.ts'
 import type { ClientSample } from '../data/clients.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
-import type { EvaluationEvent } from '../events.ts'
-import { sum } from '../sums.ts'
 import { joinedWeights } from '../trained/trained-model.ts'
-import type { Vector } from '../vector.ts'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
+import type { EvaluationEvent } from './events.ts'
 import type { FineTuning } from './fine-tuning.ts'
 import type { JointPredictions, Predictions } from './insight.ts'
 import { balancedAccuracyOf, explainedIn, regressionMetrics, reweightedAccuracy } from './metrics.ts'

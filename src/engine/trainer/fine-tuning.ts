@@ -1,13 +1,13 @@
 /* Local fine-tuning: after a run, each worker trains a copy of its model on its own shard. */
 
-import { Memory } from '../algorithms/memory.ts'
 import type { ModelRunner } from '../backends/types.ts'
+import { LabError } from '../base/errors.ts'
+import { Memory } from '../base/memory.ts'
+import type { Vector } from '../base/vector.ts'
+import { yieldToMessages } from '../base/yield.ts'
 import type { Batches } from '../data/batches.ts'
-import { LabError } from '../errors.ts'
 import { innerMatrices, sizeOfGroup } from '../models/index.ts'
 import type { RunConfig } from '../settings/index.ts'
-import type { Vector } from '../vector.ts'
-import { yieldToMessages } from '../yield.ts'
 import { finishGradient } from './gradient.ts'
 import { plainSteps } from './own-tensors.ts'
 import { isFrozenAt } from './schedule.ts'

@@ -1,5 +1,5 @@
+import { randomStream, shuffle } from '../base/random.ts'
 import type { Examples } from '../data/shard.ts'
-import { randomStream, shuffle } from '../random.ts'
 
 /** Number of test images that are shown with the models' predictions. */
 export const STRIP_IMAGES = 12

@@ -1,6 +1,6 @@
 /* The metrics of classification and regression, from sums that workers can add up. */
 
-import { meanOf, sum } from '../sums.ts'
+import { meanOf, sum } from '../base/sums.ts'
 
 /** The mean recall of the classes that have test examples. */
 export const balancedAccuracyOf = (recalls: readonly number[], support: readonly number[]): number =>

@@ -4,12 +4,12 @@
  */
 
 import { optimizerOf } from '../algorithms/index.ts'
-import { localStep } from '../algorithms/local-step.ts'
-import { Memory, type Remembered } from '../algorithms/memory.ts'
 import type { Backend, ModelRunner } from '../backends/types.ts'
+import { Memory, type Remembered } from '../base/memory.ts'
+import type { Matrix, Vector } from '../base/vector.ts'
 import { innerMatrices, sharedPart, sizeOfGroup } from '../models/index.ts'
+import { localStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/index.ts'
-import type { Matrix, Vector } from '../vector.ts'
 import { SNAPSHOT_MS } from './recoverable-device.ts'
 import type { Snapshot } from './worker-state.ts'
 

@@ -1,5 +1,5 @@
-import { LabError } from '../errors.ts'
-import type { Vector } from '../vector.ts'
+import { LabError } from '../base/errors.ts'
+import type { Vector } from '../base/vector.ts'
 import type { OnDevice, Recovery, Snapshot } from './worker-state.ts'
 
 /** If a device is lost again within this time, another one is not asked to do the same. */

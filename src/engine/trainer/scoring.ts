@@ -1,11 +1,11 @@
 /* Tests one model on a range of examples. */
 
 import type { ModelRunner } from '../backends/types.ts'
+import type { Vector } from '../base/vector.ts'
+import { yieldToMessages } from '../base/yield.ts'
 import { stretchesIn, wholePassages } from '../data/passages.ts'
 import type { Examples } from '../data/shard.ts'
 import { charactersIn } from '../data/vocabulary.ts'
-import type { Vector } from '../vector.ts'
-import { yieldToMessages } from '../yield.ts'
 import type { Predictions } from './insight.ts'
 import { errorSums } from './metrics.ts'
 import { evaluateViews, type ViewCount } from './test-time-augmentation.ts'

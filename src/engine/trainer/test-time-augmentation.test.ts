@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { openSimd } from '../backends/simd/backend.ts'
+import { sum } from '../base/sums.ts'
 import { shapes10 } from '../data/shapes10.ts'
 import type { StoredImages } from '../data/stored-images.ts'
 import { buildModel, initialParameters } from '../models/index.ts'
 import { batchOf } from '../speed/index.ts'
-import { sum } from '../sums.ts'
 import { evaluateViews } from './test-time-augmentation.ts'
 
 const views = [

@@ -2,8 +2,8 @@ import { concatBytes } from '@noble/hashes/utils.js'
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import type { EvaluationResult, ModelRunner } from '../backends/types.ts'
+import type { Vector } from '../base/vector.ts'
 import type { StoredImages } from '../data/stored-images.ts'
-import type { Vector } from '../vector.ts'
 
 /** Test-time augmentation: how often the network can see each test image: as it is, with its mirror image, or both of them shifted too. */
 export const viewCounts = [1, 2, 6] as const

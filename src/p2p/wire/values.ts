@@ -1,5 +1,5 @@
 /*
- * The values of a message, with 32, 16, 8, 2 or 1 bit each. Nothing is rounded here: the quantizer (engine/compressors/quantizer.ts) has done that, and
+ * The values of a message, with 32, 16, 8, 2 or 1 bit each. Nothing is rounded here: the quantizer (engine/compression/quantizer.ts) has done that, and
  * values that it cannot have made are written as float32.
  *
  * With fewer than 32 bits, each group of 64 values has a header. All headers come first, then all codes, the lowest bits of a byte first.

@@ -1,7 +1,7 @@
 import { MantineProvider } from '@mantine/core'
 import { createRoot } from 'react-dom/client'
 import { expect, it } from 'vitest'
-import { evaluationEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { runWith } from '../../base/state.fixture.ts'
 import { setDraft } from '../../lab/page-actions.ts'

@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest'
-import { evaluationEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { CONFIG_VERSION } from '../../../engine/index.ts'
 import { storeOf } from '../../record/metrics/store.fixture.ts'
 import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'

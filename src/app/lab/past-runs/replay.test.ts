@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest'
-import { finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import type { ShownPhase, ShownRun } from '../../base/state.ts'
 import { storeOf } from '../../record/metrics/store.fixture.ts'

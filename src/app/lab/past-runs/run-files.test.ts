@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
 import { metricLines } from '../../../cluster/index.ts'
+import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig, storedConfig } from '../../../engine/index.ts'
 import { storeOf } from '../../record/metrics/store.fixture.ts'
 import { finishedRun } from '../../record/past-runs/finished-run.fixture.ts'

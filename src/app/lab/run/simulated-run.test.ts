@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { finishedEvent } from '../../../cluster/events.fixture.ts'
 import type { RunState, WorkerCommand } from '../../../cluster/index.ts'
+import { finishedEvent } from '../../../cluster/results/events.fixture.ts'
 import { type BackendChoice, parseRunConfig } from '../../../engine/index.ts'
 import type { RunNews } from '../threads/page-worker.ts'
 import { SimulatedRun, type SimulatingPage } from './simulated-run.ts'

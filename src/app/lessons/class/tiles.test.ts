@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { evaluationEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { memberOf, roomWith, runWith, without } from '../../base/state.fixture.ts'
 import type { ShownRun, ShownTab } from '../../base/state.ts'

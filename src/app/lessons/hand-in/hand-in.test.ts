@@ -1,6 +1,6 @@
 import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
-import { evaluationEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { CONFIG_VERSION, DIVERGED, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
 import { escapeText } from '../../../export/index.ts'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent, StepEvent } from '../../../engine/index.ts'
 import { accuracy, testBits } from '../charts/accuracy.ts'
 import { bytes } from '../charts/bytes.ts'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { evaluationEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { accuracy } from '../charts/accuracy.ts'
 import { loss } from '../charts/loss.ts'
 import { MAX_POINTS, rawKey } from '../charts/rows.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { stepEvent } from '../../../cluster/events.fixture.ts'
+import { stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { MetricsStore } from './metrics-store.ts'
 import { stepTimes, waitsOf } from './step-times.ts'
 import { storeOf } from './store.fixture.ts'

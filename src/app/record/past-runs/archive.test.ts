@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { leaveRun, takeLeftRun } from '../../lab/past-runs/left-run.ts'
 import { storeOf } from '../metrics/store.fixture.ts'
 import { beyondLimits, memoryArchive, orInMemory } from './archive.ts'

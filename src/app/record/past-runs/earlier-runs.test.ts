@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { evaluationEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { accuracy, testBits } from '../charts/accuracy.ts'
 import { consensus } from '../charts/consensus.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
 import { metricHeader, metricLines } from '../../../cluster/index.ts'
+import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../engine/index.ts'
 import { storeOf } from '../metrics/store.fixture.ts'
 import { headerOf, importedRun, keptRunOf } from './kept-run.ts'

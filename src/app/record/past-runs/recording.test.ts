@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/events.fixture.ts'
+import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
 import type { MetricEvent } from '../../../engine/index.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { storeOf } from '../metrics/store.fixture.ts'

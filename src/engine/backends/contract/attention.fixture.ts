@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest'
+import { randomStream } from '../../base/random.ts'
 import type { AttentionMask } from '../../models/types.ts'
-import { randomStream } from '../../random.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

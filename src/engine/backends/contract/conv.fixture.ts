@@ -2,8 +2,8 @@
 
 import fc from 'fast-check'
 import { describe, it } from 'vitest'
+import { randomStream } from '../../base/random.ts'
 import type { ConvShape } from '../../plan/index.ts'
-import { randomStream } from '../../random.ts'
 import { isWgsl } from '../choose.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'

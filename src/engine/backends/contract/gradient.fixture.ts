@@ -1,11 +1,11 @@
 /* Every engine must compute the gradients of whole models so that they agree with finite differences. */
 
 import { beforeAll, describe, it } from 'vitest'
+import { randomStream } from '../../base/random.ts'
 import { ModelBuilder } from '../../models/builder.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
 import { initialParameters } from '../../models/index.ts'
 import type { Layer, Model, Parameter } from '../../models/types.ts'
-import { randomStream } from '../../random.ts'
 import type { Backend } from '../index.ts'
 import { expectClose, slopes } from './float64.fixture.ts'
 import { backendOf, type Target } from './target.fixture.ts'

@@ -1,8 +1,8 @@
 /* Some engines compute two operations at once. The result must be that of one after the other. */
 
 import { describe, expect, it } from 'vitest'
+import { randomStream } from '../../base/random.ts'
 import { type ConvShape, type Norm, type Operation, pairUp, type Region } from '../../plan/index.ts'
-import { randomStream } from '../../random.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { randomStream } from '../../random.ts'
+import { randomStream } from '../../base/random.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

@@ -1,8 +1,8 @@
 /* Every engine must compute what transformers need, such as attention, like this plain code in float64. */
 
 import { describe, expect, it } from 'vitest'
+import { randomStream } from '../../base/random.ts'
 import type { SquaresShape } from '../../plan/index.ts'
-import { randomStream } from '../../random.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

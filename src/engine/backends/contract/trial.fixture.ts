@@ -1,8 +1,8 @@
 /* Runs a single operation on an engine, and notices if it writes anywhere else than it should. */
 
+import type { RandomSource } from '../../base/random.ts'
 import type { Parameter, StateSlot } from '../../models/types.ts'
 import type { NetworkPlan, Operation, Region } from '../../plan/index.ts'
-import type { RandomSource } from '../../random.ts'
 import { halfBits, halfOf } from './half.fixture.ts'
 import type { Contents, Target } from './target.fixture.ts'
 

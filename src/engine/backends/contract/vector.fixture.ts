@@ -2,9 +2,9 @@
 
 import fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
-import type { Message } from '../../message.ts'
-import { randomStream } from '../../random.ts'
-import type { Vector, VectorSpace } from '../../vector.ts'
+import { randomStream } from '../../base/random.ts'
+import type { Vector, VectorSpace } from '../../base/vector.ts'
+import type { Message } from '../../compression/message.ts'
 import { type Backend, plainVectors } from '../index.ts'
 import { expectClose } from './float64.fixture.ts'
 import { backendOf, type Target } from './target.fixture.ts'

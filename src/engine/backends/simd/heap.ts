@@ -1,7 +1,7 @@
 /* Loads the WebAssembly kernels, and manages the memory in which they work. */
 
-import { LabError } from '../../errors.ts'
-import { inBrowser } from '../../runtime.ts'
+import { LabError } from '../../base/errors.ts'
+import { inBrowser } from '../../base/runtime.ts'
 import { hasFusedMultiplyAdd } from '../choose.ts'
 import type { BackendName } from '../types.ts'
 import { readKernels } from './kernels-file.ts'

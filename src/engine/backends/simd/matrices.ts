@@ -1,6 +1,6 @@
 /* What the kernels do for Muon's orthogonalization (algorithms/orthogonal.ts). */
 
-import type { NewtonSchulz, Products } from '../../vector.ts'
+import type { NewtonSchulz, Products } from '../../base/vector.ts'
 import type { Heap } from './heap.ts'
 
 export const productsIn =

@@ -1,5 +1,5 @@
-import { eachValue, type Message } from '../../message.ts'
-import type { Entries, Vector, VectorSpace } from '../../vector.ts'
+import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
+import { eachValue, type Message } from '../../compression/message.ts'
 import { sampleOf } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
 import { int16NewtonSchulz, productsIn } from './matrices.ts'

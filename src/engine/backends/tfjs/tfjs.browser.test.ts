@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { algorithms, Memory } from '../../algorithms/index.ts'
-import { exactTopK } from '../../compressors/index.ts'
+import { exactTopK } from '../../compression/index.ts'
 import { ModelBuilder } from '../../models/builder.ts'
 import { initialParameters } from '../../models/index.ts'
 import { type BackendName, chooseBackend, openBackend } from '../index.ts'

@@ -1,6 +1,6 @@
 /* The compiled engine on WebGPU. One device serves backends with different variants of the kernels, which share its shaders and self-tests. */
 
-import { LabError, messageOf } from '../../errors.ts'
+import { LabError, messageOf } from '../../base/errors.ts'
 import type { Model } from '../../models/types.ts'
 import { compilePlan, type NetworkPlan } from '../../plan/index.ts'
 import { Deadline } from '../deadline.ts'

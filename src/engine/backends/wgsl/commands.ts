@@ -4,8 +4,8 @@
  * uploads and results are created once and reused.
  */
 
-import { LabError } from '../../errors.ts'
-import { sleep, yieldToMessages } from '../../yield.ts'
+import { LabError } from '../../base/errors.ts'
+import { sleep, yieldToMessages } from '../../base/yield.ts'
 
 /** The largest number of uploaded bytes in one submission. */
 const ARENA_BYTES = 8 << 20

@@ -1,6 +1,6 @@
 /* Prepares a plan for the GPU: memory for its values, and a compiled program for each of its operations. */
 
-import { LabError } from '../../errors.ts'
+import { LabError } from '../../base/errors.ts'
 import type { NetworkPlan } from '../../plan/index.ts'
 import { sizeOf } from '../step-profile.ts'
 import type { Commands, Place } from './commands.ts'

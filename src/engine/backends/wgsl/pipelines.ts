@@ -1,4 +1,4 @@
-import { LabError, messageOf } from '../../errors.ts'
+import { LabError, messageOf } from '../../base/errors.ts'
 import { Deadline } from '../deadline.ts'
 import { type Kernel, shaderOf } from './kernel.ts'
 

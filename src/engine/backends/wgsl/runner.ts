@@ -1,10 +1,10 @@
 /* Trains and evaluates a model on the GPU. */
 
-import { messageOf } from '../../errors.ts'
+import { messageOf } from '../../base/errors.ts'
+import type { Vector } from '../../base/vector.ts'
 import { initialState } from '../../models/index.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import type { Purpose } from '../../plan/index.ts'
-import type { Vector } from '../../vector.ts'
 import { InParts } from '../in-parts.ts'
 import { normalizedTogether } from '../parts.ts'
 import type { Plans } from '../plans.ts'

@@ -3,8 +3,8 @@
  * kernel runs once for all of them.
  */
 
+import { yieldToMessages } from '../../base/yield.ts'
 import { RESULTS } from '../../plan/index.ts'
-import { yieldToMessages } from '../../yield.ts'
 import { seedsFor } from '../plans.ts'
 import type { Batch } from '../types.ts'
 import type { Commands, Place, Reading } from './commands.ts'

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
+import { randomStream } from '../../base/random.ts'
 import type { Region } from '../../plan/index.ts'
-import { randomStream } from '../../random.ts'
 import { halfBits, halfOf } from '../contract/half.fixture.ts'
 import { contract, operationsContract } from '../contract/index.fixture.ts'
 import type { Contents, Target } from '../contract/target.fixture.ts'

@@ -1,7 +1,7 @@
 /* The archives (`.tar.gz`) of CIFAR, in the binary and in the Python version: recognizing, checking and unpacking them. */
 
 import { type ParsedTarFileItem, parseTar } from 'nanotar'
-import { LabError } from '../../errors.ts'
+import { LabError } from '../../base/errors.ts'
 import type { OfficialFiles } from '../dataset.ts'
 import { decompress } from '../decompress.ts'
 import { type CifarFormat, type CifarName, cifarFileName, cifarFormats } from './cifar-formats.ts'

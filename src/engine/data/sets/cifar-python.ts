@@ -3,7 +3,7 @@
  * The official files were written by Python 2; copies that Python 3 has saved again are read too.
  */
 
-import { LabError } from '../../errors.ts'
+import { LabError } from '../../base/errors.ts'
 import { imageBytes, type NamedBytes } from '../dataset.ts'
 import type { CifarFormat, CifarName } from './cifar-formats.ts'
 import { type Pickled, PickledCall, pickledText, readPickle } from './pickle.ts'

@@ -3,7 +3,7 @@
  * after the other. A file of the Python version is first turned into such records, so both give the same data set.
  */
 
-import { LabError } from '../../errors.ts'
+import { LabError } from '../../base/errors.ts'
 import { imageBytes, type NamedBytes, type Records } from '../dataset.ts'
 import { cifarFormatOfArchive, readCifarArchive } from './cifar-archive.ts'
 import { type CifarFormat, cifarFileName, cifarFormatOfFile, cifarFormats } from './cifar-formats.ts'

@@ -2,7 +2,7 @@
  * EMNIST: six data sets in one ZIP file, each in IDX files, or in a file for MATLAB that also says who wrote what.
  */
 
-import { LabError } from '../../errors.ts'
+import { LabError } from '../../base/errors.ts'
 import type { OfficialFiles } from '../dataset.ts'
 import { unpackFile } from '../decompress.ts'
 import { unpackZip } from '../zip.ts'

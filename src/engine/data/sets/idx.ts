@@ -3,8 +3,8 @@
  * (8: unsigned bytes), how many dimensions there are, the length of each as four bytes, most significant first, and then the numbers.
  */
 
-import { LabError } from '../../errors.ts'
-import { randomStream, shuffle } from '../../random.ts'
+import { LabError } from '../../base/errors.ts'
+import { randomStream, shuffle } from '../../base/random.ts'
 import { imageBytes, type NamedBytes, type PublishedSet, type Records } from '../dataset.ts'
 import { baseName, type FileFormat, readSeparate, type Split } from './file-format.ts'
 

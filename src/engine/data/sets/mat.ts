@@ -3,7 +3,7 @@
  * `images`, `labels` and `writers`. The numbers below are from "MAT-File Format", the manual of MathWorks, in its chapter on level 5.
  */
 
-import { LabError } from '../../errors.ts'
+import { LabError } from '../../base/errors.ts'
 import { imageBytes, type NamedBytes, type Records } from '../dataset.ts'
 import { decompress } from '../decompress.ts'
 import type { Split } from './file-format.ts'

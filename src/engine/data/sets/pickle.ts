@@ -4,7 +4,7 @@
  * The opcodes are those of Python's module `pickletools`, as far as dictionaries of lists, numbers, strings and NumPy arrays need them.
  */
 
-import { LabError, shown } from '../../errors.ts'
+import { LabError, shown } from '../../base/errors.ts'
 import type { NamedBytes } from '../dataset.ts'
 
 /** Lists and tuples are arrays. Python's `bytes`, and the `str` of Python 2, are views into the file. */

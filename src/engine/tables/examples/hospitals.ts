@@ -3,8 +3,8 @@
  * few patients to find it. Who comes to a hospital differs: in age, in diagnoses, and in what is measured. No number here is from medicine.
  */
 
-import { normal, type RandomSource, randomStream } from '../../random.ts'
-import { sum } from '../../sums.ts'
+import { normal, type RandomSource, randomStream } from '../../base/random.ts'
+import { sum } from '../../base/sums.ts'
 
 interface Hospital {
   name: string

@@ -1,7 +1,7 @@
 /* Says what the text of a cell means: a number, a date, nothing or a word. What has two meanings keeps both, until its column decides. */
 
-import { foldedName } from '../../class-names.ts'
-import { inLatin, readNumber } from '../../typed-number.ts'
+import { foldedName } from '../../text/class-names.ts'
+import { inLatin, readNumber } from '../../text/typed-number.ts'
 import { keyOfName } from '../table.ts'
 
 /** A cell of a file. Only a workbook knows numbers and dates as such. */

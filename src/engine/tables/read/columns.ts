@@ -3,9 +3,9 @@
  * the order of rows does not matter, and the file is read only once. A cell takes nine bytes meanwhile.
  */
 
-import { byName } from '../../class-names.ts'
+import { shortened, shown } from '../../base/errors.ts'
 import { named } from '../../data/picture-folder.ts'
-import { shortened, shown } from '../../errors.ts'
+import { byName } from '../../text/class-names.ts'
 import { type Column, type ColumnType, keyOfName, UNTICKED } from '../table.ts'
 import { type Cell, Form, isDate, isNumber, isTick, meaningOf, meansMissing, plainSpelling, textOf, withMonthFirst } from './cells.ts'
 import { Quantities } from './quantities.ts'

@@ -1,8 +1,8 @@
 /* Reads the rows of a table that is saved as text, piece by piece. Its encoding and what separates its cells follow from its content. */
 
+import { shortened } from '../../base/errors.ts'
 import { guessedEncoding, piecesIn } from '../../data/text-files.ts'
-import { shortened } from '../../errors.ts'
-import { TextError, textStream } from '../../text-bytes.ts'
+import { TextError, textStream } from '../../text/text-bytes.ts'
 import { MAX_ROWS, type Table } from '../table.ts'
 import { type FileRow, Form, meaningOf } from './cells.ts'
 import { Gatherer } from './gather.ts'

@@ -1,9 +1,9 @@
 /* Makes a table of the rows of a file, as they come. It holds back the first rows to find the header, and the last ones to find sums and footnotes. */
 
+import { shortened } from '../../base/errors.ts'
 import { MAX_COLUMNS } from '../../data/layout.ts'
 import { named } from '../../data/picture-folder.ts'
-import { shortened } from '../../errors.ts'
-import { TextError } from '../../text-bytes.ts'
+import { TextError } from '../../text/text-bytes.ts'
 import { MAX_CELLS, MAX_ROWS, type Table } from '../table.ts'
 import { type Cell, type FileRow, isNumber, meaningOf, textOf, withoutSingleQuotes } from './cells.ts'
 import type { CellsOfColumn } from './columns.ts'

@@ -1,6 +1,6 @@
 /* Finds where a table begins among the first rows of a file, which may have a title above the names of its columns, or no names at all. */
 
-import { MAX_CLASS_NAME_LENGTH } from '../../class-names.ts'
+import { MAX_CLASS_NAME_LENGTH } from '../../text/class-names.ts'
 import { keyOfName } from '../table.ts'
 import { type Cell, type FileRow, Form, meaningOf, meansMissing, textOf } from './cells.ts'
 

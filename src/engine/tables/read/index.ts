@@ -1,7 +1,7 @@
 /* Reads a spreadsheet as people have it: a CSV file in any dialect, or an Excel file. What it is follows from its content, and not from its name. */
 
-import { LabError } from '../../errors.ts'
-import { TextError } from '../../text-bytes.ts'
+import { LabError } from '../../base/errors.ts'
+import { TextError } from '../../text/text-bytes.ts'
 import type { Table } from '../table.ts'
 import type { Wishes } from './wishes.ts'
 

@@ -1,8 +1,8 @@
 /* What the user can say about the cells of a table, applied alike to files and to the rows that a program passes. */
 
+import { shortened } from '../../base/errors.ts'
 import type { TableLayout } from '../../data/layout.ts'
 import { named } from '../../data/picture-folder.ts'
-import { shortened } from '../../errors.ts'
 import { byNameIn, type Column, type ColumnType, type Controls, flagControls, keyOfName } from '../table.ts'
 import { meansMissing } from './cells.ts'
 import { CellsOfColumn, habitsOf } from './columns.ts'

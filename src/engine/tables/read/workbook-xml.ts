@@ -1,7 +1,7 @@
 /* Streams through the XML parts of a workbook. */
 
 import type { ZippedFile } from '../../data/zip.ts'
-import { TextError } from '../../text-bytes.ts'
+import { TextError } from '../../text/text-bytes.ts'
 
 export const SAVE_AGAIN = 'Open it, and save it as CSV or as an Excel file (.xlsx)'
 

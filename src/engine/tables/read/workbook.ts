@@ -3,10 +3,10 @@
  * libraries for workbooks keep all of a sheet in memory first, as text and again as objects. Formulas count with the result that was saved.
  */
 
+import { shortened, shown } from '../../base/errors.ts'
 import { unpackZip, type ZippedFile } from '../../data/zip.ts'
-import { shortened, shown } from '../../errors.ts'
-import { allowedNames } from '../../near-names.ts'
-import { TextError } from '../../text-bytes.ts'
+import { allowedNames } from '../../text/near-names.ts'
+import { TextError } from '../../text/text-bytes.ts'
 import { keyOfName, type Table } from '../table.ts'
 import type { Cell } from './cells.ts'
 import { Gatherer } from './gather.ts'

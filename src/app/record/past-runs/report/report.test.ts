@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { evaluationEvent, stepEvent } from '../../../../cluster/events.fixture.ts'
 import { metricLines } from '../../../../cluster/index.ts'
+import { evaluationEvent, stepEvent } from '../../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../../engine/index.ts'
 import { escapeText } from '../../../../export/index.ts'
 import { chartsFor } from '../../charts/index.ts'

@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import { beforeAll, expect, it } from 'vitest'
-import { orthogonalize } from '../../../algorithms/orthogonal.ts'
 import { relativeError } from '../../../algorithms/vector-algebra.ts'
-import { compressorSchema, createCompressor } from '../../../compressors/index.ts'
+import type { Vector, VectorSpace } from '../../../base/vector.ts'
+import { compressorSchema, createCompressor } from '../../../compression/index.ts'
+import { decode } from '../../../compression/message.ts'
 import { shapes10 } from '../../../data/index.ts'
-import { decode } from '../../../message.ts'
 import { buildModel, initialParameters, innerMatrices } from '../../../models/index.ts'
-import type { Vector, VectorSpace } from '../../../vector.ts'
+import { orthogonalize } from '../../../optimizers/orthogonal.ts'
 import { type Backend, chooseBackend, openBackend, plainVectors } from '../../index.ts'
 
 let backend: Backend

@@ -1,12 +1,12 @@
 /* Compares every shader for vectors with plain arrays, through the functions that training calls. */
 
-import { orthogonalize } from '../../../algorithms/orthogonal.ts'
 import { lengthOf, relativeError } from '../../../algorithms/vector-algebra.ts'
-import { createCompressor } from '../../../compressors/index.ts'
-import { largestEntries } from '../../../compressors/select.ts'
-import { decode, type Message } from '../../../message.ts'
-import { randomStream } from '../../../random.ts'
-import type { Matrix, Vector } from '../../../vector.ts'
+import { randomStream } from '../../../base/random.ts'
+import type { Matrix, Vector } from '../../../base/vector.ts'
+import { createCompressor } from '../../../compression/index.ts'
+import { decode, type Message } from '../../../compression/message.ts'
+import { largestEntries } from '../../../compression/select.ts'
+import { orthogonalize } from '../../../optimizers/orthogonal.ts'
 import { plainVectors } from '../../plain/vector.ts'
 import type { VectorKernels } from './kernels.ts'
 import { GpuVector } from './vector.ts'

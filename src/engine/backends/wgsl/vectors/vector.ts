@@ -1,7 +1,7 @@
 /* Flat vectors that stay on the GPU, such as all weights of a model, and the arithmetic that algorithms do with them. */
 
-import { decode, type Message, positionsIn } from '../../../message.ts'
-import type { Entries, Vector } from '../../../vector.ts'
+import type { Entries, Vector } from '../../../base/vector.ts'
+import { decode, type Message, positionsIn } from '../../../compression/message.ts'
 import { MAX_UPLOADED, type VectorKernels } from './kernels.ts'
 import { BufferMath } from './math.ts'
 import type { VectorShader } from './shaders.ts'

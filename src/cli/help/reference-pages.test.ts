@@ -1,0 +1,24 @@
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import { labProgram } from '../program.ts'
+import { projectFolder } from '../system/paths.ts'
+import { commandsBelow, examplesOf, namesOf } from './examples.ts'
+import { referencePages } from './reference-pages.ts'
+
+it.each(Object.entries(referencePages()))('%s is what scripts/tools/reference.mts writes', async (file, text) => {
+  expect(await readFile(path.join(projectFolder, file), 'utf8')).toBe(text)
+})
+
+it.each(commandsBelow(labProgram()).map(namesOf))('lab %s has examples, which the command line accepts', (names) => {
+  const command = commandsBelow(labProgram()).find((one) => namesOf(one) === names)
+  const examples = command ? examplesOf(command) : []
+  expect(examples).not.toEqual([])
+  for (const [line] of examples) {
+    const program = labProgram()
+    const called: string[] = []
+    for (const one of commandsBelow(program)) one.exitOverride().action(() => void called.push(namesOf(one)))
+    program.parse(line.split(' '), { from: 'user' })
+    expect(called, line).toEqual([expect.stringMatching(`^${names}`)])
+  }
+})

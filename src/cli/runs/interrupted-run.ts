@@ -1,0 +1,96 @@
+import { stat } from 'node:fs/promises'
+import path from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import { CheckpointError, type OpenedRun, openCheckpoint, type RunSummary } from '../../cluster/index.ts'
+import { type RunConfig, userDataOf } from '../../engine/index.ts'
+import { asFlag, datasetFlagOf, numberIn } from '../../form/index.ts'
+import { shellWord, shownCommand } from '../system/paths.ts'
+import { openPieces } from '../system/read-files.ts'
+import { CHECKPOINT_FILE, MODEL_FILE, ResultsError, SAVE_MS, summaryIn } from './results.ts'
+
+export interface InterruptedRun {
+  /** null for a file saved by the dashboard, which contains the metrics too */
+  folder: string | null
+  saved: OpenedRun
+}
+
+/** Flags that were given together with --resume. */
+type Beside = Record<string, unknown>
+
+/**
+ * Reads what --resume names: the folder of a run, or a file saved by the dashboard.
+ * @throws ResultsError or CheckpointError if the run cannot continue; the message says what to do instead
+ */
+export async function readInterrupted(place: string, beside: Beside = {}): Promise<InterruptedRun> {
+  const entry = await stat(place).catch(() => null)
+  if (!entry) throw new ResultsError(`--resume got ${JSON.stringify(place)}, which does not exist; expected the folder of a run`)
+  if (entry.isDirectory()) return { folder: place, saved: await readFolder(place, beside) }
+  const saved = await readSaved(place)
+  if (typeof saved.metrics === 'number')
+    throw new ResultsError(`--resume got ${JSON.stringify(place)}; expected its folder, ${path.dirname(place)}, where the metrics are`)
+  return { folder: null, saved }
+}
+
+async function readFolder(folder: string, beside: Beside): Promise<OpenedRun> {
+  const summaryFile = path.join(folder, 'summary.json')
+  const ended = await summaryIn(folder)
+  if (!ended) throw new ResultsError(`--resume got ${JSON.stringify(folder)}, which is no folder of a run: it has no summary.json`)
+  const { status } = ended
+  if (status === 'finished') throw new ResultsError(await finishedText(folder, ended, beside))
+  // Two processes must not write to the same folder. If the summary changes while we wait, the run still goes on in another one.
+  if (status === 'unfinished') {
+    const { mtimeMs } = await stat(summaryFile)
+    await setTimeout(Math.max(0, mtimeMs + 2 * SAVE_MS - Date.now()))
+    if ((await stat(summaryFile)).mtimeMs !== mtimeMs) throw new ResultsError(`the run in ${folder} still goes on, in another process`)
+  }
+  const saved = await savedIn(folder)
+  if (saved) return saved
+  throw new ResultsError(`the run in ${folder} ended before it was first saved. To begin anew: ${commandAnew(folder, ended, beside)}`)
+}
+
+/** Says that a finished run cannot be resumed, and which command trains its model further. */
+async function finishedText(folder: string, ended: RunSummary, beside: Beside): Promise<string> {
+  const isFinished = `the run in ${folder} is finished: there is nothing left to do.`
+  const model = path.join(folder, MODEL_FILE)
+  if (!(await stat(model).catch(() => null))) return `${isFinished} To repeat it: ${commandAnew(folder, ended, beside)}`
+  // Beside --resume, --steps is the length of the whole run, so the new run only needs the steps beyond those already done.
+  const asked = numberIn('steps', String(beside.steps ?? '')) ?? 0
+  const more = asked > ended.steps ? asked - ended.steps : asked
+  const steps = more > 0 ? ` --steps ${more}` : ''
+  return `${isFinished} To train its model further: ${commandAnew(folder, ended, beside)} --from ${shellWord(model)}${steps}`
+}
+
+/** No file says where the user's own pictures, texts or tables are, so a command for the same run repeats these flags. */
+export function flagsOfOwnData({ dataset }: RunConfig, beside: Beside): string[] {
+  if (!userDataOf({ dataset })) return []
+  const given: Beside = { ...beside, dataset: beside.dataset ?? datasetFlagOf(dataset) }
+  return ['dataset', 'owners', 'types', 'missing', 'notMissing', 'sheet'].flatMap((flag) =>
+    given[flag] === undefined ? [] : [`${asFlag(flag)} ${shellWord(String(given[flag]))}`],
+  )
+}
+
+/** The command for a new run with the same settings. */
+const commandAnew = (folder: string, { config }: RunSummary, beside: Beside): string =>
+  [`${shownCommand} simulate --config ${shellWord(path.join(folder, 'config.json'))}`, ...flagsOfOwnData(config, beside)].join(' ')
+
+/** Reads the checkpoint in a folder; null if there is none. No process may be writing there. @throws ResultsError or CheckpointError if it is damaged */
+export async function savedIn(folder: string): Promise<OpenedRun | null> {
+  const file = path.join(folder, CHECKPOINT_FILE)
+  if (!(await stat(file).catch(() => null))) return null
+  const saved = await readSaved(file)
+  const { size } = await stat(path.join(folder, 'metrics.jsonl'))
+  if (typeof saved.metrics !== 'number' || size < saved.metrics)
+    throw new ResultsError(`${path.join(folder, 'metrics.jsonl')} has ${size} bytes, fewer than when the run was saved: it cannot go on`)
+  return saved
+}
+
+/** Reads every worker once, so that a damaged file is found before the run continues. One at a time, because all of them may not fit into memory. */
+async function readSaved(file: string): Promise<OpenedRun> {
+  try {
+    const saved = await openCheckpoint(await openPieces(file))
+    for (let rank = 0; rank < saved.config.workers; rank++) await saved.worker(rank)
+    return saved
+  } catch (error) {
+    throw error instanceof CheckpointError ? new CheckpointError(`${file} ${error.message}`) : error
+  }
+}

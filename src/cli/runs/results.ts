@@ -1,0 +1,323 @@
+import {
+  appendFileSync,
+  closeSync,
+  createReadStream,
+  fdatasync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
+import { mkdir, mkdtemp, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { createInterface } from 'node:readline'
+import { promisify } from 'node:util'
+import { gunzipSync } from 'node:zlib'
+import {
+  type Checkpoint,
+  checkpointPieces,
+  type MetricHeader,
+  metricHeader,
+  type OnSave,
+  type RunningSummary,
+  type RunSummary,
+  trainedIn,
+  type WorkerEvaluation,
+  withLast,
+  writeSafetensors,
+} from '../../cluster/index.ts'
+import { type EvaluationEvent, type MetricEvent, messageOf, type RunConfig, storedConfig } from '../../engine/index.ts'
+import { csvOf, workerTable } from '../../export/index.ts'
+import { shellWord, shownCommand } from '../system/paths.ts'
+import type { InterruptedRun } from './interrupted-run.ts'
+import type { RunProgress } from './run-progress.ts'
+
+/** The name of a run's folder, such as `2026-11-20T12-00-00-d-sum-ring-4`. Names sort by time. */
+function runName(config: RunConfig, now = new Date()): string {
+  return `${now.toISOString().slice(0, 19).replaceAll(':', '-')}-${config.algorithm.id}-${config.topology}-${config.workers}`
+}
+
+/** Results cannot be written to, or read from, the place that the user named. */
+export class ResultsError extends Error {
+  readonly kind = 'results'
+}
+
+/** Creates the folder for results before a run begins, so that hours of training do not end with this error. @throws ResultsError */
+export async function makeResultsFolder(root: string): Promise<void> {
+  try {
+    await mkdir(root, { recursive: true })
+    // Windows ignores access rights when it is asked whether this user may write there.
+    await rmdir(await mkdtemp(path.join(root, '.tabswarm-')))
+  } catch (error) {
+    throw new ResultsError(`--out got ${JSON.stringify(root)}, where no results can be written (${messageOf(error)})`)
+  }
+}
+
+/** How often the summary is written and the metrics are flushed to disk: a power failure loses no more than this. */
+export const SAVE_MS = 5_000
+/** The file from which an interrupted run continues. */
+export const CHECKPOINT_FILE = 'saved-run.npz'
+/** The averaged model of the last evaluation. */
+export const MODEL_FILE = 'model.safetensors'
+const METRICS = 'metrics.jsonl'
+/** What each worker has reached at each evaluation, for pandas and spreadsheets. */
+const WORKERS_FILE = 'workers.csv'
+
+/**
+ * The folder of a run, written while the run goes on: each event at once, the summary every `SAVE_MS` and at the end. Events are written
+ * synchronously, so that they cannot pile up in memory when the disk is slow. Formats: docs/reference/files.md.
+ */
+class ResultsFolder {
+  readonly path: string
+  private readonly metrics: number
+  private readonly timer: NodeJS.Timeout
+  /** Whether the run was saved, so that it can continue after an interruption. */
+  canGoOn: boolean
+  private saved: Promise<void> = Promise.resolve()
+  private broken = false
+
+  /**
+   * @param from the run to continue. If it has a folder, that one is used, and metrics written after the run was saved are removed
+   * @param onBroken called once, when nothing more can be written, for example because the disk is full
+   */
+  constructor(
+    private readonly place: ResultsPlace,
+    from: InterruptedRun | null,
+    readonly summary: RunningSummary,
+    private readonly onBroken: (error: ResultsError) => void,
+  ) {
+    const { facts } = summary
+    this.path = from?.folder ?? ('folder' in place ? place.folder : newFolder(path.join(place.root, runName(facts.config))))
+    const metricsFile = path.join(this.path, METRICS)
+    for (const event of from?.saved.events ?? []) summary.add(event)
+    const before = from?.saved.metrics
+    this.canGoOn = typeof before === 'number'
+    if (typeof before === 'number') truncateSync(metricsFile, before)
+    else {
+      writeFileSync(path.join(this.path, 'config.json'), jsonText(storedConfig(facts.config)), { flush: true })
+      for (const [name, content] of Object.entries(place.files ?? {})) writeFileSync(path.join(this.path, name), content)
+      writeFileSync(
+        metricsFile,
+        before ? gunzipSync(before) : jsonLine({ ...metricHeader(facts), ...(place.model && { from: path.basename(place.model) }) }),
+      )
+    }
+    this.metrics = openSync(metricsFile, 'a')
+    this.save()
+    this.timer = setInterval(() => this.save(), SAVE_MS)
+  }
+
+  add(event: MetricEvent): void {
+    if (!this.broken) this.append(event)
+  }
+
+  /** Saves the run, so that it can continue from here. Workers are written one at a time, because all of them may not fit into memory. */
+  async keep(workers: Parameters<OnSave>[0], links: Checkpoint['links']): Promise<void> {
+    if (this.broken) return
+    const { run, config, simulated } = this.summary.facts
+    const saved = { workers, links, run, simulated, config, events: [] as MetricEvent[], metrics: 0 }
+    const onLast = async () => {
+      saved.metrics = fstatSync(this.metrics).size
+      saved.events = this.summary.events()
+      await promisify(fdatasync)(this.metrics)
+    }
+    /** why the workers could not be read to their end, as when the run is over meanwhile; the simulation itself reports what matters of that */
+    let unread: unknown
+    const read = async function* () {
+      try {
+        yield* workers
+      } catch (error) {
+        unread = error
+        throw error
+      }
+    }
+    saved.workers = withLast(read(), config.workers, onLast)
+    try {
+      await writeWhole(path.join(this.path, CHECKPOINT_FILE), checkpointPieces(saved))
+      this.canGoOn = true
+    } catch (error) {
+      if (error !== unread) return this.break(error)
+      await rm(path.join(this.path, `${CHECKPOINT_FILE}.new`), { force: true })
+    }
+  }
+
+  /** Writes the attachments and the last summary. @throws ResultsError */
+  async end(summary: RunSummary, attachments?: RecordedRun['attachments']): Promise<void> {
+    clearInterval(this.timer)
+    await this.saved
+    try {
+      for (const [name, content] of Object.entries(attachments ?? {})) await writeWhole(path.join(this.path, name), content)
+      await this.write(summary)
+      // A sweep has tables of its own.
+      if ('root' in this.place) await this.writeWorkers()
+      if (summary.status === 'finished') await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
+    } catch (error) {
+      throw this.errorOf(error)
+    }
+  }
+
+  close(): void {
+    clearInterval(this.timer)
+    closeSync(this.metrics)
+  }
+
+  private append(event: MetricEvent): void {
+    try {
+      appendFileSync(this.metrics, jsonLine(event))
+    } catch (error) {
+      this.break(error)
+    }
+  }
+
+  private save(): void {
+    this.saved = this.saved.then(() => this.write(this.summary.now('unfinished'))).catch((error) => this.break(error))
+  }
+
+  private async write(summary: RunSummary): Promise<void> {
+    await promisify(fdatasync)(this.metrics)
+    await writeWhole(path.join(this.path, 'summary.json'), jsonText(summary))
+  }
+
+  private async writeWorkers(): Promise<void> {
+    const results = await evaluationsIn(path.join(this.path, METRICS))
+    if (results.length > 0) await writeWhole(path.join(this.path, WORKERS_FILE), csvOf(workerTable(this.summary.facts.config, results)))
+  }
+
+  private break(error: unknown): void {
+    if (!this.broken) this.onBroken(this.errorOf(error))
+    this.broken = true
+  }
+
+  private errorOf(error: unknown): ResultsError {
+    return new ResultsError(
+      `results can no longer be written to ${this.path} (${messageOf(error)}); make room there, or name another --out`,
+    )
+  }
+}
+
+/** Creates the folder, with a number at the end if the name is taken, as when two runs begin within the same second. */
+function newFolder(wanted: string): string {
+  for (let number = 1; ; number++) {
+    const folder = number === 1 ? wanted : `${wanted}-${number}`
+    try {
+      mkdirSync(folder)
+      return folder
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EEXIST')
+        throw new ResultsError(`cannot make ${folder} for the results (${messageOf(error)})`)
+    }
+  }
+}
+
+/** Reads the summary in a run's folder; null if there is none. */
+export async function summaryIn(folder: string): Promise<RunSummary | null> {
+  const text = await readFile(path.join(folder, 'summary.json'), 'utf8').catch(() => null)
+  return text === null ? null : JSON.parse(text)
+}
+
+/** Reads the evaluations in a run's metrics, without the results of single classes, which would take most of the memory. */
+export async function evaluationsIn(metrics: string): Promise<WorkerEvaluation[]> {
+  const evaluations: WorkerEvaluation[] = []
+  for await (const line of createInterface({ input: createReadStream(metrics) })) {
+    // Nearly all lines are steps, so they are skipped without parsing them.
+    if (!line.startsWith('{"type":"evaluation"')) continue
+    const { classAccuracy: _, averagedClassAccuracy: __, ...results }: EvaluationEvent = JSON.parse(line)
+    evaluations.push(results)
+  }
+  return evaluations
+}
+
+/** Writes a file under a temporary name and then renames it, so that nobody ever reads half of it. */
+export async function writeWhole(file: string, content: string | Uint8Array | AsyncIterable<string | Uint8Array>): Promise<void> {
+  await writeFile(`${file}.new`, content, { flush: true }).catch(async (error) => {
+    await rm(`${file}.new`).catch(() => {})
+    throw error
+  })
+  await rename(`${file}.new`, file)
+}
+
+const jsonLine = (value: MetricHeader | MetricEvent) => `${JSON.stringify(value)}\n`
+export const jsonText = (value: unknown) => `${JSON.stringify(value, null, 2)}\n`
+
+/**
+ * Where a run's results go: to a new folder in `root`, or to `folder`, which already exists. `files` are written there, by name, when it begins.
+ * `model` is the file of the trained model from which the run began.
+ */
+export type ResultsPlace = ({ root: string } | { folder: string }) & { files?: Record<string, string>; model?: string }
+
+/** The calls through which a run reports to `recordRun`. */
+export interface RunRecorder {
+  onBegin(summary: RunningSummary): void
+  onEvent(event: MetricEvent): void
+  /** Called with the state of all workers, from which the run can continue. */
+  onSave: OnSave
+  /** When it fires, the run should stop and return the results that it has. */
+  signal: AbortSignal
+}
+
+export interface RecordedRun {
+  summary: RunSummary
+  /** More files for the run's folder, by name. */
+  attachments?: Record<string, Uint8Array> | null
+}
+
+/**
+ * Carries out a run and writes its results while it goes on. If the run fails, the results so far are kept, and the user is told where.
+ * @param options.from the interrupted run that this one continues
+ * @param options.dataFlags what a command that continues this run needs to find its data
+ * @throws ResultsError when nothing more can be written; otherwise whatever the run throws
+ */
+export async function recordRun<Ended extends RecordedRun>(
+  {
+    from = null,
+    dataFlags = [],
+    links,
+    progress,
+    signal,
+    ...place
+  }: ResultsPlace & {
+    from?: InterruptedRun | null
+    dataFlags?: readonly string[]
+    links?: Checkpoint['links']
+    progress: Pick<RunProgress, 'event' | 'done'>
+    signal: AbortSignal
+  },
+  run: (recorder: RunRecorder) => Promise<Ended>,
+): Promise<Ended['summary']> {
+  const broken = new AbortController()
+  let results = null as ResultsFolder | null
+  try {
+    const { summary, attachments } = await run({
+      onBegin(summary) {
+        results = new ResultsFolder(place, from, summary, (error) => broken.abort(error))
+      },
+      onEvent(event) {
+        results?.add(event)
+        progress.event(event)
+      },
+      onSave: async (workers) => results?.keep(workers, links),
+      signal: AbortSignal.any([signal, broken.signal]),
+    })
+    broken.signal.throwIfAborted()
+    await results?.end(summary, attachments)
+    progress.done(`results in ${results?.path}`)
+    if (results?.canGoOn && summary.status === 'stopped')
+      progress.done([`to go on: ${shownCommand} simulate --resume ${shellWord(results.path)}`, ...dataFlags].join(' '))
+    return summary
+  } catch (error) {
+    if (results) {
+      // This fails on a full disk, where the last complete summary stays.
+      await results.end(results.summary.now('failed')).catch(() => {})
+      progress.done(`failed; what there was until then is in ${results.path}`)
+    }
+    throw error
+  } finally {
+    results?.close()
+  }
+}
+
+/** The file of a worker's own model, in a run with personalization. */
+export const personalFile = (rank: number): string => `model-worker-${rank}.safetensors`
+
+export const modelFiles = (config: RunConfig, weights: [file: string, Float32Array][]): Record<string, Uint8Array> =>
+  Object.fromEntries(weights.map(([file, values]) => [file, writeSafetensors(trainedIn(config, values))]))

@@ -1,0 +1,10 @@
+import { setUp } from '../../../scripts/setup.mjs'
+import { isPackage } from './paths.ts'
+
+/** Prepares Chromium or the built lab for a command. It can take minutes, so check the flags first. Throws an Error of the kind `set-up`. */
+export async function makeReady(wanted: { chromium?: boolean; build?: boolean }): Promise<void> {
+  // If the package that starts browsers is missing, this fails before a browser is looked for.
+  if (wanted.chromium) await import('playwright')
+  const { chromium } = await setUp({ ...wanted, packages: false, build: wanted.build && !isPackage, stream: process.stderr })
+  if (chromium) process.env.TABSWARM_CHROMIUM = chromium
+}

@@ -1,0 +1,80 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { chooseBackend, type MetricEvent, openBackend, parseRunConfig, upToDate } from '../../engine/index.ts'
+import { readMetricLine, readSweepSummary, simulate } from '../index.ts'
+
+/** A file that a release has written, from src/released. */
+const stored = (name: string) => readFileSync(new URL(`../../released/${name}`, import.meta.url), 'utf8')
+
+/** Collects the types of values by their path, such as `accuracy.mean` → `number`. All items of a list share one path. */
+function kindsOf(value: unknown, place = '', kinds = new Map<string, Set<string>>()): Map<string, Set<string>> {
+  const kind = value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value
+  kinds.set(place, (kinds.get(place) ?? new Set()).add(kind))
+  if (value !== null && typeof value === 'object')
+    for (const [name, part] of Object.entries(value)) kindsOf(part, Array.isArray(value) ? `${place}[]` : `${place}.${name}`, kinds)
+  return kinds
+}
+
+/** Expects every key of the released file, and no new types of values there, so that programs can still read such files. */
+function expectKept(now: unknown, before: unknown): void {
+  const kinds = kindsOf(JSON.parse(JSON.stringify(now)))
+  for (const [place, known] of kindsOf(before)) {
+    const types = kinds.get(place)
+    expect({ place, found: types !== undefined }).toEqual({ place, found: true })
+    expect({ place, new: [...(types ?? [])].filter((kind) => !known.has(kind)) }).toEqual({ place, new: [] })
+  }
+}
+
+it('a run of 41407ff that is repeated writes the same keys, the same kinds of values and the same numbers', async () => {
+  const [, ...before] = stored('41407ff/metrics.jsonl')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  const summaryBefore = JSON.parse(stored('41407ff/summary.json'))
+  const events: MetricEvent[] = []
+  const { summary } = await simulate({
+    run: 'again',
+    config: parseRunConfig(upToDate(JSON.parse(stored('41407ff/config.json')))),
+    openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
+    backend: await openBackend(await chooseBackend('simd')),
+    onEvent: (event) => events.push(event),
+  })
+  expectKept(summary, summaryBefore)
+  for (const type of ['step', 'evaluation', 'finished'])
+    expectKept(
+      events.filter((event) => event.type === type),
+      before.filter((event) => event.type === type),
+    )
+  expect(summary.parametersSha256).toBe(summaryBefore.parametersSha256)
+})
+
+it('a run of eb034445 goes on with the same numbers, although shards, clients and steps would be others today', async () => {
+  const written = {
+    ...{ clients: 30, clientsPerRound: 7, candidates: 20, localEpochs: 2, rounds: 3, algorithm: { id: 'fedadagrad' } },
+    ...{ trainImages: 150, testImages: 20, sizeAlpha: 0.5, batchSize: 4, learningRate: 0.05, evaluateEvery: 0, workers: 1 },
+  }
+  const modelOf = async (version: number) => {
+    const { summary } = await simulate({
+      run: 'again',
+      config: parseRunConfig(upToDate({ version, ...written })),
+      openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
+      backend: await openBackend(await chooseBackend('simd')),
+      onEvent: () => {},
+    })
+    return summary.parametersSha256
+  }
+  const before = '52a9338b450921c2002859a005fdf37c1c5005f326fc21967f666b84f6a12f5b'
+  expect(await modelOf(4)).toBe(before)
+  expect(await modelOf(5)).not.toBe(before)
+})
+
+it('reads every line of the metrics of each release', () => {
+  for (const release of ['c548bf4', '41407ff'])
+    for (const [i, line] of stored(`${release}/metrics.jsonl`).trim().split('\n').slice(1).entries())
+      expect(readMetricLine(line, i + 2)).toMatchObject(JSON.parse(line))
+})
+
+it('reads the summary of a sweep', () => {
+  const text = stored('41407ff/sweep-summary.json')
+  expect(readSweepSummary(text)).toEqual(JSON.parse(text))
+})

@@ -1,0 +1,210 @@
+/* The result of a run in one small object, such as its accuracy and the bytes that it has sent. */
+
+import {
+  type BackendChoice,
+  epsilonAfter,
+  type FinishedEvent,
+  hasClients,
+  isAttacker,
+  type MetricEvent,
+  type PayloadByKind,
+  passesIn,
+  type RefusedEvent,
+  type RunConfig,
+  type SelfTest,
+  type StepEvent,
+  type StoredConfig,
+  storedConfig,
+  sum,
+  type WaitedFor,
+} from '../../engine/index.ts'
+import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
+import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
+
+/** Bytes sent, by purpose, and the payload also by what its vectors hold. */
+interface SummedBytes extends ByteCount {
+  byKind: PayloadByKind
+}
+
+/** Content of `summary.json` and of the line that `--json` prints; documented in docs/reference/files.md. */
+export interface RunSummary {
+  schema: 'tabswarm/summary/1'
+  run: string
+  /** `unfinished` was written during the run, which may have been interrupted since. */
+  status: 'finished' | 'stopped' | 'failed' | 'unfinished'
+  /** True if all workers were in one process; otherwise each was a tab. */
+  simulated: boolean
+  config: StoredConfig
+  workers: {
+    rank: number
+    backend: string
+    reason: string
+    adapter: string | null
+    selfTest: SelfTest | null
+    steps: number
+    accuracy: number | null
+    /** on its own distribution */
+    personalizedAccuracy?: number
+    /** for regression */
+    r2?: number
+    /** mean cross-entropy on the test images, in nats; absent in older files */
+    loss?: number | null
+    imagesPerSecond: number | null
+    sentBytes: SummedBytes
+    waitedFor: WaitedFor[] | null
+  }[]
+  /** Number of gradient steps of the furthest worker. */
+  steps: number
+  /** Fractions from the last common evaluation; null before the first. `mean` and `worst` leave out workers that attack. */
+  accuracy: Scores | null
+  /** The same for the mean cross-entropy, of which the worst is the highest; absent in older files. */
+  loss?: Scores | null
+  /** Each is there for its task only, and absent in older files. */
+  regression?: RunResult['regression']
+  classification?: RunResult['classification']
+  personalizedAccuracy?: RunResult['personalizedAccuracy']
+  consensusDistance: number | null
+  /** Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed. Null without clients, absent in older files. */
+  clientAccuracy?: RunResult['clientAccuracy']
+  /** Bytes that all clients together would have sent to a server, as float32, and as much came back; null without clients, absent in older files. */
+  clientBytes?: number | null
+  /** Messages that workers refused to mix. `count` is the largest that any worker reported for this sender and reason. */
+  refused: Pick<RefusedEvent, 'sender' | 'reason' | 'count'>[]
+  /** Sum over all workers. */
+  sentBytes: SummedBytes
+  /**
+   * Relative communication cost as defined in section 5 of the GMC paper: the float values to and from a parameter server, divided by the (N + 1) D T
+   * of uncompressed DMSGD. An index-value pair counts as two values, and a broadcast counts once. Null for gossip, with clients, and unless the run has finished.
+   */
+  relativeCommunicationCost: number | null
+  /**
+   * Differential privacy: the most that the run can have revealed about one image (engine/trainer/dp-sgd.ts). Null without noise. With too little
+   * noise it is Infinity, which JSON writes as null too.
+   */
+  epsilon: number | null
+  wallSeconds: number
+  /** Sum over all workers, without the time for evaluations and for waiting between steps. */
+  imagesPerSecond: number | null
+  /** Hash of the averaged parameters; null unless the run has finished. */
+  parametersSha256: string | null
+}
+
+/** What a summary contains besides facts from the events. */
+export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated'> {
+  config: RunConfig
+  /** Backend of each worker, by rank; null where it is unknown. */
+  backends: readonly (BackendChoice | null)[]
+}
+
+/**
+ * Summary of a run under way. It keeps only the last event of each type, worker and sender, which is all that a summary needs, so its memory does not
+ * grow with the run. Events of one worker must arrive in order.
+ */
+export class RunningSummary {
+  private readonly last = new Map<string, MetricEvent>()
+
+  constructor(readonly facts: SummaryFacts) {}
+
+  add(event: MetricEvent): void {
+    const about = event.type === 'refused' ? ` ${event.sender} ${event.reason}` : ''
+    this.last.set(`${event.type} ${event.rank}${about}`, event)
+  }
+
+  /** Returns all events that it keeps. Another summary that receives them continues from here. */
+  events(): MetricEvent[] {
+    return [...this.last.values()]
+  }
+
+  now(status: RunSummary['status']): RunSummary {
+    return summarize(this.facts, status, this.events())
+  }
+}
+
+/** Summarizes all events of a run, or the last of each type and worker. Events of one worker must be in order. */
+export function summarize(
+  { run, simulated, config, backends }: SummaryFacts,
+  status: RunSummary['status'],
+  events: readonly MetricEvent[],
+): RunSummary {
+  const ofRank = backends.map((_, rank) => events.filter((event) => event.rank === rank))
+  const workers = backends.map((backend, rank) => {
+    const last = ofRank[rank].findLast((event) => event.type === 'step')
+    const evaluation = ofRank[rank].findLast((event) => event.type === 'evaluation')
+    const finished = ofRank[rank].findLast((event) => event.type === 'finished')
+    return {
+      rank,
+      backend: backend?.name ?? 'unknown',
+      reason: backend?.reason ?? 'unknown',
+      adapter: backend?.adapter ?? null,
+      selfTest: backend?.selfTest ?? null,
+      steps: finished?.steps ?? last?.step ?? 0,
+      accuracy: evaluation?.accuracy ?? null,
+      ...(typeof evaluation?.r2 === 'number' && { r2: evaluation.r2 }),
+      ...(typeof evaluation?.personalizedAccuracy === 'number' && { personalizedAccuracy: evaluation.personalizedAccuracy }),
+      loss: evaluation?.loss ?? null,
+      imagesPerSecond: finished?.imagesPerSecond ?? null,
+      sentBytes: finished?.sentBytes ?? sentUpTo(last),
+      waitedFor: finished?.waitedFor ?? null,
+    }
+  })
+  const sentBytes: SummedBytes = { payload: 0, framing: 0, control: 0, byKind: zeroPayload() }
+  for (const { sentBytes: own } of workers) {
+    addBytes(sentBytes, own)
+    addPayload(sentBytes.byKind, own.byKind)
+  }
+  const evaluations = events.filter((event) => event.type === 'evaluation')
+  const result = runResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
+  const finished = ofRank.flatMap((own) => own.findLast((event) => event.type === 'finished') ?? [])
+  const furthest = Math.max(0, ...workers.map((worker) => worker.steps))
+  return {
+    schema: 'tabswarm/summary/1',
+    run,
+    status,
+    simulated,
+    config: storedConfig(config),
+    workers,
+    steps: furthest,
+    accuracy: result?.accuracy ?? null,
+    loss: result?.loss ?? null,
+    ...(result?.regression && { regression: result.regression }),
+    ...(result?.classification && { classification: result.classification }),
+    ...(result?.personalizedAccuracy && { personalizedAccuracy: result.personalizedAccuracy }),
+    consensusDistance: result?.consensusDistance ?? null,
+    ...(hasClients(config) && { clientAccuracy: result?.clientAccuracy ?? null, clientBytes: serverBytesOf(finished) }),
+    refused: refusals(events),
+    sentBytes,
+    relativeCommunicationCost: hasClients(config) ? null : relativeCommunicationCost(finished, backends.length),
+    epsilon: epsilonAfter(furthest, config, passesIn(events)),
+    wallSeconds: events.reduce((most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most), 0),
+    imagesPerSecond: finished.length > 0 ? sum(finished.map((event) => event.imagesPerSecond)) : null,
+    parametersSha256: finished[0]?.parametersSha256 ?? null,
+  }
+}
+
+function refusals(events: readonly MetricEvent[]): RunSummary['refused'] {
+  const refused = new Map<string, RunSummary['refused'][number]>()
+  for (const event of events) {
+    if (event.type !== 'refused') continue
+    const { sender, reason, count } = event
+    const key = `${sender} ${reason}`
+    refused.set(key, { sender, reason, count: Math.max(count, refused.get(key)?.count ?? 0) })
+  }
+  return [...refused.values()].sort((a, b) => a.sender - b.sender)
+}
+
+/** Bytes sent by a worker that has not finished. Its control bytes are unknown, because they are counted only at the end. */
+function sentUpTo(step: StepEvent | undefined): SummedBytes {
+  return {
+    payload: step?.payloadBytes ?? 0,
+    framing: step?.framingBytes ?? 0,
+    control: 0,
+    byKind: step?.payloadByKind ?? zeroPayload(),
+  }
+}
+
+function relativeCommunicationCost(finished: FinishedEvent[], workers: number): number | null {
+  const [first] = finished
+  if (!first || first.serverScalars.down === 0) return null
+  const up = sum(finished.map((event) => event.serverScalars.up))
+  return (up + first.serverScalars.down) / ((workers + 1) * first.parameters * first.steps)
+}

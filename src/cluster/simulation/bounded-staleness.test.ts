@@ -1,0 +1,106 @@
+import { afterEach, beforeAll, expect, it, vi } from 'vitest'
+import {
+  type Backend,
+  chooseBackend,
+  type EvaluationEvent,
+  type MetricEvent,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
+import { createMemoryNetwork } from '../../p2p/index.ts'
+import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
+import { stragglingBackend } from '../tab/fault-injection.ts'
+import { createRunWorker } from '../worker/run-worker.ts'
+
+/** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run cluster/bounded-staleness` measures. */
+const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)
+
+const STEP_MS = 100
+/** Each worker has its own random steps that take longer. */
+const HICCUP = { chance: 0.05, ms: 1_000 }
+
+let backend: Backend
+beforeAll(async () => {
+  backend = await openBackend(await chooseBackend('simd'))
+})
+afterEach(() => void vi.useRealTimers())
+
+/** Runs on a clock that counts only these delays, and returns how long it took and what was learned. */
+async function runWithHiccups(input: RunConfigInput): Promise<{ seconds: number; evaluation: EvaluationEvent; finals: Set<string> }> {
+  const config = parseRunConfig({ backend: 'simd', evaluateEvery: 0, algorithm: { id: 'd-psgd' }, ...input })
+  const ids = Array.from({ length: config.workers }, (_, i) => `worker-${i}`)
+  const network = createMemoryNetwork(ids)
+  const events: MetricEvent[] = []
+  const members = await Promise.all(
+    ids.map((self, rank) => {
+      const uniform = uniformFrom(1_000 * config.seed + rank)
+      const faults = () => ({ slowMs: STEP_MS + (uniform() < HICCUP.chance ? HICCUP.ms : 0), lossRate: 0 })
+      return createRunWorker({
+        run: 'hiccups',
+        config,
+        self,
+        roster: { number: 1, members: ids },
+        transport: network.transport(self),
+        openDataset: () => Promise.reject(new Error('not asked for')),
+        backend: stragglingBackend(backend, faults),
+        renewRoster: () => {},
+        onEvent: (event) => events.push(event),
+      })
+    }),
+  )
+  vi.useFakeTimers()
+  const start = performance.now()
+  let done = false
+  const runs = Promise.all(members.map((member) => member.run())).finally(() => {
+    done = true
+  })
+  while (!done) await vi.advanceTimersByTimeAsync(STEP_MS / 10)
+  await runs
+  const seconds = (performance.now() - start) / 1000
+  vi.useRealTimers()
+  for (const member of members) member.dispose()
+  const evaluation = events.find((event) => event.type === 'evaluation')
+  if (!evaluation) throw new Error('no evaluation')
+  return { seconds, evaluation, finals: new Set(events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))) }
+}
+
+it('stale vectors let a run go on while now and then one worker is slow', async () => {
+  const small: RunConfigInput = { workers: 5, steps: 40, trainImages: 200, testImages: 20, batchSize: 1 }
+  const [exact, late] = [await runWithHiccups(small), await runWithHiccups({ ...small, maxStaleRounds: 4 })]
+  // Alone, a worker needs 100 ms + 5 % of 1,000 ms per step. On a ring it also waits for the hiccups of the others.
+  expect(exact.seconds).toBeGreaterThan(12)
+  expect(late.seconds).toBeLessThan(0.8 * exact.seconds)
+  for (const { finals } of [exact, late]) expect(finals.size).toBe(1)
+})
+
+const table: [id: string, maxStaleRounds: number, steps: number][] = [
+  ['d-sum', 0, 99],
+  ['d-sum', 0, 150],
+  ['d-sum', 4, 150],
+]
+
+it.runIf(SEEDS > 0)('what that gains', { timeout: 3_600_000 }, async () => {
+  for (const [id, maxStaleRounds, steps] of table) {
+    const results: Awaited<ReturnType<typeof runWithHiccups>>[] = []
+    for (let seed = 1; seed <= SEEDS; seed++)
+      results.push(
+        await runWithHiccups({
+          workers: 6,
+          steps,
+          trainImages: 3_000,
+          testImages: 300,
+          batchSize: 8,
+          seed,
+          maxStaleRounds,
+          algorithm: { id },
+        }),
+      )
+    const mean = (of: (result: (typeof results)[number]) => number) =>
+      (results.reduce((sum, result) => sum + of(result), 0) / SEEDS).toFixed(1)
+    const seconds = mean((result) => result.seconds)
+    const averaged = mean(({ evaluation }) => 100 * (evaluation.averagedAccuracy ?? Number.NaN))
+    const local = mean(({ evaluation }) => 100 * evaluation.accuracy)
+    console.log(`| ${id} | ${maxStaleRounds} | ${steps} | ${seconds} s | ${averaged} % | ${local} % |`)
+  }
+})

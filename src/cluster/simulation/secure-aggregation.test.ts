@@ -1,0 +1,74 @@
+import { beforeAll, expect, it } from 'vitest'
+import {
+  type AlgorithmConfig,
+  type Backend,
+  chooseBackend,
+  type FinishedEvent,
+  type MetricEvent,
+  openBackend,
+  parseRunConfig,
+  type RunConfigInput,
+} from '../../engine/index.ts'
+import { createMemoryNetwork } from '../../p2p/index.ts'
+import { createRunWorker, type RunWorker } from '../worker/run-worker.ts'
+
+let backend: Backend
+beforeAll(async () => {
+  backend = await openBackend(await chooseBackend('simd'))
+})
+
+const workers = ['a', 'b', 'c', 'd']
+
+/** Runs four workers. The last one may vanish in the middle of a round. */
+async function run(input: RunConfigInput, vanishes = false) {
+  const config = parseRunConfig({ workers: 4, trainImages: 80, testImages: 10, steps: 8, batchSize: 4, evaluateEvery: 3, ...input })
+  const network = createMemoryNetwork(workers)
+  const roster = { number: 1, members: workers }
+  const ends: FinishedEvent[] = []
+  const members: RunWorker[] = []
+  const onEvent = (event: MetricEvent) => {
+    if (event.type === 'finished') ends.push(event)
+    if (!vanishes || event.type !== 'step' || event.rank !== 3 || event.step !== 5) return
+    network.disconnect('d')
+    members[3].stop()
+    for (const member of members.slice(0, 3)) member.changeRoster({ number: 2, members: workers.slice(0, 3) }, 'd is gone')
+  }
+  for (const self of workers)
+    members.push(
+      await createRunWorker({
+        run: 'masks',
+        config,
+        self,
+        roster,
+        transport: network.transport(self),
+        openDataset: () => Promise.reject(new Error('not asked for')),
+        backend,
+        repeatable: true,
+        renewRoster: () => {},
+        onEvent,
+      }),
+    )
+  await Promise.all(members.map((member) => member.run()))
+  for (const member of members) member.dispose()
+  return ends
+}
+
+it.each<AlgorithmConfig>([{ id: 'fedavg', localSteps: 2 }, { id: 'scaffold', localSteps: 2 }, { id: 'gmc' }])(
+  '$id behind masks: whoever is left goes on with one model when a worker vanishes in a round',
+  async (algorithm) => {
+    const ends = await run({ algorithm, compressor: { id: 'block', ratio: 0.1 }, privacy: { id: 'masks' } }, true)
+    expect(ends.map(({ rank }) => rank).sort()).toEqual([0, 1, 2])
+    expect(new Set(ends.map(({ parametersSha256 }) => parametersSha256)).size).toBe(1)
+  },
+)
+
+it('simulated noise follows from the seed, and is behind masks as well', async () => {
+  const privacy = { id: 'masks-and-noise' as const }
+  const [first, again, other] = [
+    await run({ algorithm: { id: 'dmsgd' }, privacy }),
+    await run({ algorithm: { id: 'dmsgd' }, privacy }),
+    await run({ algorithm: { id: 'dmsgd' }, privacy: { ...privacy, noise: 2 } }),
+  ].map(([{ parametersSha256 }]) => parametersSha256)
+  expect(again).toBe(first)
+  expect(other).not.toBe(first)
+})

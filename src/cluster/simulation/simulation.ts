@@ -1,0 +1,323 @@
+/*
+ * All workers of a run in one process, without tabs or a network. They do what tabs do, only their messages go through memory, so the results are
+ * the same.
+ */
+
+import {
+  type Backend,
+  type Examples,
+  type Insight,
+  isPersonalized,
+  type MetricEvent,
+  modalityOf,
+  type OpenDataset,
+  type RunConfig,
+  roundUp,
+  SharedDevice,
+  sum,
+  type WorkerState,
+  yieldToMessages,
+} from '../../engine/index.ts'
+import {
+  type ClockState,
+  createMemoryNetwork,
+  type LinkModel,
+  type MemoryNetwork,
+  type Roster,
+  type SimulatedClock,
+} from '../../p2p/index.ts'
+import { imagesToEmbed, type LoadBackbone, type OpenEmbedders, type RowsOf, withProgress, withRows } from '../backbone/embeddings.ts'
+import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training, type TrainingFacts } from '../worker/run-worker.ts'
+import { mergedCounts, refuseMissingClass } from '../worker/worker-data.ts'
+import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
+
+/** If the workers' models of text have more parameters together, only the first worker shows its own. */
+const MAX_SHOWN = 4_000_000
+
+type ShownModels = Extract<Insight, { type: 'models' }>
+
+/** State of a simulated worker between two rounds, as plain data. */
+export interface SimulatedWorkerState extends WorkerState {
+  /** Set if time is simulated. */
+  clock?: ClockState
+}
+
+/** Workers of a checkpoint, by rank. A function is called for one worker after the other, because all together may be too large for the memory. */
+export type SavedWorkers = readonly SimulatedWorkerState[] | ((rank: number) => Promise<SimulatedWorkerState>)
+
+/** Where a thread gets its data and the backbone. */
+export interface Sources {
+  openDataset: OpenDataset
+  /** For runs that start from the backbone. */
+  openEmbedders?: OpenEmbedders
+  /** For runs that fine-tune it. */
+  loadBackbone?: LoadBackbone
+}
+
+export interface SimulationOptions extends Sources {
+  run: string
+  config: RunConfig
+  /** Pictures of each worker, by rank, as in RunWorkerOptions. Null for workers in other threads. */
+  userExamples?: readonly (Examples | null)[]
+  backend: Backend
+  onEvent?(event: MetricEvent): void
+  onInsight?(insight: Insight): void
+  /** Called when all workers wait before this step (counted from 0) because of `runUntil`. */
+  onPaused?(step: number): void
+  onProgress?(stage: string, fraction: number): void
+  /** Properties of the simulated links between the workers. By default no time is simulated. */
+  links?: LinkModel
+  saved?: SavedWorkers
+  /** The port to the thread that has the worker, by rank; null for workers in this thread. By default all are in this thread. */
+  ports?: readonly (MessagePort | null)[]
+  signal?: AbortSignal
+}
+
+/** All workers of a run, ready to train, in this thread or in several. */
+export interface Simulation extends Training {
+  /** Pauses all workers before the same step: this one or, if a worker is beyond it already, the end of the next round. */
+  runUntil(step: number | null): void
+  /**
+   * Yields the states of the workers by rank, which another simulation can continue as `saved`. Allowed before and after the run, and during a pause,
+   * for which it waits. Each worker is copied when it is asked for, so the run must not continue before the last one. Throws if the run ends while it
+   * waits.
+   */
+  save(): AsyncGenerator<SimulatedWorkerState, void>
+  /** Undefined without `links`. */
+  simulatedTime(): SimulatedTime | undefined
+  dispose(): void | Promise<void>
+}
+
+/** A simulation with workers in this thread. The others, if there are any, are in other threads. */
+export interface LocalSimulation extends Simulation {
+  /** Also returns the step before which the workers will wait; Infinity for null. */
+  runUntil(step: number | null): number
+}
+
+/**
+ * Runs a whole simulation in this process, from its beginning to its summary. The signal stops its training.
+ * @throws LabError if the configuration asks for something that is not available here
+ */
+export function simulate({ signal, ...options }: SimulationOptions): Promise<SimulationResult> {
+  return wholeRun({ ...options, signal }, options.backend.choice, (onEvent) => createSimulation({ ...options, onEvent }))
+}
+
+/**
+ * Prepares `config.workers` workers on a network in memory. They use the same trainers, exchange and codec as tabs, so the numbers are the same too
+ * (bitwise on wasm). The signal ends the preparation.
+ * @throws LabError if the configuration asks for something that is not available here; the signal's reason
+ */
+export async function createSimulation(options: SimulationOptions): Promise<LocalSimulation> {
+  const workers = new WorkersHere(options)
+  try {
+    await withRows(options, (rowsOf) => workers.prepare(rowsOf))
+    return workers
+  } catch (error) {
+    workers.dispose()
+    throw error
+  }
+}
+
+/** The part of a simulation that runs in this thread. */
+class WorkersHere implements LocalSimulation {
+  private readonly ranks: number[]
+  private readonly network: MemoryNetwork
+  private readonly workers: RunWorker[] = []
+  private readonly sharedDevice = new SharedDevice()
+  private roster: Roster
+  private shards: number[][] = []
+  /** Indices of workers that wait because of `runUntil`. */
+  private readonly waiting = new Set<number>()
+  private limit: number | null = null
+  private training = false
+  /** Called when all workers wait or the run is over. */
+  private readonly savers: (() => void)[] = []
+
+  constructor(private readonly options: SimulationOptions) {
+    const { config, links, ports = [] } = options
+    const members = Array.from({ length: config.workers }, (_, rank) => `worker-${rank}`)
+    this.roster = { number: 1, members }
+    this.ranks = [...members.keys()].filter((rank) => !ports[rank])
+    const peersHere = this.ranks.map((rank) => members[rank])
+    const portsElsewhere = new Map(members.flatMap((peer, rank) => (ports[rank] ? [[peer, ports[rank]]] : [])))
+    this.network = createMemoryNetwork(peersHere, { links, seed: config.seed, ports: portsElsewhere })
+  }
+
+  async prepare(rowsOf: RowsOf): Promise<void> {
+    const { config, userExamples, onProgress, signal } = this.options
+    const openDataset = once(this.options.openDataset)
+    const total = userExamples ? sum(userExamples.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
+    const counting = withProgress(rowsOf, total, (fraction) => onProgress?.('photos', fraction))
+    for (const [index, rank] of this.ranks.entries()) {
+      await yieldToMessages()
+      signal?.throwIfAborted()
+      this.workers.push(await this.workerAt(rank, index, { openDataset, rowsOf: counting }))
+    }
+    this.shards = mergedCounts(this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })))
+    // A single worker may lack classes: that shows what it would gain from others.
+    if (this.ranks.length === config.workers && config.workers > 1) refuseMissingClass(config, this.shards)
+  }
+
+  private async workerAt(rank: number, index: number, sources: Pick<RunWorkerOptions, 'openDataset' | 'rowsOf'>): Promise<RunWorker> {
+    const { run, config, backend, links, userExamples, onEvent, onInsight, onPaused, onProgress } = this.options
+    const self = this.roster.members[rank]
+    const clock = this.network.clock(self)
+    const from = await savedWorker(this.options.saved, rank)
+    if (from?.clock) clock.restore(from.clock)
+    return createRunWorker({
+      run,
+      config,
+      self,
+      roster: this.roster,
+      from,
+      transport: this.network.transport(self),
+      repeatable: true,
+      ...sources,
+      loadBackbone: this.options.loadBackbone,
+      userExamples: userExamples?.[rank] ?? undefined,
+      backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
+      // Simulated time follows from the real frames.
+      sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
+      onEvent: (event) => onEvent?.(event),
+      // The models of many workers are large. Only with own pictures, text or personalization does each of them show something of its own.
+      onInsight: (insight) => {
+        const isOfUse = ({ own }: ShownModels) =>
+          userExamples !== undefined ||
+          isPersonalized(config) ||
+          (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
+        if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
+      },
+      renewRoster: (message) => {
+        this.sharedDevice.clear()
+        this.roster = { ...this.roster, number: this.roster.number + 1 }
+        for (const worker of this.workers) worker.changeRoster(this.roster, `worker ${rank}: ${message}`)
+      },
+      onPaused: (step) => {
+        this.waiting.add(index)
+        if (this.waiting.size < this.workers.length) return
+        this.tellSavers()
+        onPaused?.(step)
+      },
+      // Beside the looking, which is counted for all workers together, the other stages take no time.
+      onProgress: modalityOf(config).needsBackbone
+        ? undefined
+        : (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
+    })
+  }
+
+  get facts(): TrainingFacts {
+    return { ...this.workers[0].facts, shards: this.shards }
+  }
+
+  async run(): Promise<boolean> {
+    this.training = true
+    try {
+      return (await Promise.all(this.workers.map((worker) => worker.run()))).every(Boolean)
+    } catch (error) {
+      this.stop()
+      throw error
+    } finally {
+      this.training = false
+      this.tellSavers()
+    }
+  }
+
+  runUntil(step: number | null): number {
+    if (step !== this.limit) {
+      this.waiting.clear()
+      // Only completed steps are counted: the furthest worker may be in its next step, and no worker can be beyond that.
+      const soonest = roundUp(this.options.config, Math.max(...this.workers.map(({ steps }) => steps)) + 1)
+      this.limit = step === null ? null : Math.max(step, soonest)
+      for (const worker of this.workers) worker.runUntil(this.limit)
+    }
+    return this.limit ?? Number.POSITIVE_INFINITY
+  }
+
+  async *save(): AsyncGenerator<SimulatedWorkerState, void> {
+    const during = this.training
+    while (this.training && this.waiting.size < this.workers.length) await new Promise<void>((resolve) => this.savers.push(resolve))
+    if (during && !this.training) throw new Error('the run was over before all workers waited')
+    const clocks = this.options.links && this.clocks()
+    for (const [i, worker] of this.workers.entries()) yield { ...(await worker.save()), ...(clocks && { clock: clocks[i].save() }) }
+  }
+
+  simulatedTime(): SimulatedTime | undefined {
+    return this.options.links && longest(this.clocks())
+  }
+
+  stop(): void {
+    for (const worker of this.workers) worker.stop()
+  }
+
+  dispose(): void {
+    for (const worker of this.workers) worker.dispose()
+    this.sharedDevice.clear()
+  }
+
+  private clocks(): SimulatedClock[] {
+    return this.ranks.map((rank) => this.network.clock(this.roster.members[rank]))
+  }
+
+  private tellSavers(): void {
+    for (const tell of this.savers.splice(0)) tell()
+  }
+}
+
+/** Opens each data set only once for all workers of this process. */
+function once(open: OpenDataset): OpenDataset {
+  const opened = new Map<string, ReturnType<OpenDataset>>()
+  return (name) => {
+    const dataset = opened.get(name) ?? open(name)
+    opened.set(name, dataset)
+    return dataset
+  }
+}
+
+export const savedWorker = async (saved: SavedWorkers | undefined, rank: number) =>
+  typeof saved === 'function' ? saved(rank) : saved?.[rank]
+
+/** Returns the states of all workers at once, for callers that have the memory. */
+export async function allSaved(simulation: Pick<Simulation, 'save'>): Promise<SimulatedWorkerState[]> {
+  const workers: SimulatedWorkerState[] = []
+  for await (const worker of simulation.save()) workers.push(worker)
+  return workers
+}
+
+/** Returns the backend, which may compute the gradients of this many workers at once. */
+function inStep(backend: Backend, workers: number): Backend {
+  const { reopen } = backend
+  return {
+    ...backend,
+    reopen: reopen && (async () => inStep(await reopen(), workers)),
+    runner: (model) => backend.runner(model, workers),
+  }
+}
+
+/** Returns the backend, which adds the time of every gradient to a worker's simulated clock. */
+function onClock(backend: Backend, clock: SimulatedClock): Backend {
+  const { reopen } = backend
+  return {
+    ...backend,
+    reopen: reopen && (async () => onClock(await reopen(), clock)),
+    runner(model) {
+      const runner = backend.runner(model)
+      return {
+        ...runner,
+        async gradient(at, batch, into) {
+          const start = performance.now()
+          await runner.gradient(at, batch, into)
+          await runner.loss()
+          clock.advance((performance.now() - start) / 1000)
+        },
+      }
+    },
+  }
+}
+
+function longest(clocks: SimulatedClock[]): SimulatedTime {
+  const { seconds, computingSeconds, communicatingSeconds } = clocks.reduce((a, b) => (b.seconds > a.seconds ? b : a))
+  return { totalSeconds: seconds, computingSeconds, communicatingSeconds }
+}
+
+/** Returns how much of a worker is ready, which never falls: it loads its images first, then its model. */
+const partReady = (stage: string, fraction: number) => (stage === 'model' ? (1 + fraction) / 2 : fraction / 2)

@@ -1,0 +1,62 @@
+import type { BackendChoice, MetricEvent, RunConfig } from '../../engine/index.ts'
+import { Checkpointing, type OnSave } from '../checkpoint/checkpointing.ts'
+import { RunningSummary, type RunSummary } from '../results/summary.ts'
+import type { Simulation, SimulationOptions } from './simulation.ts'
+
+/** How long the run would take on the simulated network, measured by its slowest worker. */
+export interface SimulatedTime {
+  totalSeconds: number
+  /** Time for gradients, as measured on this computer. */
+  computingSeconds: number
+  /** Time spent waiting for messages from others. */
+  communicatingSeconds: number
+}
+
+export interface SimulationResult {
+  summary: RunSummary & { simulatedTime?: SimulatedTime }
+}
+
+export interface WholeRunOptions {
+  run: string
+  config: RunConfig
+  /** Called when the workers are ready. The summary is kept up to date during the run. */
+  onBegin?(summary: RunningSummary): void
+  /** Events are not kept, so a caller that wants all of them must collect them here. */
+  onEvent?(event: MetricEvent): void
+  saved?: SimulationOptions['saved']
+  /**
+   * Receives all workers between two rounds, at intervals and once more before the signal stops them. All events up to that point, and no later ones,
+   * have been reported before.
+   */
+  onSave?: OnSave
+  signal?: AbortSignal
+}
+
+/** Runs a simulation from its beginning to its summary. The signal stops its training; the summary then covers what was done. */
+export async function wholeRun(
+  { run, config, onBegin, onEvent, onSave, signal }: WholeRunOptions,
+  /** Backend of each worker. */
+  choice: BackendChoice,
+  prepare: (onEvent: (event: MetricEvent) => void) => Promise<Simulation>,
+): Promise<SimulationResult> {
+  let running: RunningSummary | null = null
+  const simulation = await prepare((event) => {
+    running?.add(event)
+    onEvent?.(event)
+  })
+  const saving = onSave && !signal?.aborted ? new Checkpointing(simulation, onSave) : null
+  const stop = () => void (saving ? saving.saveAndStop() : simulation.stop())
+  try {
+    const backends = Array.from({ length: config.workers }, () => ({ ...choice, selfTest: simulation.facts.selfTest }))
+    running = new RunningSummary({ run, config, backends, simulated: true })
+    onBegin?.(running)
+    signal?.addEventListener('abort', stop)
+    if (signal?.aborted) stop()
+    const summary = running.now((await (saving ?? simulation).run()) ? 'finished' : 'stopped')
+    const simulatedTime = simulation.simulatedTime()
+    return { summary: simulatedTime ? { ...summary, simulatedTime } : summary }
+  } finally {
+    signal?.removeEventListener('abort', stop)
+    await simulation.dispose()
+  }
+}

@@ -1,0 +1,113 @@
+/*
+ * Who exchanges with whom in a run, and with which weights. This follows from the settings and the number of workers, so every tab works it out for
+ * itself.
+ */
+
+import {
+  everyLink,
+  findAlgorithm,
+  gapPerRound,
+  isChanging,
+  type MixingMatrix,
+  partnersOf as methodPartners,
+  mixingMatrix,
+  participantsOf,
+  type RunConfig,
+  spectralGap,
+} from '../../engine/index.ts'
+import { gatherPartners, type PeerId, type Roster } from '../../p2p/index.ts'
+
+/** Partners are cached by roster, because they are asked for often. */
+const partnersByRoster = new WeakMap<Roster, Map<PeerId, PeerId[]>>()
+
+/**
+ * The other workers with which a worker exchanges anything in any round of a run. Only these need a channel to it. Empty if the worker is not in the
+ * roster.
+ */
+export function partnersOf(config: RunConfig, roster: Roster, self: PeerId): PeerId[] {
+  const ofRoster = partnersByRoster.get(roster) ?? new Map<PeerId, PeerId[]>()
+  partnersByRoster.set(roster, ofRoster)
+  const partners = ofRoster.get(self) ?? find(config, roster, self)
+  ofRoster.set(self, partners)
+  return partners
+}
+
+function find(config: RunConfig, { members }: Roster, self: PeerId): PeerId[] {
+  const size = members.length
+  const rank = members.indexOf(self)
+  if (rank < 0) return []
+  // Every run averages at least for evaluations and after a loss.
+  const ranks = new Set(gatherPartners(rank, size))
+  const add = (links: number[][]) =>
+    links.forEach((targets, from) => {
+      for (const to of targets) if (from === rank || to === rank) ranks.add(from + to - rank)
+    })
+  if (methodPartners(config) === 'neighbors') add(everyLink(topologyFor(config, size), size))
+  if (config.aggregation === 'server') add(everyLink('star', size))
+  return [...ranks].sort((a, b) => a - b).map((other) => members[other])
+}
+
+/** @throws LabError if the topology does not exist for this number of workers */
+export function refuseMissingTopology({ topology, workers, seed }: RunConfig): void {
+  mixingMatrix(topology, workers, { seed, round: 0 })
+}
+
+/** Returns the ring if the topology does not exist for this size, as a torus of a prime number. This can happen after a loss. */
+export function topologyFor({ topology }: Pick<RunConfig, 'topology'>, size: number): RunConfig['topology'] {
+  try {
+    mixingMatrix(topology, size)
+    return topology
+  } catch {
+    return 'ring'
+  }
+}
+
+/** Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation. */
+const gaps = new Map<string, number | null>()
+
+/**
+ * How much disagreement a gossip round removes: 1 - max(|lambda_2|, |lambda_N|) of the run's mixing matrix. If the graph changes every round, it is
+ * the mean over the rounds. Null if the topology does not exist for this number of workers, or if only some of them take part in each round.
+ */
+export function spectralGapOf(config: RunConfig): number | null {
+  const { algorithm, topology, workers, participation } = config
+  if (participation < 1) return null
+  const lazily = findAlgorithm(algorithm)?.mixesLazily ?? false
+  const key = `${topology} ${workers} ${lazily}`
+  if (!gaps.has(key)) {
+    const exists = topologyFor(config, workers) === topology
+    const gap = () => (lazily ? spectralGap(mixingOf(config)(workers, 0)) : gapPerRound(topology, workers))
+    gaps.set(key, exists ? gap() : null)
+  }
+  return gaps.get(key) ?? null
+}
+
+/** Returns the run's mixing matrix for a roster of this size and a gossip round. If the graph never changes, it is computed once for each size. */
+export function mixingOf(config: RunConfig): (size: number, round: number) => MixingMatrix {
+  const matrices = new Map<number, MixingMatrix>()
+  const matrixOf = (size: number) => {
+    const matrix = mixingMatrix(topologyFor(config, size), size)
+    return findAlgorithm(config.algorithm)?.mixesLazily ? lazy(matrix) : matrix
+  }
+  const whole = (size: number, round: number) => {
+    if (isChanging(config.topology)) return mixingMatrix(config.topology, size, { seed: config.seed, round })
+    const matrix = matrices.get(size) ?? matrixOf(size)
+    matrices.set(size, matrix)
+    return matrix
+  }
+  if (config.participation === 1) return whole
+  return (size, round) => amongSome(whole(size, round), participantsOf(config, size, round))
+}
+
+/** The matrix of a round in which only these workers gossip. All others keep their vectors, and weights between them and others go to the diagonal. */
+function amongSome(matrix: MixingMatrix, ranks: readonly number[]): MixingMatrix {
+  const gossip = matrix.map((_, rank) => ranks.includes(rank))
+  return matrix.map((row, i) => {
+    const kept = row.map((weight, j) => (i !== j && gossip[i] && gossip[j] ? weight : 0))
+    kept[i] = 1 - kept.reduce((sum, weight) => sum + weight, 0)
+    return kept
+  })
+}
+
+/** (I + W) / 2 */
+const lazy = (matrix: MixingMatrix): MixingMatrix => matrix.map((row, i) => row.map((weight, j) => (weight + (i === j ? 1 : 0)) / 2))

@@ -1,0 +1,404 @@
+/*
+ * Puts one worker of a run together: its images, its model, its algorithm and its exchange with the others. A tab has one of them; a simulation has
+ * many in one process.
+ */
+
+import {
+  type Backend,
+  BatchStream,
+  balancedChoice,
+  ClientBatches,
+  calibratedByEach,
+  commonParameters,
+  dpSgdOf,
+  type Examples,
+  examplesAt,
+  expectedByzantine,
+  findAlgorithm,
+  hasSecureAggregation,
+  hasUnevenShards,
+  type Insight,
+  LabError,
+  type MetricEvent,
+  mayDifferInSize,
+  modalityOf,
+  type OpenDataset,
+  plainModelOf,
+  productsOf,
+  RosterChanged,
+  type RunConfig,
+  randomStream,
+  type SelfTest,
+  SHARD_SAMPLE,
+  type SharedDevice,
+  type Snapshot,
+  STRIP_IMAGES,
+  type Standing,
+  secretStream,
+  sendingFactor,
+  startingFrom,
+  stepsPerRound,
+  Trainer,
+  type TrainerParts,
+  taughtExamples,
+  uniformChoice,
+  userDataOf,
+  type WorkerState,
+  weakenedAggregation,
+  weightedAverage,
+  whitenTogether,
+  withCanary,
+  withCompression,
+} from '../../engine/index.ts'
+import { crc32, Exchange, type ExchangeOptions, type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
+import type { LoadBackbone, RowsOf } from '../backbone/embeddings.ts'
+import { cifar10Model } from '../model-files/cifar10-model.ts'
+import { mixingOf, refuseMissingTopology, topologyFor } from './partners.ts'
+import { runModelOf, sharedOf } from './run-model.ts'
+import { loadWorkerData } from './worker-data.ts'
+import { WorkerDevice, withModel } from './worker-device.ts'
+
+export interface RunWorkerOptions {
+  run: string
+  config: RunConfig
+  self: PeerId
+  roster: Roster
+  /**
+   * Place in the run, which decides the shard. It is the rank at the start and stays the same when ranks move up after a loss. Default: the rank in
+   * the roster.
+   */
+  worker?: number
+  /** State of the worker that this one continues. */
+  from?: WorkerState
+  /** Set for a worker that joins a run under way. Its roster holds only itself, and it starts to train with the next roster. */
+  joinsAs?: Standing
+  /** The run may have begun with another model than its settings say, of which this worker knows nothing. */
+  startIsUnknown?: boolean
+  transport: Transport
+  /** Derives the noise of differential privacy from the seed too, so that a simulation can be repeated. By default nobody can predict the noise. */
+  repeatable?: boolean
+  openDataset: OpenDataset
+  /** For runs that start from the backbone. */
+  rowsOf?: RowsOf
+  /** For runs that fine-tune it. */
+  loadBackbone?: LoadBackbone
+  /** The pictures or passages of text that this worker brings to a run with own data. They are shown on its own page and sent nowhere else. */
+  userExamples?: Examples
+  backend: Backend
+  /** Set if all workers of the run have this backend, so that a GPU can combine their vectors. */
+  sharedDevice?: SharedDevice
+  onEvent(event: MetricEvent): void
+  onInsight?(insight: Insight): void
+  onPaused?(step: number): void
+  onRoundEnd?: TrainerParts['onRoundEnd']
+  /**
+   * Called after a lost device has been replaced. All members then need a new roster, to restore what they hold together. The message says what
+   * happened.
+   */
+  renewRoster(message: string): void
+  /** Called when this worker has been waiting long for others, again whenever those change, and with null when the wait is over. */
+  onStalled?(stall: Stall | null): void
+  onProgress?(stage: string, fraction: number): void
+}
+
+/** What is known about a run once its workers are ready. */
+export interface TrainingFacts {
+  /** Number of model parameters that workers share. */
+  parameters: number
+  /** shards[rank][class]: number of images of each class that each worker has. With own data, the workers of other tabs and threads have 0. */
+  shards: number[][]
+  shardSize: number
+  /** Checksums of what each worker computes for itself and all must have alike. */
+  checksums: { shards: number; weights: number }
+  selfTest: SelfTest | null
+}
+
+/** What trains in this process: one worker of a run, or all workers of a simulated one. */
+export interface Training {
+  facts: TrainingFacts
+  /** Trains to the end. Resolves with false if it was stopped before. */
+  run(): Promise<boolean>
+  /** Pauses before the gradient step with this number, counted from 0. With null, training does not pause. */
+  runUntil(step: number | null): void
+  stop(): void
+  dispose(): void
+}
+
+/** One worker of a run, ready to train. Tabs and the simulation use the same object. */
+export interface RunWorker extends Training {
+  /** Number of gradient steps done. */
+  readonly steps: number
+  /** Returns the whole state, which another worker can continue as `from`. Allowed before and after the run, and during a pause. */
+  save(): Promise<WorkerState>
+  changeRoster(roster: Roster, message: string): void
+}
+
+/**
+ * Loads this worker's shard, builds model, algorithm and exchange, and listens for frames of the run.
+ * @throws LabError if the configuration asks for something that is not available here
+ */
+export async function createRunWorker(options: RunWorkerOptions): Promise<RunWorker> {
+  const { config, roster, self, worker = roster.members.indexOf(self), from } = options
+  refuseMissingTopology(config)
+  let trainer: Trainer | null = null
+  // The exchange must listen first, because other workers may be ready and send before this one is.
+  const exchange = new WorkerExchange({ ...options, worker, heard: from?.heard, stepsDone: () => trainer?.steps ?? 0 })
+  try {
+    const ready = await prepare({ ...options, worker }, exchange)
+    trainer = ready.trainer
+    return runWorkerOf({ ...options, worker }, exchange, ready)
+  } catch (error) {
+    exchange.close()
+    throw error
+  }
+}
+
+/** Whether workers with more images count more. With a defense they do not: it compares models, and weights would make them incomparable. */
+function weighsWorkers(config: RunConfig): boolean {
+  const { algorithm, defence } = config
+  const isWeighted = findAlgorithm(algorithm)?.weighsByImages && algorithm.weighted !== false
+  return Boolean(isWeighted) && hasUnevenShards(config) && defence === 'none'
+}
+
+/** Whether a round only adds up what the workers have, so that nothing has to see their values. */
+const hasPlainSums = (config: RunConfig): boolean =>
+  config.attack === 'none' && config.defence === 'none' && !config.float16 && config.maxStaleRounds === 0 && !hasSecureAggregation(config)
+
+/** number of images by which a worker says how its pixels are related */
+const WHITENED_BY = 500
+
+type NumberedOptions = RunWorkerOptions & { worker: number }
+
+/** Prepares a worker's data, model and device, and the trainer that uses them. */
+async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
+  const { config, worker, from, onProgress } = options
+  onProgress?.('data', 0)
+  const data = await loadWorkerData(options)
+  const shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
+  const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
+  const model = plainModelOf(config, data)
+  const context = model.positions > 1 ? model.positions : undefined
+  const augment = config.augment && !modalityOf(config).whyNot.pixelSettings
+  const oncePerPass = dpSgdOf(config) !== null && mayDifferInSize(config)
+  const batching = { ...config, augment, canFlip: data.canFlip, worker, context, oncePerPass }
+  const batches = data.clients
+    ? new ClientBatches(data.clients, data.table, batching)
+    : new BatchStream(shard, data.table, batching, data.shardSize)
+  if (from?.batches && batches instanceof BatchStream) batches.restore(from.batches)
+
+  onProgress?.('model', 0)
+  const algorithm = findAlgorithm(config.algorithm)
+  if (!algorithm) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
+  const definition = withCompression(algorithm, config)
+  const weight = weighsWorkers(config) && !data.clients ? shard.labels.length / data.shardSize : undefined
+  const calibration =
+    config.calibrationImages > 0 && model.normalizes
+      ? {
+          examples: examplesAt(shard, uniformChoice(shard.labels, calibratedByEach(config), config.seed, worker)),
+          average: (values: Float32Array) => weightedAverage(exchange, [{ kind: 'state', values }], weight),
+        }
+      : undefined
+  const whole: Snapshot =
+    config.startFrom === 'cifar10'
+      ? startingFrom(await cifar10Model(), config)
+      : { parameters: commonParameters(model, config.seed), state: null }
+  if (options.startIsUnknown && config.frozen !== 'none')
+    throw new LabError(
+      'model',
+      `frozen: got ${config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
+    )
+  const start = sharedOf(config, model, whole)
+  const first = from?.start ?? whole.parameters
+  const place = new WorkerDevice({
+    ...options,
+    definition,
+    ...(await runModelOf(config, model, first, options.loadBackbone)),
+    data,
+    strip,
+    calibration,
+    sharedStart: options.startIsUnknown ? undefined : sharedOf(config, model, { parameters: first, state: null }).parameters,
+  })
+  const { device, selfTest } = await place.open(from ?? withModel(start), (fraction) => onProgress?.('model', fraction))
+  const replace = async (last: Snapshot, reason: string) => {
+    const before = place.choice.reason
+    const replaced = await place.reopen(last)
+    const where =
+      place.choice.reason === before ? 'on a new one, from the last known model' : `from the last known model with ${place.choice.reason}`
+    await exchange.renewed(() => options.renewRoster(`${reason}. Training continues ${where}.`))
+    return replaced
+  }
+  // The first state has the filters that whiten images.
+  const restartFrom = async (last: Snapshot | null) =>
+    (await place.open(withModel({ ...(last ?? start), state: last?.state ?? start.state }))).device
+  const trainer = new Trainer({
+    ...options,
+    denseDown: definition.denseDown ?? false,
+    weight,
+    device,
+    restartFrom: hasSecureAggregation(config) ? restartFrom : null,
+    randomness: (step) => (options.repeatable ? randomStream(config.seed, 'noise', worker, step) : secretStream()),
+    recovery: place.canBeReplaced ? { start, replace, fallsBack: options.backend.fallsBack } : null,
+    batches,
+    fineTuningBatches:
+      config.fineTuneSteps > 0
+        ? () => new BatchStream(shard, data.table, { ...batching, seed: config.seed + 1 }, data.shardSize)
+        : undefined,
+    clients:
+      batches instanceof ClientBatches ? { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } : undefined,
+    communicator: exchange,
+    shared: options.sharedDevice && hasPlainSums(config) ? { device: options.sharedDevice, rounds: exchange } : undefined,
+    begin: config.whitening
+      ? async (runner) => {
+          // With clients, all workers take the same images of theirs.
+          const some = data.clients
+            ? await data.clients.examplesAt(uniformChoice(data.clients.labels, WHITENED_BY, config.seed, 0))
+            : examplesAt(shard, uniformChoice(shard.labels, WHITENED_BY, config.seed, worker))
+          const images = { bytes: some.images, crops: new Int8Array(some.labels.length * 3), table: data.table }
+          start.state = await whitenTogether(runner, exchange, productsOf(images, data.imageShape))
+        }
+      : undefined,
+    onPaused(step) {
+      exchange.pause()
+      options.onPaused?.(step)
+    },
+  })
+  const own = uniformChoice(shard.labels, SHARD_SAMPLE, config.seed, worker)
+  const isShown = userDataOf(config)?.isShown ?? true
+  const facts = {
+    parameters: start.parameters.length,
+    shards: data.counts,
+    shardSize: data.shardSize,
+    checksums: { shards: data.checksum, weights: crc32(new Uint8Array(whole.parameters.buffer)) },
+    selfTest,
+  }
+  const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
+    examplesAt({ images: data.pictures?.[part].images ?? images, labels }, isShown ? positions : [])
+  return { trainer, facts, shownImages: { strip: some('test', data.test, strip), own: some('shard', shard, own) } }
+}
+
+function runWorkerOf(
+  { config, worker, from, onEvent, onInsight }: NumberedOptions,
+  exchange: WorkerExchange,
+  { trainer, facts, shownImages }: Awaited<ReturnType<typeof prepare>>,
+): RunWorker {
+  let stopping = false
+  let concluded = false
+  return {
+    facts,
+    get steps() {
+      return trainer.steps
+    },
+    save: async () => ({ ...(await trainer.save()), ...(from?.start && { start: from.start }), heard: exchange.heard() }),
+    async run() {
+      onInsight?.({ type: 'pictures', rank: worker, ...shownImages })
+      try {
+        concluded = await trainer.run()
+      } catch (error) {
+        // Stopping closes the exchange, which rejects the current round.
+        if (!stopping) throw error
+      }
+      return concluded
+    },
+    runUntil: (step) => trainer.runUntil(step),
+    changeRoster(next, message) {
+      exchange.changeRoster(next)
+      trainer.onRoster()
+      const workers = next.members.length
+      const weakened = weakenedAggregation({ ...config, workers, topology: topologyFor(config, workers) })
+      const told = weakened ? `${message} ${weakened}` : message
+      onEvent({ type: 'view', rank: worker, step: trainer.steps, view: next.number, members: workers, message: told })
+      // The others may still be in their last evaluation, which needs every worker.
+      if (concluded) void trainer.rejoin()
+    },
+    stop() {
+      stopping = true
+      trainer.stop()
+      exchange.close()
+    },
+    dispose() {
+      exchange.close()
+      trainer.dispose()
+    },
+  }
+}
+
+interface WorkerExchangeOptions extends Pick<ExchangeOptions, 'run' | 'self' | 'roster' | 'transport' | 'onStalled'> {
+  config: RunConfig
+  worker: number
+  /** Set for a worker that continues where another has stopped. */
+  heard?: ExchangeOptions['usualNorms'] & { refusals: Record<string, number> }
+  /** Number of gradient steps that this worker has done. */
+  stepsDone(): number
+  onEvent(event: MetricEvent): void
+}
+
+/** An exchange set up from a run's configuration. It reports refused messages as events. */
+export class WorkerExchange extends Exchange {
+  private readonly refusals: Map<string, number>
+  private tellNextRoster = () => {}
+  private isClosed = false
+
+  constructor({ config, worker, heard, stepsDone, onEvent, ...place }: WorkerExchangeOptions) {
+    const matrixAt = mixingOf(config)
+    /** Counted in gradient steps, on which all workers agree regardless of evaluations and interruptions. */
+    const gossipRound = () => Math.floor(stepsDone() / stepsPerRound(config))
+    const refusals = new Map(Object.entries(heard?.refusals ?? {}))
+    super({
+      ...place,
+      aggregation: config.aggregation,
+      float16: config.float16,
+      maxStaleRounds: config.maxStaleRounds,
+      masked: hasSecureAggregation(config),
+      defence:
+        config.defence === 'none'
+          ? undefined
+          : { rule: config.defence, expectedByzantine: (combined) => expectedByzantine(config, combined) },
+      sendingFactor: sendingFactor(config, worker),
+      isLost: (from, to) => isLost(config, gossipRound(), from, to),
+      usualNorms: heard,
+      onRefused(peer: PeerId, reason) {
+        const sender = place.roster.members.indexOf(peer)
+        const count = (refusals.get(`${sender} ${reason}`) ?? 0) + 1
+        refusals.set(`${sender} ${reason}`, count)
+        if (sender >= 0 && /^10*$/.test(String(count))) onEvent({ type: 'refused', rank: worker, step: stepsDone(), sender, reason, count })
+      },
+      rosterChanged: (number) => new RosterChanged(number),
+      mixing: (size) => matrixAt(size, gossipRound()),
+    })
+    this.refusals = refusals
+  }
+
+  /**
+   * Asks for a new roster of the same members, so that they settle again, and resolves when it has arrived. Does nothing if a new roster is coming
+   * anyway or none will come.
+   */
+  renewed(ask: () => void): Promise<void> | undefined {
+    if (!this.settled || this.isClosed) return undefined
+    const renewed = new Promise<void>((resolve) => {
+      this.tellNextRoster = resolve
+    })
+    ask()
+    return renewed
+  }
+
+  override changeRoster(roster: Roster): void {
+    super.changeRoster(roster)
+    this.tellNextRoster()
+  }
+
+  override close(): void {
+    this.isClosed = true
+    super.close()
+    this.tellNextRoster()
+  }
+
+  /** Returns what this worker has learned about the others, for a worker that continues in its place. */
+  heard(): NonNullable<WorkerExchangeOptions['heard']> {
+    return { ...this.usualNorms(), refusals: Object.fromEntries(this.refusals) }
+  }
+}
+
+/** Decides whether a message is lost. The result is the same in tabs, in the simulation with any number of threads, and after an interruption. */
+function isLost({ dropRate, seed }: RunConfig, round: number, from: number, to: number): boolean {
+  return dropRate > 0 && randomStream(seed, 'losses', round, from, to).uniform() < dropRate
+}

@@ -1,0 +1,131 @@
+import {
+  type AlgorithmDefinition,
+  type Backend,
+  type BackendChoice,
+  type CalibrationParts,
+  calibrate,
+  compressorsOf,
+  differentialPrivacyOf,
+  dpSgdOf,
+  Evaluator,
+  hasClients,
+  hasGroups,
+  innerMatrices,
+  isChanging,
+  Memory,
+  type OnDevice,
+  OwnTensors,
+  pullOf,
+  type RunConfig,
+  type SelfTest,
+  type Snapshot,
+  STEPS_IN_TURN,
+  sampleOfClients,
+  type Vector,
+  type WorkerState,
+} from '../../engine/index.ts'
+import type { RunModel } from './run-model.ts'
+import type { WorkerData } from './worker-data.ts'
+
+/** The name that algorithms use for the vector that they train. */
+export const MODEL = 'model'
+
+/** State of a worker that has not trained yet and only has a model. */
+export const withModel = ({ parameters, state }: Snapshot): WorkerPart => ({
+  algorithm: { vectors: { [MODEL]: parameters }, values: {} },
+  modelState: state,
+})
+
+/** The part of a worker's state that is copied to its device. */
+type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> & Partial<Pick<WorkerState, 'evaluated' | 'personal'>>
+
+export interface WorkerDeviceOptions extends RunModel {
+  backend: Backend
+  config: RunConfig
+  definition: AlgorithmDefinition
+  worker: number
+  data: Pick<WorkerData, 'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'>
+  /** Present if the run calibrates BatchNorm. */
+  calibration?: Pick<CalibrationParts, 'examples' | 'average'>
+  /** Indices of the test images whose predictions are shown. */
+  strip: number[]
+  /** The shared tensors with which the run began, if they are known. */
+  sharedStart: Float32Array | undefined
+}
+
+/** Puts a worker's model, algorithm and evaluator on its device, and on another one if that is lost. */
+export class WorkerDevice {
+  private backend: Backend
+  private own?: OwnTensors
+
+  constructor(private readonly options: WorkerDeviceOptions) {
+    this.backend = options.backend
+  }
+
+  get choice(): BackendChoice {
+    return this.backend.choice
+  }
+
+  get canBeReplaced(): boolean {
+    return this.backend.reopen !== undefined
+  }
+
+  async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: OnDevice; selfTest: SelfTest | null }> {
+    const { config, definition, worker, data, strip, start, sharedStart, calibration, weightsOf } = this.options
+    const whole = this.backend.runner(this.options.model)
+    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress, config.testImages)
+    // A worker that begins again from a shared model keeps its personal tensors.
+    const own = hasGroups(config)
+      ? new OwnTensors(this.backend, whole, config, start, from.personal ?? (await this.own?.last()))
+      : undefined
+    this.own = own
+    const runner = own?.shared ?? whole
+    const { model } = runner
+    const memory = new Memory(runner.space, from.algorithm)
+    if (from.modelState) runner.state?.write(from.modelState)
+    const place = { size: model.size, tensors: model.parameters.map(({ size }) => size), seed: config.seed, worker }
+    const turn = hasClients(config) ? { localSteps: STEPS_IN_TURN } : {}
+    const algorithm = definition.create(
+      { ...config.algorithm, ...turn },
+      {
+        model: memory.vector(MODEL),
+        memory,
+        ...compressorsOf(config, place),
+        optimizer: config.optimizer,
+        weightDecay: config.weightDecay,
+        matrices: innerMatrices(model),
+        isGraphChanging: isChanging(config.topology) || config.participation < 1,
+        pull: pullOf(config),
+        steps: config.steps,
+      },
+    )
+    const evaluator = new Evaluator({
+      runner,
+      ...data,
+      views: { count: config.testViews, canFlip: data.canFlip !== false },
+      strip,
+      isCommon: hasClients(config),
+      mostAlone: config.ownModelTests || undefined,
+      // How well a model knows the images from which it has learned would reveal what noise hides.
+      clients: data.clients && !differentialPrivacyOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
+      start: sharedStart,
+      own,
+      weightsOf,
+      evaluated: from.evaluated,
+    })
+    const { backend } = this
+    const calibrateAt =
+      calibration &&
+      (async (at: Vector) => {
+        await calibrate({ ...calibration, backend, runner: whole, table: data.table }, own?.join(at) ?? at)
+        own?.shareState()
+      })
+    return { selfTest, device: { runner, memory, algorithm, evaluator, own, calibrate: calibrateAt, usable: backend.usable } }
+  }
+
+  /** Continues the worker on another device after a loss, with the last copy of its model. */
+  async reopen(last: Snapshot): Promise<OnDevice> {
+    if (this.backend.reopen) this.backend = await this.backend.reopen()
+    return (await this.open(withModel(last))).device
+  }
+}

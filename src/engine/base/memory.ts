@@ -1,0 +1,99 @@
+import type { Vector, VectorSpace } from './vector.ts'
+
+/** The contents of a `Memory`, on the host. */
+export interface Remembered {
+  vectors: Record<string, Float32Array>
+  /** plain data, typed arrays included */
+  values: Record<string, unknown>
+}
+
+/**
+ * What one worker's algorithm keeps from step to step, including its model. Names are the letters of the algorithm's equations. The memory is saved
+ * with the worker, and an algorithm created with a saved memory continues where the last one stopped.
+ *
+ *     const m = memory.vector('m')              // zeros, or what was saved
+ *     const rounds = memory.value('rounds', 0)  // rounds.value is saved too
+ *     const difference = memory.scratch()       // never saved
+ */
+export class Memory {
+  private readonly vectorsByName = new Map<string, Vector>()
+  private readonly cells = new Map<string, { value: unknown }>()
+  private readonly scratchVectors: Vector[] = []
+  /** what has been saved and not been asked for yet. People name vectors in their rules, even `constructor`, so these are no properties */
+  private readonly saved: { vectors: Map<string, Float32Array>; values: Map<string, unknown> }
+  private readonly marked = new Map<string, Vector>()
+  private markedValues: ReadonlyMap<string, unknown> = new Map()
+
+  constructor(
+    readonly space: VectorSpace,
+    saved: Remembered = { vectors: {}, values: {} },
+  ) {
+    const { vectors, values } = structuredClone(saved)
+    this.saved = { vectors: new Map(Object.entries(vectors)), values: new Map(Object.entries(values)) }
+  }
+
+  /** Returns the vector of this name with its saved values, or else with those of `start`, or else with zeros. */
+  vector(name: string, start?: Vector): Vector {
+    const vector = this.space.zeros()
+    const saved = this.saved.vectors.get(name)
+    if (saved) vector.write(saved)
+    else if (start) vector.set(start)
+    this.saved.vectors.delete(name)
+    this.vectorsByName.set(name, vector)
+    return vector
+  }
+
+  /** Like `vector`, for plain data. */
+  value<T>(name: string, start: T): { value: T } {
+    const cell = { value: this.saved.values.has(name) ? (this.saved.values.get(name) as T) : start }
+    this.cells.set(name, cell)
+    return cell
+  }
+
+  /** Returns a vector for temporary values; it is not saved. */
+  scratch(): Vector {
+    const vector = this.space.zeros()
+    this.scratchVectors.push(vector)
+    return vector
+  }
+
+  /** Remembers all vectors and values as they are, for `back`. Values are not copied, so they must be replaced rather than changed. */
+  mark(): void {
+    for (const [name, vector] of this.vectorsByName) {
+      const copy = this.marked.get(name) ?? this.space.zeros()
+      this.marked.set(name, copy.set(vector))
+    }
+    this.markedValues = new Map([...this.cells].map(([name, { value }]) => [name, value]))
+  }
+
+  /** Makes everything as it was at `mark`. */
+  back(): void {
+    for (const [name, vector] of this.vectorsByName) vector.set(this.marked.get(name) as Vector)
+    for (const [name, cell] of this.cells) cell.value = this.markedValues.get(name)
+  }
+
+  /** Returns a vector that has been asked for; undefined if there is none of this name. */
+  known(name: string): Vector | undefined {
+    return this.vectorsByName.get(name)
+  }
+
+  forget(name: string): void {
+    this.vectorsByName.get(name)?.dispose()
+    this.vectorsByName.delete(name)
+    this.saved.vectors.delete(name)
+  }
+
+  /** Returns a copy of everything in this memory. */
+  async save(): Promise<Remembered> {
+    const vectors = await Promise.all([...this.vectorsByName].map(async ([name, vector]) => [name, await vector.read()] as const))
+    return structuredClone({
+      // Saved vectors that the algorithm has not asked for yet must not get lost.
+      vectors: Object.fromEntries([...this.saved.vectors, ...vectors]),
+      values: Object.fromEntries([...this.cells].map(([name, { value }]) => [name, value])),
+    })
+  }
+
+  dispose(): void {
+    for (const vector of [...this.vectorsByName.values(), ...this.scratchVectors, ...this.marked.values()]) vector.dispose()
+  }
+}

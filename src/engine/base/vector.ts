@@ -1,0 +1,110 @@
+import type { Message } from '../compression/message.ts'
+
+/**
+ * A contiguous float32 vector that lives where its backend computes: a tfjs tensor, a GPU buffer, or a part of WebAssembly memory. Weights,
+ * gradient, momentum, tracker and residual are each one such vector, so an algorithm is vector algebra and a message is one slice of bytes.
+ * Except for reading, all operations work in place, and most return the vector itself.
+ */
+export interface Vector {
+  readonly size: number
+  /** Present if the vector is on a GPU, where reading it means waiting for everything that was recorded. */
+  readonly gpu?: GpuMath
+  /** v = a v */
+  scale(a: number): this
+  /** v = a v for `count` values from `start` on */
+  scalePart(a: number, start: number, count: number): this
+  /** v = v + a w. Throws when the sizes differ. */
+  add(a: number, w: Vector): this
+  /** v = v + a w^2, value by value, where w is another vector. Throws when the sizes differ. */
+  addSquare(a: number, w: Vector): this
+  /** v = v + a u / (sqrt(w) + epsilon), value by value, where u and w are other vectors. Throws when the sizes differ. */
+  addRatio(a: number, u: Vector, w: Vector, epsilon: number): this
+  /** v = v + a m, where m is the vector that the message stands for. Throws when the sizes differ. */
+  addMessage(a: number, m: Message): this
+  /** v = 0 at the positions in the message. Throws when the sizes differ. */
+  zeroAt(m: Message): this
+  /** v = w */
+  set(w: Vector): this
+  /** Copies `count` values of another vector, from `from` on, to `start`. */
+  setPart(start: number, w: Vector, from: number, count: number): this
+  /** v = 0 */
+  zero(): this
+  /**
+   * Resolves with a copy of the values, when the device has computed them. The CPU writes it to `into` if that is given: for long vectors, new memory
+   * takes longer than copying.
+   */
+  read(into?: Float32Array): Promise<Float32Array>
+  /** Reads every `stride`-th value from `start` on, wrapping around at the end: v[(start + i stride) mod size], [count]. */
+  sample(start: number, stride: number, count: number): Promise<Float32Array>
+  /** Resolves with the nonzero entries whose magnitude reaches the threshold, positions ascending, or with null if there are more than `most`. */
+  reaching(threshold: number, most: number): Promise<Entries | null>
+  /** Replaces all values. Throws when the length differs. */
+  write(values: Float32Array): void
+  dispose(): void
+}
+
+/** What a GPU does with a vector in place of code that reads it. Results differ from that code's by rounding. */
+export interface GpuMath {
+  /** v = v min(1, maxNorm / |v|). A vector whose norm is not finite stays as it is. */
+  clip(maxNorm: number): void
+  /** sum = sum + v min(1, maxNorm / |v|), unless the norm is not finite. */
+  addClippedTo(sum: Vector, maxNorm: number): void
+  /** Scales each matrix to a Frobenius norm, unless it is zero. */
+  normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void
+  /** Replaces each matrix by a multiple of its orthogonal form (algorithms/orthogonal.ts), and all other values by zero. */
+  orthogonalize(matrices: readonly Matrix[], factorOf: (matrix: Matrix) => number, iterations: number): void
+  /** Does `Vector.reaching`, with the magnitude that is the `rank`-th largest (from 1) of a sample, or of all, as the threshold. */
+  reachingRank(rank: number, most: number, among?: Sampling): Promise<Entries | null>
+  /** Does the work of the compressor with this name. */
+  quantize(kind: 'byte' | 'sign'): Promise<Message>
+  /** Returns a new vector of the same size on the same device. */
+  zerosLike(): Vector
+  readPart(start: number, end: number): Promise<Float32Array>
+}
+
+/** As in `Vector.sample`. */
+export interface Sampling {
+  start: number
+  stride: number
+  count: number
+}
+
+/** A part of a flat vector that is a matrix, row by row. */
+export interface Matrix {
+  offset: number
+  rows: number
+  columns: number
+}
+
+/** Values with their positions. */
+export interface Entries {
+  indices: Uint32Array
+  values: Float32Array
+}
+
+/** Creates vectors of one size on one backend. */
+export interface VectorSpace {
+  readonly size: number
+  zeros(): Vector
+  /** Present if this backend computes them faster than JavaScript. The bits are the same. */
+  products?: Products
+  /** Present if this backend has a faster way, which rounds differently. */
+  newtonSchulz?: NewtonSchulz
+}
+
+/** Scales a matrix by `before`, iterates as in algorithms/orthogonal.ts, and scales it by `after`. Returns false for a shape that it leaves alone. */
+export type NewtonSchulz = (
+  values: Float32Array,
+  shape: { rows: number; columns: number },
+  how: { coefficients: readonly [number, number, number]; iterations: number; before: number; after: number },
+) => boolean
+
+/**
+ * Returns [n, m]: the products of the n lines of a with the m lines of b, each added up in order. If the result is known to be symmetric, about half
+ * of it is copied.
+ */
+export type Products = (
+  a: Float64Array,
+  b: Float64Array,
+  sizes: { n: number; m: number; length: number; isSymmetric: boolean },
+) => Float64Array

@@ -1,0 +1,80 @@
+/*
+ * The quantizer: rounds the values that a selector has kept, so that the wire needs fewer bits for them (p2p/wire/values.ts). Each group of 64 values has
+ * its own scale, because layers differ widely in magnitude. A group's error is never longer than the group, which error feedback relies on.
+ */
+
+import type { FewerBits, Message } from './message.ts'
+import type { Compressor } from './types.ts'
+
+export const valueBitCounts = [32, 16, 8, 2, 1] as const
+export type ValueBits = (typeof valueBitCounts)[number]
+
+const GROUP = 64
+const LLOYD_ITERATIONS = 2
+
+/** Puts the quantizer behind a selector. */
+export const quantizing = (selector: Compressor, bits: ValueBits): Compressor =>
+  bits === 32 ? selector : { compress: async (v, step) => quantized(await selector.compress(v, step), bits) }
+
+function quantized(selected: Message, bits: FewerBits): Message {
+  if (!('values' in selected)) return selected
+  const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
+  const values = message.values.slice()
+  for (let first = 0; first < values.length; first += GROUP) {
+    const end = Math.min(first + GROUP, values.length)
+    if (bits === 8 || bits === 16) roundUniformly(values, first, end, (1 << (bits - 1)) - 1)
+    else roundToLevels(values, first, end, bits === 2)
+  }
+  return { ...message, values, bits }
+}
+
+/** With 1 or 2 bits, no level is zero, and weights that are not trained must stay as they are. */
+function withoutZeros(message: Extract<Message, { kind: 'sparse' }>): typeof message {
+  const indices = new Uint32Array(message.indices.length)
+  const values = new Float32Array(indices.length)
+  let count = 0
+  for (let k = 0; k < indices.length; k++) {
+    if (message.values[k] === 0) continue
+    indices[count] = message.indices[k]
+    values[count++] = message.values[k]
+  }
+  return { ...message, indices: indices.slice(0, count), values: values.subarray(0, count) }
+}
+
+/** Rounds to whole multiples of the largest magnitude over `steps`. */
+function roundUniformly(values: Float32Array, first: number, end: number, steps: number): void {
+  let scale = 0
+  for (let k = first; k < end; k++) scale = Math.max(scale, Math.abs(values[k]))
+  if (scale !== 0) for (let k = first; k < end; k++) values[k] = (scale * Math.round((values[k] / scale) * steps)) / steps
+}
+
+/** The two magnitudes of a group, and their bits. */
+const levels = new Float32Array(2)
+const levelBits = new Uint32Array(levels.buffer)
+
+/**
+ * Keeps the signs. Magnitudes become their mean, or the means of the smaller and of the larger ones (Lloyd's algorithm), cut to bfloat16. Comparisons
+ * are used as numbers, because no processor could predict these branches.
+ */
+function roundToLevels(values: Float32Array, first: number, end: number, hasTwo: boolean): void {
+  let sum = 0
+  for (let k = first; k < end; k++) sum += Math.abs(values[k])
+  levels.fill(sum / (end - first))
+  let threshold = 0
+  for (let iteration = 0; hasTwo && iteration < LLOYD_ITERATIONS; iteration++) {
+    threshold = (levels[0] + levels[1]) / 2
+    let count = 0
+    let upper = 0
+    for (let k = first; k < end; k++) {
+      const isAbove = Number(Math.abs(values[k]) > threshold)
+      count += isAbove
+      upper += isAbove * Math.abs(values[k])
+    }
+    if (count === 0 || count === end - first) break
+    levels[0] = Math.max(0, sum - upper) / (end - first - count)
+    levels[1] = upper / count
+  }
+  levelBits[0] &= 0xffff0000
+  levelBits[1] &= 0xffff0000
+  for (let k = first; k < end; k++) values[k] = (1 - 2 * Number(values[k] < 0)) * levels[Number(Math.abs(values[k]) > threshold)]
+}

@@ -1,0 +1,114 @@
+import { z } from 'zod'
+import type { Entries, Vector } from '../base/vector.ts'
+
+export const ratio = z.number().positive().max(1).default(0.01).describe('Share k/d of the entries that are sent')
+
+/** Returns k for a vector of this length, which is at least 1. */
+export function countOf(ratio: number, size: number): number {
+  return Math.max(1, Math.min(size, Math.round(ratio * size)))
+}
+
+/** Returns the k-th largest value (k from 1), by quickselect. Reorders `values`. NaN counts as the smallest value. */
+export function kthLargest(values: Float32Array, k: number): number {
+  for (let i = 0; i < values.length; i++) if (Number.isNaN(values[i])) values[i] = Number.NEGATIVE_INFINITY
+  const target = values.length - k
+  let low = 0
+  let high = values.length - 1
+  while (low < high) {
+    const pivot = medianOfThree(values[low], values[(low + high) >> 1], values[high])
+    let i = low
+    let j = high
+    while (i <= j) {
+      while (values[i] < pivot) i++
+      while (values[j] > pivot) j--
+      if (i > j) break
+      const kept = values[i]
+      values[i++] = values[j]
+      values[j--] = kept
+    }
+    if (target <= j) high = j
+    else if (target >= i) low = i
+    else break
+  }
+  return values[target]
+}
+
+function medianOfThree(a: number, b: number, c: number): number {
+  return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c))
+}
+
+/** Returns the positions of the k largest magnitudes, ascending. Of equal magnitudes, the first ones are taken. */
+export function largestMagnitudes(values: Float32Array, k: number): Uint32Array {
+  const candidates = inTopBins(values, k)
+  if (!candidates) return selectLargest(values, k)
+  const indices = selectLargest(valuesAt(values, candidates), k)
+  for (let i = 0; i < k; i++) indices[i] = candidates[indices[i]]
+  return indices
+}
+
+/** A histogram of magnitudes, by their exponent and the first two bits of their mantissa. The last four bins have infinity and NaN. */
+const bins = new Int32Array(1_024)
+
+/**
+ * Returns the positions in the fewest top bins that hold k magnitudes, which is several times as fast as quickselect on all. Null for short vectors and for
+ * those that are not finite.
+ */
+function inTopBins(values: Float32Array, k: number): Uint32Array | null {
+  if (values.length < bins.length) return null
+  const bits = new Int32Array(values.buffer, values.byteOffset, values.length)
+  bins.fill(0)
+  for (let i = 0; i < bits.length; i++) bins[(bits[i] >> 21) & 1_023]++
+  if (bins.subarray(-4).some(Boolean)) return null
+  let [lowest, count] = [bins.length, 0]
+  while (count < k && lowest > 0) count += bins[--lowest]
+  const positions = new Uint32Array(count)
+  for (let i = 0, found = 0; found < count; i++) {
+    positions[found] = i
+    // This adds 1 from the lowest bin on, without a branch.
+    found += (lowest - 1 - ((bits[i] >> 21) & 1_023)) >>> 31
+  }
+  return positions
+}
+
+function selectLargest(values: Float32Array, k: number): Uint32Array {
+  const magnitudes = new Float32Array(values.length)
+  for (let i = 0; i < values.length; i++) magnitudes[i] = Math.abs(values[i])
+  const threshold = kthLargest(magnitudes, k)
+  const indices = new Uint32Array(k)
+  let above = 0
+  for (let i = 0; i < values.length; i++) if (Math.abs(values[i]) > threshold) above++
+  let equal = k - above
+  let count = 0
+  for (let i = 0; i < values.length && count < k; i++) {
+    const magnitude = Math.abs(values[i])
+    if (magnitude > threshold || (!(magnitude < threshold) && equal-- > 0)) indices[count++] = i
+  }
+  return indices
+}
+
+/** Returns the k entries of largest magnitude. */
+export function largestEntries(values: Float32Array, k: number): Entries {
+  const indices = largestMagnitudes(values, k)
+  return { indices, values: valuesAt(values, indices) }
+}
+
+/** A GPU hands over this many entries more than k, for those that are as large as the k-th. */
+const MAX_TIES = 256
+
+/** Asks a GPU for the entries among which the k largest are. */
+export const candidatesOf = (v: Vector, k: number) => v.gpu?.reachingRank(k, k + MAX_TIES)
+
+/** Does `largestEntries` with a vector. One on a GPU is read as a whole only if it has more ties, or fewer than k entries that are not zero. */
+export async function largestOf(v: Vector, k: number, candidates = candidatesOf(v, k)): Promise<Entries> {
+  const reaching = await candidates
+  if (!reaching || reaching.values.length < k) return largestEntries(await v.read(), k)
+  const { indices, values } = largestEntries(reaching.values, k)
+  return { indices: indices.map((at) => reaching.indices[at]), values }
+}
+
+/** Returns the values at these positions. */
+export function valuesAt(values: Float32Array, indices: Uint32Array): Float32Array {
+  const found = new Float32Array(indices.length)
+  for (let k = 0; k < indices.length; k++) found[k] = values[indices[k]]
+  return found
+}

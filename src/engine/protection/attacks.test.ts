@@ -1,0 +1,100 @@
+import { describe, expect, it } from 'vitest'
+import { parseRunConfig, type RunConfigInput } from '../settings/index.ts'
+import { upToDate } from '../settings/versions/versions.ts'
+import { expectedByzantine, taughtExamples, weakenedAggregation, whyDiverged } from './attacks.ts'
+
+it('blames the learning rate only where nobody attacks', () => {
+  expect(whyDiverged(parseRunConfig({ learningRate: 3 }))).toMatch(/take a smaller learning rate than 3, or clip gradients$/)
+  expect(whyDiverged(parseRunConfig({ learningRate: 3, clipNorm: 1 }))).toMatch(/than 3$/)
+  expect(whyDiverged(parseRunConfig({ clients: 20, algorithm: { id: 'fedavg' } }))).toMatch(/, or clip gradients or clients$/)
+  const attacked = whyDiverged(parseRunConfig({ attack: 'sign-flip' }))
+  expect(attacked).toContain('under the attack sign-flip of 1 worker; take robust aggregation')
+  expect(attacked).not.toContain('learning rate')
+})
+
+it('gives wrong labels to attackers only, the last of those with which the run began', () => {
+  const config = parseRunConfig({ workers: 5, attack: 'wrong-labels', attackers: 2 })
+  const labelsOf = (rank: number) => [
+    ...taughtExamples(config, rank, { images: new Uint8Array(), labels: Uint8Array.of(0, 1, 9) }, 10).labels,
+  ]
+  expect([2, 3, 4, 5].map(labelsOf)).toEqual([
+    [0, 1, 9],
+    [9, 8, 0],
+    [9, 8, 0],
+    [0, 1, 9],
+  ])
+})
+
+describe('robust aggregation', () => {
+  const refusalOf = (input: RunConfigInput) => {
+    try {
+      parseRunConfig(input)
+      return null
+    } catch (error) {
+      return (error as Error).message
+    }
+  }
+  const gossip = { algorithm: { id: 'd-psgd' }, workers: 16 }
+  const average = { algorithm: { id: 'fedavg' } }
+
+  it.each<[RunConfigInput, string]>([
+    // Krum withstands f of n if 2 f + 2 < n. A worker of a ring combines 3 vectors, of a torus 5.
+    [
+      { ...gossip, topology: 'ring', defence: 'multi-krum' },
+      'defence: got "multi-krum"; allowed here: none, clipping, trimmed-mean, median, ',
+    ],
+    [
+      { ...gossip, topology: 'ring', defence: 'krum' },
+      'A worker combines 3 vectors, and 1 can be Byzantine (attackers: 1); krum needs more than 2 f + 2 for f Byzantine ones',
+    ],
+    [{ ...gossip, topology: 'ring', defence: 'krum' }, 'for f Byzantine ones. Or take the topology complete or torus or exponential'],
+    [{ ...gossip, workers: 4, defence: 'krum' }, 'Or take the topology complete and more workers'],
+    [{ ...average, workers: 4, defence: 'krum' }, 'A worker combines 4 vectors, and 1 can be Byzantine'],
+    [{ ...average, workers: 6, attackers: 2, defence: 'krum' }, 'Or take at most 1 attacker, or more workers'],
+    // All others withstand a minority.
+    [{ ...average, workers: 4, attackers: 2, defence: 'trimmed-mean' }, 'trimmed-mean needs more than 2 f for f Byzantine ones'],
+    [{ ...average, workers: 2, defence: 'median' }, 'A worker combines 2 vectors, and 1 can be Byzantine'],
+    // All attackers can be among the few that take part.
+    [
+      { ...average, workers: 10, attackers: 2, participation: 0.4, defence: 'median' },
+      'A worker combines 4 vectors, and 2 can be Byzantine',
+    ],
+    [{ ...gossip, participation: 0.5, defence: 'median' }, 'participation: got 0.5; allowed with robust aggregation on ring: 1. '],
+    [{ ...gossip, dropRate: 0.1, defence: 'clipping' }, 'dropRate: got 0.1; allowed with robust aggregation on ring: 0. '],
+  ])('that cannot withstand the attackers is refused, with what to do: %j', (input, message) => {
+    expect(refusalOf(input)).toContain(message)
+  })
+
+  it.each<RunConfigInput>([
+    { ...gossip, topology: 'torus', defence: 'krum' },
+    // No honest worker hears both.
+    { ...gossip, topology: 'ring', attackers: 2, defence: 'trimmed-mean' },
+    { ...gossip, topology: 'complete', participation: 0.5, attackers: 2, defence: 'multi-krum' },
+    { ...average, workers: 7, attackers: 2, defence: 'multi-krum' },
+    { workers: 1, defence: 'median' },
+  ])('that can is allowed: %j', (input) => {
+    expect(refusalOf(input)).toBeNull()
+  })
+
+  it('takes as many vectors for false as there are attackers, or a fixed share in settings of earlier versions', () => {
+    const taken = (defence: 'trimmed-mean' | 'krum', version: number, attackers: number) => {
+      const config = parseRunConfig(upToDate({ version, ...average, workers: 16, attackers, defence }))
+      return [1, 2, 3, 4, 5, 7, 16].map((combined) => expectedByzantine(config, combined))
+    }
+    expect(taken('trimmed-mean', 4, 2)).toEqual([0, 0, 1, 1, 2, 2, 2])
+    expect(taken('trimmed-mean', 3, 2)).toEqual([0, 0, 1, 1, 1, 1, 4])
+    expect(taken('krum', 4, 2)).toEqual([1, 1, 1, 1, 1, 2, 2])
+    expect(taken('krum', 3, 2)).toEqual([0, 0, 0, 0, 1, 2, 6])
+  })
+
+  it('says when too few workers are left to withstand the attackers', () => {
+    const config = parseRunConfig({ ...average, workers: 5, defence: 'krum' })
+    expect(weakenedAggregation(config)).toBeNull()
+    expect(weakenedAggregation({ ...config, workers: 4 })).toBe('With 4 workers, krum cannot withstand 1 attacker.')
+  })
+
+  it('of earlier settings still begins where it does little', () => {
+    const old = { version: 3, workers: 4, topology: 'ring', defence: 'multi-krum' }
+    expect(parseRunConfig(upToDate(old)).defendAgainst).toBe('fixed-share')
+  })
+})

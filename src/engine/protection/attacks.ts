@@ -1,0 +1,208 @@
+/*
+ * Byzantine workers, which attack a run, and robust aggregation as the defense: which settings go together, who attacks, and what attackers send or learn. How a
+ * defense combines vectors is in p2p/exchange/robust-aggregation.ts.
+ */
+
+import { findAlgorithm } from '../algorithms/index.ts'
+import type { Examples } from '../data/shard.ts'
+import type { Issue } from '../settings/fields/setting.ts'
+import { graphOf, type TopologyName } from '../topology/index.ts'
+import { participantsOf, type Sampled } from '../trainer/participation.ts'
+
+export const attackNames = ['none', 'sign-flip', 'times-1000', 'nan', 'zeros', 'wrong-labels'] as const
+export const robustAggregationNames = ['none', 'clipping', 'trimmed-mean', 'median', 'krum', 'multi-krum', 'geometric-median'] as const
+export const byzantineBoundNames = ['attackers', 'fixed-share'] as const
+
+/**
+ * Topologies on which a defense works. In the others, some workers receive from a single neighbor in some rounds, and have nobody to compare it
+ * with.
+ */
+const robustTopologies: readonly TopologyName[] = ['ring', 'complete', 'torus', 'exponential']
+
+interface Attacked {
+  attack: (typeof attackNames)[number]
+  attackers: number
+  workers: number
+}
+
+/** What decides whether a defense withstands the attackers. */
+export interface RobustRun extends Attacked, Sampled {
+  defence: (typeof robustAggregationNames)[number]
+  defendAgainst: (typeof byzantineBoundNames)[number]
+  aggregation: string
+  topology: TopologyName
+  dropRate: number
+}
+
+/** Finds attacks and defenses that make no sense with the rest of a configuration. */
+export function attackIssues(config: RobustRun): Issue[] {
+  const { attack, attackers, defence, aggregation, topology, workers } = config
+  const issues: Issue[] = []
+  if (attack === 'none' && defence === 'none') return issues
+  const { title, partners, whyNoRobustAggregation } = findAlgorithm(config.algorithm) ?? {}
+  const most = Math.ceil(workers / 2) - 1
+  if (attack !== 'none' && attackers > most)
+    issues.push({
+      field: 'attackers',
+      message: `allowed: fewer than half of the ${workers} workers${most > 0 ? `, so at most ${most}` : '; an attack takes at least 3'}`,
+    })
+  if (partners === 'nobody')
+    issues.push({ field: attack === 'none' ? 'defence' : 'attack', message: `allowed: none, for with ${title} nobody sends anything` })
+  if (partners === 'everybody' && aggregation === 'ring')
+    issues.push({
+      field: 'aggregation',
+      message:
+        'allowed with an attack or robust aggregation: all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',
+    })
+  if (defence !== 'none' && whyNoRobustAggregation)
+    issues.push({ field: 'defence', message: `allowed with ${title}: none. ${whyNoRobustAggregation}` })
+  else if (defence !== 'none' && partners === 'neighbors' && !robustTopologies.includes(topology))
+    issues.push({
+      field: 'topology',
+      message: `allowed with robust aggregation: ${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
+    })
+  return issues.length > 0 || defence === 'none' || config.defendAgainst === 'fixed-share' ? issues : weaknesses(config)
+}
+
+/** Finds out why a defense cannot withstand as many attackers as it should. */
+function weaknesses(config: RobustRun): Issue[] {
+  const { attackers, defence, topology, participation, dropRate } = config
+  const isGossip = findAlgorithm(config.algorithm)?.partners === 'neighbors'
+  if (isGossip && topology !== 'complete' && (participation < 1 || dropRate > 0)) {
+    const [field, all] = participation < 1 ? (['participation', 1] as const) : (['dropRate', 0] as const)
+    const why = 'A worker that hears only some of its neighbors cannot tell which of them are wrong; with the topology complete, it can'
+    return [{ field, message: `allowed with robust aggregation on ${topology}: ${all}. ${why}` }]
+  }
+  const overrun = overrunOf(config)
+  if (!overrun) return []
+  const { combined, wrong } = overrun
+  const others = robustAggregationNames.filter((name) => name !== 'none' && !overrunOf({ ...config, defence: name }))
+  const graphs = isGossip ? robustTopologies.filter((name) => !overrunOf({ ...config, topology: name })) : []
+  const fewer = Array.from({ length: attackers - 1 }, (_, i) => attackers - 1 - i).find(
+    (count) => !overrunOf({ ...config, attackers: count }),
+  )
+  const ways = [
+    ...(graphs.length > 0 ? [`the topology ${graphs.join(' or ')}`] : []),
+    ...(fewer ? [`at most ${fewer} ${fewer === 1 ? 'attacker' : 'attackers'}`] : []),
+    // On a ring, a worker has two neighbors however many there are.
+    ...(overrunOf({ ...config, workers: 4 * config.workers }) ? [] : ['more workers']),
+  ]
+  const rule = isKrum(defence) ? 'more than 2 f + 2' : 'more than 2 f'
+  return [
+    {
+      field: 'defence',
+      message:
+        `allowed here: ${['none', ...others].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be Byzantine (attackers: ${attackers}); ` +
+        `${defence} needs ${rule} for f Byzantine ones. Or take ${ways.join(', or ') || 'the topology complete and more workers'}`,
+    },
+  ]
+}
+
+const isKrum = (defence: RobustRun['defence']) => defence === 'krum' || defence === 'multi-krum'
+
+/** How many Byzantine vectors among this many a defense withstands: 2 f + 2 < n for Krum (Blanchard et al. 2017), a minority for the others. */
+const withstood = (defence: RobustRun['defence'], combined: number) => Math.max(0, (combined - (isKrum(defence) ? 3 : 1)) >> 1)
+
+/** The vectors that a worker combines, if more of them can be false than the defense withstands. Null if that happens to no honest worker. */
+function overrunOf(config: RobustRun): { combined: number; wrong: number } | null {
+  const overrun = combinedVectors(config).filter(({ combined, wrong }) => wrong > withstood(config.defence, combined))
+  return overrun.sort((a, b) => b.wrong - a.wrong)[0] ?? null
+}
+
+/** For a run that some have left: says that its defense is too weak for the workers that remain. Null if it is not, or if nothing is checked. */
+export function weakenedAggregation(config: RobustRun): string | null {
+  const { attackers, defence, defendAgainst, workers } = config
+  if (defence === 'none' || defendAgainst === 'fixed-share' || !overrunOf(config)) return null
+  return `With ${workers} workers, ${defence} cannot withstand ${attackers} ${attackers === 1 ? 'attacker' : 'attackers'}.`
+}
+
+/** How many vectors honest workers combine, their own included, and how many of these can be false. The attackers are the last workers. */
+function combinedVectors(config: RobustRun): { combined: number; wrong: number }[] {
+  const { algorithm, attackers, topology, workers } = config
+  const present = participantsOf(config, workers, 0).length
+  if (findAlgorithm(algorithm)?.partners !== 'neighbors')
+    return workers === 1 ? [] : [{ combined: present, wrong: Math.min(attackers, present) }]
+  if (present < workers) return [{ combined: present, wrong: Math.min(attackers, present - 1) }]
+  const honest = Math.max(1, workers - attackers)
+  const heard = heardBy(topology, workers)
+  return heard.slice(0, honest).map((from) => ({ combined: from.length + 1, wrong: from.filter((rank) => rank >= honest).length }))
+}
+
+/** Whom each worker hears. Empty if the topology does not exist for so many workers, which is reported elsewhere. */
+function heardBy(topology: TopologyName, workers: number): number[][] {
+  try {
+    const heard: number[][] = Array.from({ length: workers }, () => [])
+    graphOf(topology, workers).forEach((targets, from) => {
+      for (const to of targets) heard[to].push(from)
+    })
+    return heard
+  } catch {
+    return []
+  }
+}
+
+/** How many of the vectors that a worker combines a defense takes for false: as many as there are attackers, as far as it can withstand them. */
+export function expectedByzantine(
+  { attackers, defence, defendAgainst }: Pick<RobustRun, 'attackers' | 'defence' | 'defendAgainst'>,
+  combined: number,
+): number {
+  if (defendAgainst === 'fixed-share') return isKrum(defence) ? withstood(defence, combined) : combined < 3 ? 0 : Math.max(1, combined >> 2)
+  // Where others have left, Krum still leaves out the oddest vector. It would be a plain mean if it took none for false.
+  return Math.min(attackers, Math.max(isKrum(defence) ? 1 : 0, withstood(defence, combined)))
+}
+
+/** Whether a worker is Byzantine. The attackers are the last workers, by their rank at the start of the run. */
+export const isAttacker = ({ attack, attackers, workers }: Attacked, rank: number): boolean =>
+  attack !== 'none' && rank >= workers - attackers && rank < workers
+
+/** The factor by which a worker multiplies everything that it sends for training. Its own training is not affected. */
+export function sendingFactor(config: Attacked, rank: number): number {
+  if (!isAttacker(config, rank)) return 1
+  switch (config.attack) {
+    case 'sign-flip':
+      return -1
+    case 'times-1000':
+      return 1_000
+    case 'nan':
+      return Number.NaN
+    case 'zeros':
+      return 0
+    case 'none':
+    case 'wrong-labels':
+      return 1
+    default:
+      config.attack satisfies never
+      return 1
+  }
+}
+
+/** A worker's images with the labels that it learns. With the attack `wrong-labels`, the order of the classes is reversed, and targets are mirrored at their mean. */
+export function taughtExamples(config: Attacked, rank: number, { images, labels, targets }: Examples, classes: number): Examples {
+  const isWrong = config.attack === 'wrong-labels' && isAttacker(config, rank)
+  if (!isWrong) return { images, labels, targets }
+  return { images, labels: labels.map((label) => classes - 1 - label), targets: targets?.map((target) => -target) }
+}
+
+/** Stands in the reason of every run that has diverged, by which pages recognize those that they have stored. */
+export const DIVERGED = 'training diverged'
+
+/**
+ * Says what to do about a loss that is not finite. Messages with such values are never mixed, so without an attack the worker's own steps were
+ * too long.
+ */
+export function whyDiverged({
+  attack,
+  attackers,
+  defence,
+  learningRate,
+  clipNorm,
+  clients,
+  clipClients,
+}: Pick<RobustRun, 'attack' | 'attackers' | 'defence'> & Record<'learningRate' | 'clipNorm' | 'clients' | 'clipClients', number>): string {
+  if (attack === 'none') {
+    const unclipped = [...(clipNorm === 0 ? ['gradients'] : []), ...(clients > 0 && clipClients === 0 ? ['clients'] : [])]
+    return `${DIVERGED}; take a smaller learning rate than ${learningRate}${unclipped.length > 0 ? `, or clip ${unclipped.join(' or ')}` : ''}`
+  }
+  const who = `${attackers} ${attackers === 1 ? 'worker' : 'workers'}`
+  return `${DIVERGED} under the attack ${attack} of ${who}; take ${defence === 'none' ? 'robust aggregation' : `another aggregator than ${defence}`}, or fewer attackers`
+}

@@ -1,0 +1,60 @@
+import { describe, expect, test } from 'vitest'
+import { ConfigError, parseRunConfig } from '../settings/index.ts'
+import { deltaOf, epsilonAfter, epsilonOf } from '../trainer/dp-sgd.ts'
+
+describe('the accountant', () => {
+  // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon and, for three rounds with noise sqrt(3),
+  // test_gaussian_basic.
+  test.each([
+    { epsilon: 1, noise: 1, times: 1, delta: 0.12693674 },
+    { epsilon: 2, noise: 1, times: 1, delta: 0.02092364 },
+    { epsilon: 1, noise: 1 / 3, times: 1, delta: 0.78760074 },
+    { epsilon: 1, noise: Math.sqrt(3), times: 3, delta: 0.126936 },
+  ])('agrees with published values: %o', ({ epsilon, noise, times, delta }) => {
+    expect(deltaOf(epsilon, Math.sqrt(times) / noise)).toBeCloseTo(delta, 5)
+    expect(epsilonOf(times, noise, delta)).toBeCloseTo(epsilon, 4)
+  })
+
+  test('counts how often each image was learned from', () => {
+    // Each worker has 2,500 images, which are 78 batches of 32.
+    const config = parseRunConfig({ privacy: { id: 'noise', noise: 2 }, trainImages: 10_000, workers: 4, batchSize: 32 })
+    expect(epsilonAfter(78, config, 1)).toBe(epsilonOf(1, 2))
+    expect(epsilonAfter(79, config, 79 / 78)).toBe(epsilonOf(2, 2))
+    expect(epsilonAfter(0, config, 0)).toBe(0)
+    expect(epsilonAfter(79, { ...config, privacy: { id: 'masks' } }, 2)).toBeNull()
+  })
+})
+
+const issuesOf = (input: object) => {
+  try {
+    parseRunConfig(input)
+    return {}
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    return Object.fromEntries(error.issues.map(({ field, message }) => [field, message]))
+  }
+}
+
+test('what does not go with masks or noise is refused, and says why', () => {
+  const masks = { privacy: { id: 'masks' }, algorithm: { id: 'gmc' }, compressor: { id: 'block' } }
+  expect(issuesOf(masks)).toEqual({})
+  expect(issuesOf({ ...masks, algorithm: { id: 'fedavg' }, aggregation: 'server' })).toEqual({})
+  expect(issuesOf({ ...masks, defence: 'median', aggregation: 'ring', float16: true, workers: 2, compressor: { id: 'top-k' } })).toEqual({
+    workers: expect.stringContaining('got 2; allowed with secure aggregation: at least 3'),
+    defence: expect.stringContaining('which masks hide'),
+    aggregation: expect.stringContaining('all-gather, server'),
+    float16: expect.stringContaining('whole numbers'),
+    'compressor.id': expect.stringContaining('got "top-k"; allowed with secure aggregation: block, identity'),
+  })
+  for (const id of ['d-sum', 'relay-sgd', 'cser', 'local'])
+    expect(issuesOf({ ...masks, algorithm: { id }, topology: 'chain' })['privacy.id']).toContain('none, dp')
+  expect(issuesOf({ privacy: { id: 'noise' }, model: 'resnet20-bn' })).toHaveProperty('model')
+  expect(issuesOf({ privacy: { id: 'noise' }, whitening: true })).toHaveProperty('whitening')
+  for (const uneven of [
+    { dataset: 'own', classNames: ['cat', 'dog'] },
+    { sizeAlpha: 1 },
+    { partition: 'classes' },
+    { partition: 'dirichlet-uneven' },
+  ])
+    expect(issuesOf({ privacy: { id: 'noise' }, ...uneven })).toEqual({})
+})

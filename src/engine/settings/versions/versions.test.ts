@@ -1,0 +1,131 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { algorithms } from '../../algorithms/index.ts'
+import { ConfigError, parseRunConfig } from '../index.ts'
+import { CONFIG_VERSION, readPastConfig, storedConfig, upToDate } from './versions.ts'
+
+/** A field of the form as it was in the release. */
+interface Field {
+  path: string
+  kind: string
+  initial: string | number | boolean
+  options?: string[]
+  variants?: Record<string, Field[]>
+  min?: number
+  max?: number
+}
+
+const read = (name: string) => JSON.parse(readFileSync(new URL(`../../../released/${name}`, import.meta.url), 'utf8'))
+const fields: Field[] = read('41407ff/fields.json')
+const fieldAt = (path: string) => fields.find((field) => field.path === path) as Field
+
+/** Settings that every algorithm allows: one worker, because some allow only one, and a chain, because RelaySGD needs a tree. */
+const anyMethod = { workers: 1, topology: 'chain' }
+
+it('what settings of 41407ff leave out means what it meant', () => {
+  const config: Record<string, unknown> = parseRunConfig(upToDate({}))
+  for (const { path, kind, initial } of fields)
+    if (kind !== 'variant' && kind !== 'names') expect([path, config[path]]).toEqual([path, path === 'startFrom' ? 'scratch' : initial])
+  for (const part of ['algorithm', 'compressor', 'resetCompressor', 'privacy'])
+    expect(config[part]).toMatchObject({ id: fieldAt(`${part}.id`).initial })
+})
+
+it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))('%s of 41407ff has the hyperparameters that it had', (id, own) => {
+  const { algorithm } = parseRunConfig(upToDate({ ...anyMethod, algorithm: { id } }))
+  expect(algorithm).toMatchObject({ id, ...Object.fromEntries(own.map(({ path, initial }) => [path.replace('algorithm.', ''), initial])) })
+})
+
+it.each(Object.entries(fieldAt('compressor.id').variants ?? {}))('so has the compressor %s', (id, own) => {
+  const { compressor } = parseRunConfig(upToDate({ compressor: { id } }))
+  expect(compressor).toMatchObject({
+    id,
+    ...Object.fromEntries(own.map(({ path, initial }) => [path.replace('compressor.', ''), initial])),
+  })
+})
+
+it('a recording may have every value that its release allowed', () => {
+  const config = parseRunConfig({})
+  for (const { path, kind, options = [], min, max } of fields) {
+    const values = kind === 'choice' ? options : [min, max].filter((value) => value !== undefined)
+    for (const value of values) expect(readPastConfig({ ...config, [path]: value })).toMatchObject({ [path]: value })
+  }
+  expect(algorithms.map(({ id }) => id)).toEqual(expect.arrayContaining(fieldAt('algorithm.id').options ?? []))
+  expect(readPastConfig({ ...config, alpha: 1e-9 }).alpha).toBe(1e-9)
+  expect(readPastConfig({ ...config, algorithm: { id: 'd2' }, topology: 'exponential' }).topology).toBe('exponential')
+})
+
+it('a configuration of c548bf4 lacks what came later, and ran without it', () => {
+  const config = readPastConfig(read('c548bf4/config.json'))
+  expect(config).toMatchObject({
+    model: 'cnn',
+    algorithm: { id: 'cser', nesterov: false },
+    evaluateAveraged: 'always',
+    privacy: { id: 'none' },
+  })
+})
+
+it('the momentum of GT-DSUM changes once a round in new settings, and at each step in those of before', () => {
+  const momentum = (settings: Record<string, unknown>) =>
+    parseRunConfig(upToDate({ ...settings, algorithm: { id: 'gt-dsum' } })).algorithm.momentumChanges
+  expect([undefined, 1, 2, CONFIG_VERSION].map((version) => momentum(version === undefined ? {} : { version }))).toEqual([
+    'each-step',
+    'each-step',
+    'each-step',
+    'each-round',
+  ])
+  const chosen = { version: 2, algorithm: { id: 'gt-dsum', momentumChanges: 'each-round' } }
+  expect(parseRunConfig(upToDate(chosen)).algorithm.momentumChanges).toBe('each-round')
+  expect(() => parseRunConfig({ algorithm: { id: 'gt-dsum', momentumChanges: 'never' } })).toThrow(/momentumChanges: got "never"/)
+})
+
+it('DiLoCo weighs workers by their images in new settings only', () => {
+  const weighted = (version: number) => parseRunConfig(upToDate({ version, algorithm: { id: 'diloco' } })).algorithm.weighted
+  expect([1, 3, CONFIG_VERSION].map(weighted)).toEqual([false, false, true])
+})
+
+it('SparseLoCo averages over the senders in new settings only', () => {
+  const configs = [1, 5, CONFIG_VERSION].map((version) => parseRunConfig(upToDate({ version, algorithm: { id: 'sparse-loco' } })))
+  expect(configs.map(({ algorithm }) => algorithm.overSenders)).toEqual([false, false, true])
+  expect(configs.map((config) => storedConfig(config).version)).toEqual([3, 3, 6])
+})
+
+it('FedAdagrad has no momentum in new settings only', () => {
+  const momentum = (version: number) => parseRunConfig(upToDate({ version, algorithm: { id: 'fedadagrad' } })).algorithm.outerBeta
+  expect([1, 4, CONFIG_VERSION].map(momentum)).toEqual([0.9, 0.9, 0])
+})
+
+it('small shards and candidates are drawn as in the version of the settings', () => {
+  const drawn = (settings: object) => {
+    const config = parseRunConfig(upToDate({ algorithm: { id: 'fedavg' }, ...settings }))
+    return [config.drawVersion, storedConfig(config).version]
+  }
+  // 10,000 images are 10 for each of 1,000 clients.
+  for (const settings of [
+    { clients: 1_000, sizeAlpha: 1 },
+    { clients: 100, candidates: 20 },
+  ]) {
+    expect(drawn({ ...settings, version: 4 })).toEqual([4, 3])
+    expect(drawn({ ...settings, version: 5 })).toEqual([5, 5])
+  }
+  for (const settings of [{ sizeAlpha: 1 }, { clients: 1_000 }, { candidates: 20 }])
+    expect(drawn({ ...settings, version: 5 })).toEqual([5, 3])
+})
+
+it('is stored with its version, and refused where that is newer', () => {
+  const config = parseRunConfig({ seed: 7 })
+  expect(storedConfig(config)).toEqual({ version: 3, ...config })
+  const newer = [{ algorithm: { id: 'diloco' } }, { defence: 'median', topology: 'complete' }, { algorithm: { id: 'fedadagrad' } }].map(
+    parseRunConfig,
+  )
+  expect(newer.map((settings) => storedConfig(settings).version)).toEqual([4, 4, 5])
+  for (const settings of [config, ...newer]) expect(parseRunConfig(upToDate(storedConfig(settings)))).toEqual(settings)
+  for (const version of [CONFIG_VERSION + 1, -1, '1', null]) {
+    expect(() => upToDate({ version })).toThrow(ConfigError)
+    expect(() => upToDate({ version })).toThrow(/^version: got .*; this Tabswarm reads versions 0 to/)
+  }
+})
+
+it('leaves what is no configuration to parseRunConfig', () => {
+  for (const value of [null, 3, 'text', ['dataset']]) expect(upToDate(value)).toEqual(value)
+  expect(Object.getPrototypeOf(upToDate(JSON.parse('{"__proto__": {"steps": 3}}')))).toBe(Object.prototype)
+})

@@ -1,0 +1,96 @@
+import { type AlgorithmConfig, findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
+import { randomStream, shuffle } from '../base/random.ts'
+import type { RunConfig } from '../settings/index.ts'
+import { type TopologyName, twoWayTopologies } from '../topology/index.ts'
+
+/** What decides who takes part in a round. */
+export interface Sampled {
+  participation: number
+  seed: number
+  algorithm: AlgorithmConfig
+}
+
+/**
+ * The ranks of the workers that take part in a round, ascending. All workers draw the same ones from the run's seed. At least one takes part, and in
+ * gossip two, because nobody can gossip alone.
+ */
+export function participantsOf({ participation, seed, algorithm }: Sampled, size: number, round: number): number[] {
+  const ranks = Array.from({ length: size }, (_, rank) => rank)
+  const least = findAlgorithm(algorithm)?.partners === 'neighbors' ? 2 : 1
+  const count = Math.min(size, Math.max(least, Math.round(participation * size)))
+  return count === size
+    ? ranks
+    : shuffle(ranks, randomStream(seed, 'participation', round))
+        .slice(0, count)
+        .sort((a, b) => a - b)
+}
+
+/** Who takes part in a round, as one worker sees it. */
+export interface Participation {
+  share: number
+  /** whether this worker does */
+  own: boolean
+  ranks: number[]
+}
+
+/** Says who takes part in the round that contains this step; undefined if everybody does. In gossip, only the mixing matrix leaves some out. */
+export function participationAt(config: Sampled, { rank, size }: { rank: number; size: number }, step: number): Participation | undefined {
+  if (config.participation === 1 || partnersOf(config) !== 'everybody') return undefined
+  const ranks = participantsOf(config, size, Math.floor(step / stepsPerRound(config)))
+  return { share: ranks.length / size, own: ranks.includes(rank), ranks }
+}
+
+/** Says why every worker has to take part in each round with these settings; null if some may rest. */
+export function participationProblem({
+  participation,
+  algorithm,
+  topology,
+  maxStaleRounds,
+}: Sampled & { topology: TopologyName; maxStaleRounds: number }): string | null {
+  if (participation === 1) return null
+  const { title, partners, onTimeVaryingTopologies, samplesWorkers } = findAlgorithm(algorithm) ?? {}
+  if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
+  if (partners === 'everybody')
+    return samplesWorkers ? null : `allowed: 1 with ${title}, which needs something from every worker in each round`
+  if (!onTimeVaryingTopologies) return `allowed: 1 with ${title}, which needs the same neighbors in every round`
+  if (maxStaleRounds > 0) return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
+  // If a worker skips a round, its neighbors keep the weight that they would have given each other.
+  return twoWayTopologies.includes(topology)
+    ? null
+    : `allowed: 1 on ${topology}, whose links go one way; less than 1 on ${twoWayTopologies.join(', ')}`
+}
+
+/**
+ * The number of local steps that a worker takes in each round, in the time in which the fastest one takes all of them. It takes the first ones of a
+ * round, and rests during the others. From the fastest worker to the slowest, the time for a step rises evenly; who is how fast is drawn from the seed.
+ * @param worker its place in the run, which stays the same when others leave
+ */
+export function ownStepsPerRound(
+  { speedRatio, workers, seed, algorithm }: Pick<RunConfig, 'speedRatio' | 'workers' | 'seed' | 'algorithm'>,
+  worker: number,
+): number {
+  const steps = stepsPerRound({ algorithm })
+  if (speedRatio === 1 || workers === 1) return steps
+  const places = shuffle(
+    Array.from({ length: workers }, (_, place) => place),
+    randomStream(seed, 'speeds'),
+  )
+  const duration = 1 + ((speedRatio - 1) * places[worker % workers]) / (workers - 1)
+  return Math.max(1, Math.floor(steps / duration))
+}
+
+/** Says whether a worker computes nothing in this step, because it does not take part in the round, or has no time for more steps in it. */
+export function restsAt(config: RunConfig, { worker, ...place }: { worker: number; rank: number; size: number }, step: number): boolean {
+  const isSlow = config.speedRatio > 1 && step % stepsPerRound(config) >= ownStepsPerRound(config, worker)
+  return isSlow || participationAt(config, place, step)?.own === false
+}
+
+/** The share of a run's steps in which a worker computes a gradient, on average. In gossip, those that skip a round train on alone; elsewhere they rest. */
+export function shareOfSteps(config: RunConfig, size: number, worker: number): number {
+  if (partnersOf(config) !== 'everybody') return 1
+  return ((participantsOf(config, size, 0).length / size) * ownStepsPerRound(config, worker)) / stepsPerRound(config)
+}
+
+/** How many workers compute gradients at a time, on average. */
+export const learningAtOnce = (config: RunConfig, size: number): number =>
+  Array.from({ length: size }, (_, worker) => shareOfSteps(config, size, worker)).reduce((sum, share) => sum + share, 0)
