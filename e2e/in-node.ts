@@ -1,11 +1,11 @@
 import { ensureBackbone } from '../src/cli/datasets/index.ts'
 import { type RunSummary, simulate } from '../src/cluster/index.ts'
-import { chooseBackend, openBackend, parseRunConfig, upToDate } from '../src/engine/index.ts'
+import { chooseBackend, openBackend, resolveStored } from '../src/engine/index.ts'
 import { expect, type Tab } from './lab-fixture.ts'
 
 /** Computes a run in Node, in one thread. The tests in src/cluster/threads show that more threads give the same result. */
 export async function inNode(shown: Pick<RunSummary, 'config'>): Promise<RunSummary> {
-  const config = parseRunConfig(upToDate(shown.config))
+  const config = resolveStored(shown.config).config
   const backend = await openBackend(await chooseBackend(config.backend))
   const openDataset = () => Promise.reject(new Error('none is needed'))
   return (await simulate({ run: 'in Node', config, backend, openDataset, loadBackbone: ensureBackbone })).summary

@@ -72,6 +72,8 @@ export interface Summary {
   /** `stopped` if somebody has stopped the run in a page. A run that fails rejects. */
   status: 'finished' | 'stopped' | 'failed' | 'unfinished'
   config: Record<string, unknown>
+  /** about settings that have no effect, or less than their names promise */
+  notes?: string[]
   workers: { rank: number; backend: string; reason: string; adapter: string | null; steps: number; accuracy: number | null }[]
   steps: number
   accuracy: { mean: number; worst: number; averaged: number | null } | null

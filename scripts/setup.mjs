@@ -103,8 +103,12 @@ async function compileKernels(say) {
     const aside = path.join(built, `${name}-${process.pid}.wasm`)
     const flags = ['-O3', '--noAssert', '--runtime', 'minimal', '--disableWarning', '112', '--enable', features, '--outFile', aside]
     const compiler = inProject('node_modules/assemblyscript/bin/asc.js')
+    // The compiler also writes the kernels' TypeScript declarations, beside a loader that is not needed.
+    if (name === 'kernels') flags.push('--bindings', 'esm')
     await run(process.execPath, [compiler, 'index.ts', '--baseDir', from, ...flags], 'The kernels could not be compiled.')
     renameSync(aside, path.join(built, `${name}.wasm`))
+    if (name === 'kernels') renameSync(aside.replace(/wasm$/, 'd.ts'), path.join(built, 'kernels.d.ts'))
+    rmSync(aside.replace(/wasm$/, 'js'), { force: true })
   }
   const wide = mkdtempSync(path.join(tmpdir(), 'tabswarm-kernels-'))
   try {

@@ -3,6 +3,7 @@
  * with one algorithm of each family, on all cores, and evaluates on held-out training images. `--model` and `--algorithm` choose some, with commas
  * between them; `--dataset cifar100` takes the first 5,000 images of CIFAR-100.
  */
+
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'

@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { simulate } from '../cluster/index.ts'
-import { chooseBackend, openBackend, parseRunConfig, type RunConfig } from '../engine/index.ts'
+import { chooseBackend, openBackend, parseRunConfig, type RunConfig, resolve } from '../engine/index.ts'
 import {
   allFields,
   checkDraft,
@@ -13,12 +13,10 @@ import {
   type FieldSpec,
   isAsked,
   type PastRun,
-  recipes,
   repetitionOf,
   runFields,
-  withRecipe,
 } from '../form/index.ts'
-import { addConfigFlags, configOfFlags } from './flags/config-flags.ts'
+import { addConfigFlags, resolveFlags } from './flags/config-flags.ts'
 
 /** The words that PowerShell makes of a command: each kind of quotes ends at the next one of its kind. */
 function wordsInPowerShell(command: string): string[] {
@@ -45,7 +43,7 @@ async function configOf([lab, simulate, ...args]: string[]): Promise<RunConfig> 
   // People's pictures, texts and tables are in files on the command line.
   const flags = args.map((arg) => ({ 'folder:PATH': 'own', 'texts:PATH': 'own-texts', 'table:PATH': 'own-table' })[arg] ?? arg)
   command.parse(flags, { from: 'user' })
-  return configOfFlags(command.opts())
+  return (await resolveFlags(command.opts())).config
 }
 
 function valueFor(field: FieldSpec): fc.Arbitrary<string | boolean> {
@@ -106,12 +104,13 @@ it('is as short as possible, and asks for the GPU that a browser has taken by it
   expect(copied(config, { name: 'simd' }, { name: 'simd' })).toBe('lab simulate --algorithm gt-dsum')
   expect(copied(config, { name: 'wgsl' }, { name: 'wgsl' })).toBe('lab simulate --algorithm gt-dsum --backend wgsl')
   expect(copied(config, { name: 'wgsl' }, null)).toBe('lab simulate --algorithm gt-dsum')
-  const fast = checkDraft({ ...recipes.fast, dataset: 'cifar10', steps: '16', model: 'fast-wide-bn' }).config as RunConfig
+  const fast = checkDraft({ recipe: 'fast', dataset: 'cifar10', steps: '16', model: 'fast-wide-bn' }).config as RunConfig
   expect(copied(fast)).toBe('lab simulate --dataset cifar10 --model fast-wide-bn --steps 16')
-  const named = checkDraft({ ...withRecipe({ dataset: 'cifar10' }, 'fast'), model: 'vit', clipNorm: '0' }).config as RunConfig
-  expect(copied(named)).toBe('lab simulate --recipe fast --dataset cifar10 --model vit')
+  expect(copied(resolve({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' }).config)).toBe(
+    'lab simulate --recipe cifar10-resnet20 --algorithm d-sum',
+  )
   expect(copied(parseRunConfig({ dataset: 'cifar10', model: 'vit' }))).toBe('lab simulate --dataset cifar10 --model vit')
-  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe('lab simulate --recipe linear-probe --train-images 10000 --test-images 500')
+  expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe('lab simulate --train-images 10000 --test-images 500 --start-from backbone')
   const names = parseRunConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] })
   expect(copied(names)).toBe(`lab simulate --dataset folder:PATH --class-names='Ana'"’"'s, Bo'"'"'s $(cat)'`)
 })

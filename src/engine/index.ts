@@ -14,16 +14,7 @@ export * from './data/index.ts'
 export * from './modalities/index.ts'
 export { bitsPerCharacter, isText } from './modalities/text-runs.ts'
 export * from './models/index.ts'
-export { whitenTogether } from './models/whitening.ts'
-export {
-  ADAM_BOX,
-  decayOfGradients,
-  decaysModel,
-  MUON_BOX,
-  MUON_SGD_BOX,
-  type OptimizerConfig,
-  optimizerSchema,
-} from './optimizers/index.ts'
+export * from './optimizers/index.ts'
 export * from './pipeline/index.ts'
 export {
   attackNames,
@@ -41,8 +32,8 @@ export {
   differentialPrivacyOf,
   dpSgdOf,
   hasSecureAggregation,
+  MIN_SECURE_AGGREGATION_WORKERS,
   mayDifferInSize,
-  privacyIssues,
   privacyUnitOf,
 } from './protection/privacy.ts'
 export {
@@ -60,18 +51,6 @@ export {
 } from './rules/index.ts'
 export * from './selection/index.ts'
 export * from './settings/index.ts'
-export { pathOfName, withStoredNames } from './settings/stored-names.ts'
-export * from './settings/versions/aliases.ts'
-export {
-  CONFIG_VERSION,
-  isVersion,
-  RECIPES_VERSION,
-  readPastConfig,
-  type StoredConfig,
-  storedConfig,
-  upToDate,
-  versionOfNew,
-} from './settings/versions/versions.ts'
 export * from './tables/index.ts'
 export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_TAUGHT, splitNames } from './text/class-names.ts'
 export { allowedNames, didYouMean } from './text/near-names.ts'

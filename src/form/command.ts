@@ -1,24 +1,20 @@
 import {
   type BackendChoice,
   CONFIG_VERSION,
-  ConfigError,
-  defaultsFor,
+  chosenOf,
   isOnGpu,
   isWorthValidating,
   joinNames,
   nounsOf,
-  parseRunConfig,
   type RunConfig,
   readLayout,
   standardName,
   standardValue,
-  tableRecipe,
   userDataOf,
 } from '../engine/index.ts'
-import { activeFields, type Draft, draftOf, fieldValue, isAsked, scriptDefault, scriptDraft, toInput, withoutModelRecipe } from './draft.ts'
+import { chosenIn, type Draft, draftFor, draftOf, isAsked, resolvedDraft, without } from './draft.ts'
 import { flagOf } from './fields.ts'
 import { issueText } from './issue-text.ts'
-import { recipeIn, recipes } from './recipes.ts'
 
 /*
  * How a run is repeated on the command line: with the fewest flags that give the same model, which can be pasted into bash, zsh and PowerShell.
@@ -52,19 +48,21 @@ export interface Repetition {
  */
 export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repetition {
   const draft = settingsOf(run, evaluations)
-  const words = Object.entries(tableFlagsFor(run.config, draft) ?? flagsFor(draft)).flatMap(([path, value]) => {
-    const flag = flagOf({ path })
-    if (value === true) return [flag]
-    if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
-    return PLAIN.test(String(value)) ? [flag, String(standardValue(path, value))] : [`${flag}=${value}`]
-  })
+  const words = Object.entries(tableFlagsFor(run.config, draft) ?? draftFor(chosenIn(draft), { frontEnd: 'flags' })).flatMap(
+    ([path, value]) => {
+      const flag = flagOf({ path })
+      if (value === true) return [flag]
+      if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
+      return PLAIN.test(String(value)) ? [flag, String(standardValue(path, value))] : [`${flag}=${value}`]
+    },
+  )
   return { words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words], note: noteOn(run, draft) }
 }
 
 /** The file of a sweep that repeats a run, and does the same with two more seeds. */
 export function sweepOf(run: PastRun): string {
   const draft = settingsOf(run, true)
-  const { seed: _, ...base } = tableFlagsFor(run.config, draft) ?? flagsBeside({}, draft)
+  const { seed: _, ...base } = tableFlagsFor(run.config, draft) ?? draftFor(chosenIn(draft), { frontEnd: 'sweep' })
   const lines = Object.entries(base).map(([path, value]) => {
     const text = path === 'dataset' ? datasetFlagOf(String(value)) : standardValue(path, value)
     // A text in JSON's quotes means the same in YAML.
@@ -79,7 +77,7 @@ function settingsOf(run: PastRun, evaluations: boolean): Draft {
   const all = draftOf({ ...run.config, backend: backendOf(run) })
   // What the page does not ask for changes nothing, except with own data, where it may decide how a folder is divided.
   const isOwn = userDataOf(run.config) !== undefined
-  const isUsed = (path: string) => isAsked(path, all, true) || (isOwn && path !== 'steps' && path !== 'links')
+  const isUsed = (path: string) => isAsked(path, all, true) || path === 'biasRate' || (isOwn && path !== 'steps' && path !== 'links')
   return Object.fromEntries(Object.entries(all).filter(([path]) => isUsed(path) && (evaluations || !onTheWay.has(path))))
 }
 
@@ -101,9 +99,9 @@ function backendOf({ config: { backend, preferInt16 }, backends = [] }: PastRun)
 
 /** Why the command alone does not give the same model; the reason with the largest effect. */
 function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Draft): string | null {
-  const meaning = meaningOf(draft)
-  if (meaning instanceof ConfigError) {
-    const [{ field, message }] = meaning.issues
+  const [refusal] = resolvedDraft(draft).issues
+  if (refusal) {
+    const { field, message } = refusal
     return `The lab refuses such runs today. ${flagOf({ path: field })}: ${issueText(field, message)}`
   }
   const user = userDataOf(config)
@@ -116,70 +114,31 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
   return isOnGpu(String(draft.backend)) ? 'GPUs round differently: on another one, the model will differ slightly.' : null
 }
 
-/** The fewest flags that mean the same as all of these settings, by path of the field, or `recipe`. */
-function flagsFor(draft: Draft): Draft {
-  const own = recipeIn(draft)
-  // The backbone brings its recipe along in any case.
-  const ways = (own === 'usual' || own === 'photos' ? [own] : (['usual', own ?? 'fast'] as const)).map((recipe) => ({
-    ...(recipe !== 'usual' && { recipe }),
-    ...flagsBeside(recipes[recipe], draft, recipe !== 'usual'),
-  }))
-  return ways.reduce((best, one) => (Object.keys(one).length < Object.keys(best).length ? one : best))
-}
-
 /** For tables, flags begin with their recipe, and name columns in place of what the workers have agreed on. Null for other data. */
 function tableFlagsFor(
-  { dataset, table, workers, partition, model, batchSize, steps, privacy, pipelineVersion }: RunConfig,
+  { dataset, table, workers, partition, model, steps, privacy, pipelineVersion }: RunConfig,
   draft: Draft,
 ): Draft | null {
   const layout = readLayout(table)
   if (!layout) return null
   const { label, columns } = layout
-  const facts = { modality: 'tabular', layout, ownerCount: workers, minRows: layout.rows, canMask: true } as const
-  const config = { ...defaultsFor(facts, { model, batchSize, steps, privacy }), privacy: tableRecipe(layout, workers).privacy } as RunConfig
+  const data = { modality: 'tabular', layout, ownerCount: workers, minRows: layout.rows, canMask: true } as const
+  const kept = chosenOf({
+    // Only owners say how many workers there are.
+    ...(partition !== 'owners' && { workers }),
+    // These would follow from the rows, or from today's defaults.
+    ...((model === 'mlp-ple' || isWorthValidating(layout)) && { model }),
+    ...(!layout.version && { pipelineVersion }),
+    ...('noise' in privacy && { privacy, steps }),
+  })
   const codes = columns.filter((column) => column.kind === 'category' && column.categories.every((name) => Number.isFinite(Number(name))))
-  const recipe = draftOf({ ...config, backend: backendOf({ config }) })
   return {
     dataset,
     label: label.name,
     predict: label.kind === 'category' ? 'class' : 'number',
     columns: joinNames(columns.map(({ name }) => name)),
-    // Only owners say how many workers there are.
-    ...(partition !== 'owners' && { workers: String(workers) }),
     ...(codes.length > 0 && { types: joinNames(codes.map(({ name }) => `${name}=category`)) }),
-    // These would follow from the rows, or from today's defaults.
-    ...((model === 'mlp-ple' || isWorthValidating(layout)) && { model }),
-    ...(!layout.version && { pipelineVersion: String(pipelineVersion) }),
-    ...('noise' in privacy && draftOf({ privacy, steps })),
-    ...flagsBeside(recipe, draft),
-  }
-}
-
-/** The fewest flags beside a recipe. @param isNamed whether --recipe names it, which leaves out the model's own */
-function flagsBeside(recipe: Draft, draft: Draft, isNamed = false): Draft {
-  const wanted = meaningOf(draft)
-  const all = activeFields(draft).flatMap((field) => (field.path in draft ? [{ field, value: fieldValue(draft, field) }] : []))
-  const draftWith = (some: typeof all): Draft => Object.fromEntries(some.map(({ field, value }) => [field.path, value]))
-  const changed = draftWith(all.filter(({ field, value }) => String(value) !== String(recipe[field.path] ?? scriptDefault(field))))
-  const isSame = (flags: Draft) => meaningOf(isNamed ? withoutModelRecipe({ ...recipe, ...flags }) : { ...recipe, ...flags }) === wanted
-  // Runs that today's rules forbid mean nothing.
-  if (typeof wanted !== 'string') return changed
-  // Some defaults depend on other settings, so it is certain only now what can be left out.
-  let flags = isSame(changed) ? changed : draftWith(all)
-  for (const path of Object.keys(flags)) {
-    const { [path]: _, ...others } = flags
-    if (isSame(others)) flags = others
-  }
-  return flags
-}
-
-/** The configuration that flags mean, as JSON, or why they are refused. */
-function meaningOf(flags: Draft): string | ConfigError {
-  try {
-    return JSON.stringify(parseRunConfig(toInput(scriptDraft(flags))))
-  } catch (error) {
-    if (error instanceof ConfigError) return error
-    throw error
+    ...draftFor(chosenIn(without(draft, 'table', ...(draft.backend === 'auto' ? ['backend'] : []))), { frontEnd: 'flags', data }, kept),
   }
 }
 

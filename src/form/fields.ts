@@ -1,7 +1,17 @@
 /* The settings of a run as fields of a form, and the flag that stands for each. */
 
 import { z } from 'zod'
-import { type NumberRange, runConfigSchema, standardName } from '../engine/index.ts'
+import {
+  camelName,
+  configFields,
+  type NumberRange,
+  namedRecipes,
+  recipeNames,
+  scriptDefaults,
+  standardValue,
+  type Values,
+  writtenName,
+} from '../engine/index.ts'
 
 /** How a field of the schema is edited. */
 export type FieldSpec = {
@@ -92,22 +102,35 @@ function rangeOf({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: JsonS
 }
 
 /** All fields of a run, in the order of the schema. */
-export const runFields: FieldSpec[] = fieldsOf(runConfigSchema)
+export const runFields: FieldSpec[] = fieldsOf(configFields)
+
+export const allFields = (fields: readonly FieldSpec[]): FieldSpec[] =>
+  fields.flatMap((field) => (field.kind === 'variant' ? [field, ...Object.values(field.variants).flat()] : [field]))
+
+/** It is chosen like a setting, but is no part of a configuration. */
+export const recipeField = {
+  path: 'recipe',
+  kind: 'choice',
+  options: recipeNames,
+  initial: 'usual',
+  help: `Settings that belong together; whatever you choose beside them wins. ${recipeNames.map((name) => `${standardValue('recipe', name)}: ${namedRecipes[name].help}`).join('; ')}`,
+} satisfies FieldSpec
+
+/** Of a hyperparameter that several algorithms share, this has the last. */
+export const fieldAt: ReadonlyMap<string, FieldSpec> = new Map([recipeField, ...allFields(runFields)].map((field) => [field.path, field]))
+
+/** A field's default in flags and sweeps. */
+export const scriptDefault = ({ path, initial }: FieldSpec) => (scriptDefaults as Values)[path] ?? initial
 
 type PlacedFlag = Pick<FieldSpec, 'path'>
 
-/** `algorithm.id` -> algorithm, `algorithm.localSteps` -> localSteps, `compressor.ratio` -> compressorRatio */
-export function nameOf({ path }: PlacedFlag): string {
-  const [head, last] = path.split('.')
-  if (last === undefined || last === 'id') return head
-  return head === 'algorithm' ? last : `${head}${last[0].toUpperCase()}${last.slice(1)}`
-}
+export const nameOf = ({ path }: PlacedFlag): string => camelName(path)
 
 /** `localSteps` -> --local-steps */
 export const asFlag = (name: string): string => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
 /** The flag by its standard name: `algorithm.localSteps` -> --local-steps, `privacy.noise` -> --noise-multiplier */
-export const flagOf = (field: PlacedFlag): string => asFlag(standardName(field.path) ?? nameOf(field))
+export const flagOf = (field: PlacedFlag): string => asFlag(writtenName(field.path))
 
 /** The flag and what it takes: `--local-steps <number>` */
 export function usageOf(field: FieldSpec): string {

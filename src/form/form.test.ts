@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { describeRange, parseRunConfig } from '../engine/index.ts'
-import { activeFields, allFields, changed, checkDraft, type Draft, draftOf, isAsked } from './draft.ts'
-import { fieldsOf, runFields } from './fields.ts'
+import { activeFields, changed, checkDraft, type Draft, draftOf, isAsked } from './draft.ts'
+import { allFields, fieldsOf, runFields } from './fields.ts'
 
 describe('fieldsOf', () => {
   it('gives every field of the run schema with its help', () => {

@@ -1,15 +1,22 @@
-import { adviceIn, asSentence, describeRange, numbersIn, readNumber, shown, type TypedNumber, WRONG_VALUE } from '../engine/index.ts'
-import { allFields } from './draft.ts'
-import { type FieldSpec, runFields } from './fields.ts'
-
-const fields = new Map(allFields(runFields).map((field) => [field.path, field]))
+import {
+  adviceIn,
+  asSentence,
+  describeRange,
+  numbersIn,
+  pathOfName,
+  readNumber,
+  shown,
+  type TypedNumber,
+  WRONG_VALUE,
+} from '../engine/index.ts'
+import { type FieldSpec, fieldAt } from './fields.ts'
 
 /** Matches zod's own messages, which can be replaced by the range of the field. Other messages say more than that. */
 const ABOUT_RANGE = /^got .*; (Too small|Too big|Invalid)/s
 
 /** Says what is wrong with a field, in the words of the form, the address and the flags: what came, and what is allowed. */
 export function issueText(path: string, message: string): string {
-  const field = fields.get(path)
+  const field = fieldAt.get(path)
   const value = WRONG_VALUE.exec(message)?.[1]
   if (!field || value === undefined || !ABOUT_RANGE.test(message)) return message
   const note = field.kind === 'number' && value.startsWith('"') ? readNumber(JSON.parse(value), field).note : null
@@ -18,7 +25,7 @@ export function issueText(path: string, message: string): string {
 
 /** Says what is wrong with a field beside the field itself, which shows the value: "Enter a whole number from 1 to 128." */
 export function fieldAdvice(path: string, message: string): string {
-  const field = fields.get(path)
+  const field = fieldAt.get(path)
   const text = issueText(path, message)
   const range = field?.kind === 'number' ? rangeIn(field) : ''
   if (range !== '' && text.endsWith(`; allowed: ${allowedIn(field as FieldSpec)}`)) return `Enter a ${range}.`
@@ -52,14 +59,14 @@ export function fieldNote(path: string, typed: string | boolean): string | null 
 
 /** Converts numbers that somebody has typed as text in a file or lesson: `"alpha": "0,5"` becomes 0.5. */
 export function withNumbers(settings: unknown, path = ''): unknown {
-  if (typeof settings === 'string') return numberIn(path, settings) ?? settings
+  if (typeof settings === 'string') return numberIn(pathOfName(path), settings) ?? settings
   // Settings are two levels deep. The schema refuses anything deeper.
   if (settings === null || typeof settings !== 'object' || Array.isArray(settings) || path.includes('.')) return settings
   return Object.fromEntries(Object.entries(settings).map(([name, value]) => [name, withNumbers(value, path ? `${path}.${name}` : name)]))
 }
 
 function readField(path: string, typed: string | boolean): TypedNumber {
-  const field = fields.get(path)
+  const field = fieldAt.get(path)
   return field?.kind === 'number' && typeof typed === 'string' ? readNumber(typed, field) : { value: null, note: null }
 }
 

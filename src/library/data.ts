@@ -25,6 +25,7 @@ import {
   passagesIn,
   type RunConfig,
   readLayout,
+  readsAsIn5,
   shortened,
   shortName,
   type Table,
@@ -136,7 +137,7 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
   }
   const classes = config.classNames.map(foldedName)
   const known = data.labels.flatMap((name, i) => (classes.includes(foldedName(name)) ? [i] : []))
-  const isLegacy = config.pipelineVersion <= 5
+  const isLegacy = readsAsIn5(config)
   const scaled = (shape: ImageShape) => {
     const all = new Uint8Array(known.length * imageBytes(shape))
     for (const [place, i] of known.entries())

@@ -7,12 +7,13 @@ import {
   type EvaluationEvent,
   isPersonalized,
   MIN_EXAMPLES,
-  parseRunConfig,
-  type RunConfigInput,
+  type ResolveOptions,
+  readsAsIn5,
   sleep,
   sum,
   type TrainedModel,
   userDataOf,
+  type Values,
 } from '../engine/index.ts'
 import { MAX_TABS, mendedLink, type Schema, SETTINGS_FILE } from '../p2p/index.ts'
 import { auditOf, bring } from './bring.ts'
@@ -23,7 +24,7 @@ import { modelFrom, outcomeOf } from './model.ts'
 import { type JoinedRoom, roomAt } from './room-link.ts'
 import { controls } from './rows.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { asksForVersion5, besideData, warnAbout, withSettings } from './settings.ts'
+import { defaultsOf, warnAbout, withNotes, withSettings } from './settings.ts'
 import type * as tabswarm from './tabswarm.d.ts'
 import { wrong } from './wrong.ts'
 
@@ -36,7 +37,7 @@ type JoinOptions = NonNullable<Parameters<typeof tabswarm.join>[1]>
 export async function joinIn(environment: Environment, place: string | URL, options: JoinOptions = {}): Promise<tabswarm.Room> {
   const { name = '', signal } = options
   if (typeof name !== 'string') throw wrong('name', name, 'text')
-  const data = options.data === undefined ? null : ownData(options.data, 'data', asksForVersion5({ defaults: options.defaults }))
+  const data = options.data === undefined ? null : ownData(options.data, 'data', readsAsIn5({}, defaultsOf({ defaults: options.defaults })))
   warnAbout(data?.notes ?? [])
   const found = await findRoom(place, options.lab ?? environment.lab, signal)
   const { iceServers = found.iceServers, close = () => {} } = (await environment.openWebRtc?.(found.iceServers)) ?? {}
@@ -144,7 +145,7 @@ class ProgramInRoom implements tabswarm.Room {
   train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
     return runOf(async (tell, signal) => {
       const { coordinator } = this.tab
-      const { config, notes } = await withSettings(settings, (given) => this.configOf(given, settings, signal))
+      const { config, notes } = await withSettings(settings, (given, options) => this.configOf(given, options, signal))
       signal.throwIfAborted()
       warnAbout(notes)
       const before = coordinator.getState().run?.id
@@ -163,20 +164,16 @@ class ProgramInRoom implements tabswarm.Room {
     return runOf((tell, signal) => this.modelAfter(isUnderWay(run) ? undefined : run?.id, tell, signal), signal)
   }
 
-  private async configOf(
-    given: RunConfigInput,
-    settings: tabswarm.Settings | undefined,
-    signal: AbortSignal,
-  ): ReturnType<typeof configure> {
+  private async configOf(given: Values, options: ResolveOptions, signal: AbortSignal): Promise<ReturnType<typeof withNotes>> {
     const { data } = this
     const { coordinator, tables } = this.tab
     if (given.workers !== undefined) throw wrong('workers', given.workers, 'none; the tabs of the room are its workers')
-    if (!data || given.dataset !== undefined) return { config: parseRunConfig({ ...given, workers: this.tabs.length }), notes: [] }
+    if (!data || given.dataset !== undefined) return withNotes({ ...given, workers: this.tabs.length }, options)
     if (data.modality !== 'tabular') {
       const counts = this.bringing()
       const classNames = data.modality === 'images' ? coordinator.getState().classes.map(({ name }) => name) : []
       const facts = { modality: data.modality, classNames, count: sum(counts), ownerCount: Math.max(1, counts.length) }
-      return configure(facts, besideData(facts, given, settings))
+      return configure(facts, given, options)
     }
     await coordinator.chooseColumns(data.choice)
     const chosen = JSON.stringify(columnChoiceSchema.parse(data.choice))
@@ -185,7 +182,7 @@ class ProgramInRoom implements tabswarm.Room {
         JSON.stringify(coordinator.getState().columns) === chosen && Boolean(coordinator.getState().tabs.get(this.tab.room.selfId)?.table),
       signal,
     )
-    return tables.configure((facts) => besideData(facts, given, settings))
+    return tables.configure(given, options)
   }
 
   /** Follows the first run that is not the one with this id. */

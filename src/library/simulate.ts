@@ -6,14 +6,15 @@ import {
   fitTables,
   outlineOf,
   PASSAGE_BYTES,
-  parseRunConfig,
   prepare,
+  type ResolveOptions,
   type RunConfig,
-  type RunConfigInput,
+  readsAsIn5,
   type Source,
   sum,
   tableSource,
   userDataOf,
+  type Values,
 } from '../engine/index.ts'
 import { classesAmong, examplesFor, type OwnData, ownData } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
@@ -21,7 +22,7 @@ import { modelFrom, outcomeOf } from './model.ts'
 import { labAddress } from './room-link.ts'
 import { controls } from './rows.ts'
 import { runOf, unlessAborted } from './run.ts'
-import { asksForVersion5, besideData, warnAbout, withSettings } from './settings.ts'
+import { warnAbout, withNotes, withSettings } from './settings.ts'
 import type { Data, Run, Settings, TextData } from './tabswarm.d.ts'
 import { wrong } from './wrong.ts'
 
@@ -34,7 +35,12 @@ interface Options {
 /** Trains simulated workers in a training worker that ends with the run. */
 export function simulateIn(environment: Environment, settings?: Settings, { data, lab, signal }: Options = {}): Run {
   return runOf(async (tell, signal) => {
-    const { config, shards: userExamples, notes, given } = await withSettings(settings, (given) => planned(given, data, settings))
+    const {
+      config,
+      shards: userExamples,
+      notes,
+      given,
+    } = await withSettings(settings, (given, options) => planned(given, data, { ...options, isSimulated: true }))
     if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
@@ -69,20 +75,21 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
 }
 
 /** Returns the settings, and what each worker learns from if the data is the program's own. */
-async function planned(given: RunConfigInput, data: Options['data'], settings?: Settings) {
+async function planned(given: Values, data: Options['data'], options: ResolveOptions) {
   if (data === undefined) {
     if (userDataOf(given)) throw wrong('dataset', given.dataset, 'a data set; your own goes into `data`')
-    return { config: parseRunConfig(given), shards: undefined, notes: [], given: undefined }
+    return { ...withNotes(given, options), shards: undefined, given: undefined }
   }
+  if (given.dataset !== undefined) throw wrong('dataset', given.dataset, 'none beside data of your own')
   const areOwned = Array.isArray(data)
   const fieldOf = (i: number) => (areOwned ? `data[${i}]` : 'data')
-  const all = [data].flat().map((one, i) => ownData(one, fieldOf(i), asksForVersion5(settings)))
+  const all = [data].flat().map((one, i) => ownData(one, fieldOf(i), readsAsIn5(given, options.version)))
   if (new Set(all.map(({ modality }) => modality)).size !== 1)
     throw wrong('data', `${all.length} parts`, 'at least one part, and either images, rows or text in all')
   if (areOwned && (given.workers ?? all.length) !== all.length)
     throw wrong('workers', given.workers, `${all.length}, one for each part of the data`)
   const source = sourceOf(all, areOwned)
-  const prepared = await prepare(source, besideData(source, areOwned ? { ...given, workers: all.length } : given, settings))
+  const prepared = await prepare(source, areOwned ? { ...given, workers: all.length } : given, options)
   const ofParts = all.flatMap(({ notes }, i) => notes.map((note) => `${fieldOf(i)}: ${note}`))
   return { ...prepared, notes: [...ofParts, ...prepared.notes], given: all[0].given }
 }

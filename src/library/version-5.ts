@@ -1,6 +1,6 @@
 /* How the library prepares a program's images with `defaults: 5`, to repeat the runs of release 0.1.0 bit for bit. */
 
-import { type ImageShape, meanOf, type Pixels, type RunConfigInput } from '../engine/index.ts'
+import { type ImageShape, meanOf, type Pixels } from '../engine/index.ts'
 
 /** Cuts out the middle of a picture and scales it. Each pixel is the mean of those that it covers, and what is transparent is white. */
 export function scaledAsIn5({ width, height, data }: Pixels, [rows, columns, channels]: ImageShape): Uint8Array {
@@ -24,9 +24,3 @@ export function scaledAsIn5({ width, height, data }: Pixels, [rows, columns, cha
   }
   return scaled
 }
-
-/** Each worker goes through at least 80 images in an epoch. */
-export const settingsAsIn5 = ({ batchSize = 0, startFrom }: RunConfigInput, count: number, workers: number): RunConfigInput => ({
-  trainImages: Math.max(count, workers * Math.max(80, batchSize)),
-  pictureSize: startFrom === 'photos' ? 64 : 32,
-})

@@ -84,6 +84,8 @@ export type ShownPhase = RunPhase | 'replay'
 /** Everything but the metrics of a run or a recording on screen. */
 export interface ShownRun extends Omit<RunState, 'phase'> {
   phase: ShownPhase
+  /** the notes about the settings with which it began */
+  notes?: string[]
 }
 
 /** How other tabs and devices can reach this page's room. */

@@ -137,7 +137,7 @@ export class Actions {
     leaveReplay()
     this.tab.coordinator.reset()
     this.simulation.forget()
-    useLab.setState({ urlProblems: [], earlier: [] })
+    useLab.setState({ urlProblems: [], settingsNotes: [], earlier: [] })
     const { lesson } = useLab.getState()
     if (lesson) enterStep(lesson)
     else restoreDefaults()

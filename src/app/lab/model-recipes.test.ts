@@ -1,15 +1,14 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { parseRunConfig, type RunConfig, upToDate } from '../../engine/index.ts'
-import { checkDraft, type Draft, draftOf, lengthIn, withLength, withRecipe } from '../../form/index.ts'
-import { withField } from './run/first-settings.ts'
+import { parseRunConfig, type RunConfig, recipeNames, resolve, resolveStored } from '../../engine/index.ts'
+import { changed, checkDraft, type Draft, draftFor, draftOf, lengthIn, plannedIn, withLength } from '../../form/index.ts'
 import { parseUrl, writeUrl } from './url-state.ts'
 
 // A model's recipe in the form and in links.
 
 const configOf = (draft: Draft) => checkDraft(draft).config
 const clicked = (draft: Draft, ...choices: [path: string, value: string][]) =>
-  choices.reduce((before, [path, value]) => withField(before, path, value), draft)
+  choices.reduce((before, [path, value]) => changed(before, path, value), draft)
 const onCifar = (settings: object) => parseRunConfig({ dataset: 'cifar10', ...settings })
 const linkTo = (draft: Draft) => writeUrl(new URL('https://lab.test/'), { draft, simulated: true, lesson: null, room: '', secret: '' })
 
@@ -17,12 +16,7 @@ it.each(['vit', 'resnet20-gn', 'cnn-niid'])(
   'choosing %s gives the run that the library gives, whatever the form showed before',
   (model) => {
     const wanted = onCifar({ model })
-    const earlier = [
-      {},
-      draftOf(parseRunConfig({})),
-      draftOf(onCifar({ model: 'resnet56-bn' })),
-      withRecipe({ dataset: 'cifar10' }, 'fast'),
-    ]
+    const earlier = [{}, draftFor(parseRunConfig({})), draftFor(onCifar({ model: 'resnet56-bn' }))]
     for (const draft of earlier) {
       expect(configOf(clicked(draft, ['dataset', 'cifar10'], ['model', model]))).toEqual(wanted)
       expect(configOf(clicked(draft, ['model', model], ['dataset', 'cifar10']))).toEqual(wanted)
@@ -31,8 +25,8 @@ it.each(['vit', 'resnet20-gn', 'cnn-niid'])(
 )
 
 it('the rate of a stored run of the fast recipe does not pass to the ViT', () => {
-  const stored = configOf(withRecipe({ dataset: 'cifar10' }, 'fast')) as RunConfig
-  expect(configOf(clicked(draftOf(stored), ['model', 'vit']))).toEqual(onCifar({ model: 'vit' }))
+  const stored = configOf({ dataset: 'cifar10', recipe: 'fast' }) as RunConfig
+  expect(configOf(clicked(draftFor(stored), ['model', 'vit']))?.learningRate).toBe(onCifar({ model: 'vit' }).learningRate)
 })
 
 it('what somebody has typed stays, and the rest follows model and algorithm', () => {
@@ -42,14 +36,14 @@ it('what somebody has typed stays, and the rest follows model and algorithm', ()
 
 it('a run is short or full, also after another model is chosen', () => {
   const short = { dataset: 'cifar10', model: 'vit' }
-  const full = withField(withLength({ ...short, steps: '7' }, 'full'), 'model', 'resnet20-bn')
-  expect([short, full, { ...short, steps: '7' }, draftOf(onCifar(short))].map(lengthIn)).toEqual(['short', 'full', null, 'short'])
+  const full = changed(withLength({ ...short, steps: '7' }, 'full'), 'model', 'resnet20-bn')
+  expect([short, full, { ...short, steps: '7' }, draftFor(onCifar(short))].map(lengthIn)).toEqual(['short', 'full', null, 'short'])
   expect(configOf(full)).toEqual(onCifar({ model: 'resnet20-bn', epochs: 10 }))
   expect(configOf(withLength(full, 'short'))).toEqual(onCifar({ model: 'resnet20-bn' }))
 })
 
 it('a link leaves the recipe out, and one of an earlier version keeps the plain defaults', () => {
-  expect(linkTo(draftOf(onCifar({ model: 'vit' }))).search).toBe('?dataset=cifar10&model=vit&simulated=true&v=6')
+  expect(linkTo(draftFor(onCifar({ model: 'vit' }))).search).toBe('?dataset=cifar10&model=vit&simulated=true&v=6')
   for (const version of ['', '&v=3', '&v=5']) {
     const { draft } = parseUrl(new URL(`https://lab.test/?dataset=cifar10&model=vit${version}`))
     expect(configOf(draft)).toMatchObject({ learningRate: 0.01, steps: 200, trainImages: 10_000, whitening: false, clipNorm: 0 })
@@ -58,7 +52,7 @@ it('a link leaves the recipe out, and one of an earlier version keeps the plain 
 
 const someSettings = fc.record(
   {
-    version: fc.constantFrom(5, 6),
+    version: fc.constantFrom(5, 6, 7),
     dataset: fc.constantFrom('cifar10', 'shapes10'),
     model: fc.constantFrom('vit', 'resnet20-bn', 'fast-gn', 'cnn'),
     algorithm: fc.constantFrom('d-sum', 'd-psgd', 'gt-muon').map((id) => ({ id })),
@@ -76,9 +70,8 @@ const someSettings = fc.record(
 it('the form, its link and the library agree on every run', () => {
   fc.assert(
     fc.property(someSettings, (settings) => {
-      const given = upToDate(settings) as Partial<RunConfig>
-      const config = parseRunConfig(given)
-      for (const draft of [draftOf(given), draftOf(config)]) {
+      const { config } = resolveStored(settings)
+      for (const draft of [draftOf(config), draftFor(config)]) {
         expect(configOf(draft)).toEqual(config)
         expect(configOf(parseUrl(linkTo(draft)).draft)).toEqual(config)
       }
@@ -86,7 +79,27 @@ it('the form, its link and the library agree on every run', () => {
   )
 })
 
-it('takes the recipe for slow networks back, also after the algorithm was changed', () => {
-  const changed = { ...withRecipe({ dataset: 'cifar10' }, 'slow-network'), 'algorithm.id': 'fedavg' }
-  expect(configOf(withRecipe(changed, 'usual'))).toEqual(parseRunConfig({ dataset: 'cifar10', algorithm: { id: 'fedavg' } }))
+it.each(recipeNames)('the recipe %s replaces what it chooses itself, goes into the link, and is taken back whole', (recipe) => {
+  const draft = clicked({ seed: '7', ...(recipe !== 'usual' && { model: 'cnn', 'algorithm.id': 'd-sum' }) }, ['recipe', recipe])
+  expect(configOf(draft)).toEqual(resolve({ recipe, seed: 7 }).config)
+  expect(parseUrl(linkTo(draft))).toMatchObject({ draft, problems: [], notes: [] })
+  expect(clicked(draft, ['algorithm.id', 'fedavg'], ['recipe', 'usual'])).toEqual({ seed: '7', 'algorithm.id': 'fedavg' })
+  expect(configOf(clicked(draft, ['dataset', 'cifar100']))?.model).toBe(configOf(draft)?.model)
+  expect(configOf(clicked(draft, ['dataset', 'speeches']))?.model).toBe('gpt-tiny')
+})
+
+it('a named recipe is a full run, and a tenth of it a short one', () => {
+  const full = { recipe: 'cifar10-vit' }
+  const short = withLength(full, 'short')
+  expect([full, short].map(lengthIn)).toEqual(['full', 'short'])
+  expect(plannedIn(short).epochs).toBe(plannedIn(full).epochs / 10)
+})
+
+it('a link says that it counts as version 1, and what it ignores stays ignored', () => {
+  const { draft, notes } = parseUrl(new URL('https://lab.test/?model=resnet20-bn&algorithm=gt-dsum&valueBits=2'))
+  expect(notes).toEqual([
+    expect.stringMatching(/version 1, with .*learningRate 0.01 instead of .*&v=7/),
+    expect.stringMatching(/^valueBits 2 has no effect/),
+  ])
+  expect(configOf(draft)).toMatchObject({ compressUpdates: false, valueBits: 32 })
 })

@@ -5,12 +5,11 @@
 
 import type { StoreApi } from 'zustand'
 import type { AlgorithmConfig } from '../../engine/index.ts'
-import { type Draft, draftOf } from '../../form/index.ts'
+import { changed, type Draft, draftFor, without } from '../../form/index.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { KeptRun } from '../record/past-runs/kept-run.ts'
-import { withField } from './run/first-settings.ts'
 import { addToLog, hasOwnData, type ScreenName, useLab, type ViewName } from './store.ts'
 
 const set = useLab.setState
@@ -25,8 +24,10 @@ export const showWhy = (asksWhy: boolean): void => set({ asksWhy })
 export const dismissNotice = (): void => set({ notice: null })
 export const dismissUrlProblems = (): void => set({ urlProblems: [] })
 
-export const setDraft = (draft: Draft): void => set({ draft })
-export const setField = (path: string, value: string | boolean): void => set(({ draft }) => ({ draft: withField(draft, path, value) }))
+export const setDraft = (draft: Draft): void => set({ draft, settingsNotes: [] })
+export const setField = (path: string, value: string | boolean): void => setDraft(changed(useLab.getState().draft, path, value))
+/** Takes a choice back, so that the field has the value of its recipe or its default again. */
+export const resetField = (path: string): void => setDraft(without(useLab.getState().draft, path))
 export const setSimulated = (simulated: boolean): void => set({ simulated })
 export const setCores = (cores: number): void => set({ cores })
 export const setAxis = (xAxis: XAxis): void => set({ xAxis })
@@ -36,9 +37,8 @@ export const changeMethod = (changedFrom: AlgorithmConfig): void => set({ change
 
 /** Puts the settings of an earlier run into the form. */
 export function takeSettings({ config, simulated }: Pick<KeptRun, 'config' | 'simulated'>): void {
-  const { workers, ...draft } = draftOf(config)
   // In a room, the number of workers is the number of tabs.
-  set({ draft: simulated ? { ...draft, workers } : draft, simulated })
+  set({ draft: simulated ? draftFor(config) : without(draftFor(config), 'workers'), simulated, settingsNotes: [] })
 }
 
 /** Tells the user what has just been done, with a button that takes it back. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { metricHeader } from '../../cluster/index.ts'
 import { parseRunConfig, type RunConfig } from '../../engine/index.ts'
 import { toCsv } from '../../export/index.ts'
-import { checkDraft } from '../../form/index.ts'
+import { checkDraft, draftOf, plannedIn } from '../../form/index.ts'
 import { readRun } from '../record/past-runs/archive.ts'
 import { importedRun, replayedRun } from '../record/past-runs/kept-run.ts'
 import { readMetrics } from '../record/past-runs/metrics-file.ts'
@@ -45,7 +45,7 @@ describe('the page opens what releases have stored', () => {
     const lesson = decodeLesson(stored('41407ff/lesson.txt').toString().trim())
     expect(lesson).toMatchObject({ version: 1, title: 'Two workers' })
     const [, tracking] = draftsAt({ lesson, step: 1, code: null })
-    expect(tracking).toMatchObject({
+    expect(draftOf(plannedIn(tracking))).toMatchObject({
       evaluateBetweenRounds: false,
       model: 'cnn-tiny',
       alpha: '0.1',

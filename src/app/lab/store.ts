@@ -63,6 +63,8 @@ export interface LabState {
   composing: boolean
   /** problems with the page's address */
   urlProblems: ConfigIssue[]
+  /** what the resolver has said about the link, file or script from which the form has its settings */
+  settingsNotes: string[]
   /** state of the data sets that the server or this browser prepares; empty if neither does */
   datasets: DatasetStatuses
   log: LogEntry[]
@@ -149,6 +151,7 @@ const initialState = (): LabState => ({
   allControls: false,
   composing: false,
   urlProblems: [],
+  settingsNotes: [],
   datasets: {},
   log: [],
   notice: null,

@@ -18,14 +18,7 @@ describe('parseUrl', () => {
   })
 
   it('takes the defaults from an empty address', () => {
-    expect(parseUrl(base)).toEqual({
-      draft: {},
-      simulated: false,
-      lesson: null,
-      room: 'lobby',
-      secret: '',
-      problems: [],
-    })
+    expect(parseUrl(base)).toEqual({ notes: [], draft: {}, simulated: false, lesson: null, room: 'lobby', secret: '', problems: [] })
   })
 
   it('reads configuration, room and secret', () => {
@@ -140,8 +133,8 @@ it('separates invalid fields, so that the address never has a value that the for
 })
 
 describe('writeUrl', () => {
-  it('writes only what differs from the defaults, and keeps how tabs reach each other', () => {
-    const state = { draft: { steps: '200', topology: 'star', workers: '7' }, simulated: false, lesson: null, room: '', secret: '' }
+  it('writes only what was chosen and has a use, and keeps how tabs reach each other', () => {
+    const state = { draft: { localEpochs: '2', topology: 'star', workers: '7' }, simulated: false, lesson: null, room: '', secret: '' }
     expect(writeUrl(new URL('?peer=a:1/p&alpha=9', base), state).href).toBe(`http://localhost:8080/?topology=star&v=3&peer=a%3A1%2Fp`)
     const connected = new URL('?ice=stun:a&secure=true&ice=stun:b', base)
     expect(writeUrl(connected, state).search).toBe(`?topology=star&v=3&secure=true&ice=stun%3Aa&ice=stun%3Ab`)

@@ -1,20 +1,25 @@
 import {
-  aliases,
+  assumedVersion,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
+  choicesFor,
+  choosableNames,
   didYouMean,
+  isKept,
   isPrivacySwitch,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
   pathOfName,
-  privacySwitches,
-  RECIPES_VERSION,
   storedValue,
   switchedPrivacy,
-  versionOfNew,
+  textsOf,
+  tryResolve,
+  valuesWhere,
+  versionOfChoices,
+  withVersion,
 } from '../../engine/index.ts'
-import { allFields, changedFields, checkDraft, type Draft, draftUpToDate, fieldValue, recipeOf, runFields } from '../../form/index.ts'
+import { activeFields, chosenIn, type Draft, draftOf, fieldAt, recipeField, resolvedDraft, without } from '../../form/index.ts'
 import { connectionParameters, DEFAULT_ROOM, mendedLink, readRoomPlace, withoutTail } from '../../p2p/index.ts'
 import { parsePlace, writePlace } from './lessons/address.ts'
 import { draftsAt, type LessonPlace } from './lessons/place.ts'
@@ -30,6 +35,8 @@ export interface UrlState {
   secret: string
   /** what was wrong with the address; those parts are left at their defaults */
   problems: ConfigIssue[]
+  /** what it means although it does not say so */
+  notes: string[]
 }
 
 /** After this many mistakes, the rest of an address is ignored: explaining each one takes time, and there may be very many. */
@@ -55,20 +62,20 @@ export function parseUrl(link: URL): UrlState {
   const own = parseSwitch('simulated', address.searchParams.get('simulated') ?? String(lesson?.lesson.simulated ?? false), problems)
   const simulated = own ?? false
   const typed = parseDraft(address.searchParams, simulated, problems)
-  // A link to a lesson has no settings until somebody changes the form. Then the address contains all settings that differ from the defaults.
-  const draft = lesson && Object.keys(typed).length === 0 ? draftsAt(lesson)[0] : ofVersion(address.searchParams, typed, problems)
-  return { draft, simulated, lesson, ...readRoomPlace(fragment, problems), problems }
+  // A link to a lesson has no settings until somebody changes the form. Then the address contains all choices.
+  const { draft, notes } =
+    lesson && Object.keys(typed).length === 0 ? { draft: draftsAt(lesson)[0], notes: [] } : ofVersion(address.searchParams, typed, problems)
+  return { draft, simulated, lesson, ...readRoomPlace(fragment, problems), problems, notes }
 }
 
 function parseDraft(query: URLSearchParams, simulated: boolean, problems: ConfigIssue[]): Draft {
-  const kinds = new Map(allFields(runFields).map((field) => [field.path, field.kind]))
-  const names = [...kinds.keys(), ...Object.keys({ ...aliases.settings, ...privacySwitches }), ...OTHER_PARAMETERS]
+  const names = [...new Set([...fieldAt.keys(), ...choosableNames, ...OTHER_PARAMETERS])]
   const draft: Record<string, string | boolean> = {}
   for (const [name, text] of query) {
     if (problems.length >= MAX_PROBLEMS) break
     if (OTHER_PARAMETERS.has(name) || isPrivacySwitch(name)) continue
-    const path = kinds.has(`${name}.id`) ? `${name}.id` : pathOfName(name)
-    const kind = kinds.get(path)
+    const path = pathOfName(name)
+    const kind = fieldAt.get(path)?.kind
     if (!kind) problems.push({ field: name.slice(0, 60), message: `not a field of a run; left out${didYouMean(name, names)}` })
     else if (ONLY_SIMULATED.has(path) && !simulated)
       problems.push({ field: path, message: 'the tabs of the room are the workers; allowed only with simulated=true' })
@@ -86,7 +93,7 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
       if (on !== null) draft[path] = on
     }
   }
-  return withoutBadFields(withPrivacySwitches(query, draft, problems), problems)
+  return withPrivacySwitches(query, draft, problems)
 }
 
 function withPrivacySwitches(query: URLSearchParams, draft: Draft, problems: ConfigIssue[]): Draft {
@@ -96,21 +103,35 @@ function withPrivacySwitches(query: URLSearchParams, draft: Draft, problems: Con
     if (isOn !== null) id = switchedPrivacy(id, name, isOn)
   }
   for (const field of ['noiseMultiplier', 'dpClipNorm'])
-    if (query.has(field) && !String(id).includes('noise')) problems.push({ field, message: 'allowed only with differentialPrivacy=true' })
+    if (query.has(field) && id !== switchedPrivacy(id, 'differentialPrivacy', true))
+      problems.push({ field, message: 'allowed only with differentialPrivacy=true' })
   return id === undefined ? draft : { ...draft, 'privacy.id': id }
 }
 
-/** A field that a link omits keeps the default from when the link was made. */
-function ofVersion(query: URLSearchParams, draft: Draft, problems: ConfigIssue[]): Draft {
+/** A field that a link omits keeps the default from when the link was made. The form has today's defaults, so these become choices. */
+function ofVersion(query: URLSearchParams, typed: Draft, problems: ConfigIssue[]): Pick<UrlState, 'draft' | 'notes'> {
   // Without any settings, the address is not a link to a run.
-  if (Object.keys(draft).length === 0 && !query.has(VERSION) && !query.has('simulated')) return draft
-  const version = withoutTail(query.get(VERSION) ?? '1')
+  if (Object.keys(typed).length === 0 && !query.has(VERSION) && !query.has('simulated')) return { draft: typed, notes: [] }
+  const named = query.has(VERSION) ? withoutTail(query.get(VERSION) ?? '') : undefined
   try {
-    return draftUpToDate(draft, /^\s*\d/.test(version) && Number.isFinite(Number(version)) ? Number(version) : version)
+    const { version, isAssumed } = withVersion({
+      recipe: typed.recipe,
+      version: /^\s*\d/.test(named ?? '') && Number.isFinite(Number(named)) ? Number(named) : named,
+    })
+    const options = { frontEnd: 'form' } as const
+    const good = withoutBadFields(typed, problems, version)
+    const old = tryResolve(chosenIn(good), { ...options, version })
+    // What its version ignores must not take effect today.
+    const kept = valuesWhere(good, (path) => !old.unused.has(path) || isKept(old, path))
+    const notes = [
+      ...(isAssumed && Object.keys(good).length > 0 ? [assumedVersion(old, options, `&${VERSION}=${CONFIG_VERSION}`)] : []),
+      ...old.notes.filter(({ field }) => field in good && !(field in kept)),
+    ]
+    return { draft: { ...draftOf(choicesFor(old.values, options, chosenIn(kept))), ...kept }, notes: textsOf(notes) }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))
-    return draft
+    return { draft: withoutBadFields(typed, problems), notes: [] }
   }
 }
 
@@ -121,13 +142,10 @@ function parseSwitch(field: string, text: string, problems: ConfigIssue[]): bool
   return null
 }
 
-function withoutBadFields(draft: Draft, problems: ConfigIssue[]): Draft {
-  const { issues } = checkDraft(draft)
-  const bad = Object.entries(issues).filter(([field]) => field in draft)
-  if (bad.length === 0) return draft
-  for (const [field, message] of bad) problems.push({ field, message })
-  const good = Object.entries(draft).filter(([field]) => !(field in issues))
-  return withoutBadFields(Object.fromEntries(good), problems)
+function withoutBadFields(draft: Draft, problems: ConfigIssue[], version?: number): Draft {
+  const bad = tryResolve(chosenIn(draft), { frontEnd: 'form', version }).issues.filter(({ field }) => field in draft)
+  problems.push(...bad)
+  return bad.length === 0 ? draft : withoutBadFields(without(draft, ...bad.map(({ field }) => field)), problems, version)
 }
 
 /** Divides the fields of a draft into those that an address can carry, and those with invalid values. */
@@ -136,34 +154,23 @@ export function separateBadFields(draft: Draft): { good: Draft; bad: Draft } {
   return { good, bad: Object.fromEntries(Object.entries(draft).filter(([path]) => !(path in good))) }
 }
 
-/** Returns an address that restores this state. It contains only what differs from the defaults, and the connection parameters of `base`. Without a room, it leads everybody home. */
+/** Returns an address that restores this state. It contains only what was chosen, and the connection parameters of `base`. Without a room, it leads everybody home. */
 export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' | 'lesson' | 'room' | 'secret'>): URL {
   const url = new URL(base)
   const fragment = new URLSearchParams()
   url.search = ''
   if (state.lesson) writePlace(state.lesson, url.searchParams, fragment)
-  const settings = settingsIn(state)
-  for (const [name, value] of settings) url.searchParams.set(name, value)
-  if (settings.length > 0) url.searchParams.set(VERSION, String(versionOf(state.draft)))
+  const { draft, simulated, lesson } = state
+  // The layout of a table says something about its rows, and is worked out anew for each run.
+  const paths = [recipeField, ...activeFields(draft)].map(({ path }) => path).filter((path) => path in draft && path !== 'table')
+  const settings = paths.filter((path) => simulated || !ONLY_SIMULATED.has(path)).map((path) => [path, draft[path]] as const)
+  if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
+  for (const [name, value] of settings) url.searchParams.set(name, String(value))
+  if (settings.length > 0) url.searchParams.set(VERSION, String(versionOfChoices(resolvedDraft(draft))))
   for (const name of connectionParameters) for (const value of base.searchParams.getAll(name)) url.searchParams.append(name, value)
   // A secret alone means the lobby.
   if (state.room !== '' && !(state.room === DEFAULT_ROOM && state.secret)) fragment.set('room', state.room)
   if (state.secret) fragment.set('secret', state.secret)
   url.hash = fragment.toString()
   return url
-}
-
-/** The oldest version in which the settings of a link mean what they do today. */
-function versionOf(draft: Draft): number {
-  const { config } = checkDraft(draft)
-  if (!config) return CONFIG_VERSION
-  return Object.keys(recipeOf(draft)).length > 0 ? RECIPES_VERSION : versionOfNew(config)
-}
-
-function settingsIn({ draft, simulated, lesson }: Pick<UrlState, 'draft' | 'simulated' | 'lesson'>): [name: string, value: string][] {
-  const fields = changedFields(draft)
-    // The layout of a table says something about its rows, and is worked out anew for each run.
-    .filter(({ path }) => path !== 'table' && (simulated || !ONLY_SIMULATED.has(path)))
-    .map((field): [string, string] => [field.path, String(fieldValue(draft, field))])
-  return simulated === (lesson?.lesson.simulated ?? false) ? fields : [...fields, ['simulated', String(simulated)]]
 }

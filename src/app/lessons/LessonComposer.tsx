@@ -2,7 +2,7 @@ import { ActionIcon, Button, Divider, Group, MultiSelect, NativeSelect, Stack, T
 import { ArrowDownIcon, ArrowUpIcon, LinkIcon } from 'lucide-react'
 import { useEffect, useId, useRef } from 'react'
 import { parseRunConfig } from '../../engine/index.ts'
-import { draftOf } from '../../form/index.ts'
+import { draftFor } from '../../form/index.ts'
 import { fieldLabel } from '../base/texts/index.ts'
 import { CopyButton } from '../base/widgets/CopyButton.tsx'
 import { encodeLesson } from '../lab/lessons/code.ts'
@@ -184,7 +184,7 @@ function StepEditor({ step, index }: { step: ComposedStep; index: number }) {
             onChange={(event) => putRun(i, { label: event.target.value })}
           />
           <Group gap={10} className="small">
-            <button type="button" className="plain" aria-label={t.ofButton(t.toForm, i + 1)} onClick={() => setDraft(draftOf(config))}>
+            <button type="button" className="plain" aria-label={t.ofButton(t.toForm, i + 1)} onClick={() => setDraft(draftFor(config))}>
               {t.toForm}
             </button>
             <button

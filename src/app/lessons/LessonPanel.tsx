@@ -6,7 +6,6 @@ import './lessons.css'
 import { Button, Group, Progress, Stack } from '@mantine/core'
 import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
 import { type RefObject, useEffect, useMemo, useRef } from 'react'
-import { parseRunConfig } from '../../engine/index.ts'
 import { useStart } from '../dashboard/run/Controls.tsx'
 import { followsLesson, isForAll, type LessonPlace, mayLead, shownLessonOf, stepAt } from '../lab/lessons/place.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
@@ -299,7 +298,7 @@ function ForAll({ place }: { place: LessonPlace }) {
         </Button>
       )
     )
-  const { workers } = parseRunConfig(configsOf(place.lesson, stepAt(place))[0])
+  const { workers } = configsOf(place.lesson, stepAt(place))[0]
   const difference =
     place.lesson.simulated &&
     tabs !== workers &&

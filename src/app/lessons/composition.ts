@@ -1,7 +1,17 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { create } from 'zustand'
 import { createJSONStorage, persist } from 'zustand/middleware'
-import { parseRunConfig, type RunConfig, readPastConfig, storedConfig, versionOfNew } from '../../engine/index.ts'
+import {
+  chosenOf,
+  differences,
+  type RunConfig,
+  readPastConfig,
+  storedConfig,
+  tryResolve,
+  type Values,
+  valuesWhere,
+  versionOfNew,
+} from '../../engine/index.ts'
 import { browserStorage } from '../base/storage.ts'
 import { type ControlName, configsOf, type Lesson, type LessonInput, type LessonStep } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
@@ -86,7 +96,7 @@ export const compositionOf = (lesson: Lesson): Composition => ({
     const { title, text, watch = '', view, questions, trials, seen, axis, charts, tabs, links } = step
     const runs = configsOf(lesson, step).map((config, i) => ({
       label: trials[i]?.label ?? '',
-      config: parseRunConfig(config),
+      config,
       ...(trials[i]?.isDraft && { isDraft: true }),
     }))
     const others = {
@@ -126,13 +136,14 @@ const FIRST_WITH_AUDIENCE = 5
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
 export function lessonOf({ title, summary, audience, conclusion, simulated, controls, steps }: Composition): LessonInput {
   const isAssignment = steps.some(({ questions }) => questions.trim() !== '')
+  // Earlier releases open lessons that need nothing newer. About others they say that they have to be updated.
+  const version = Math.max(
+    isAssignment ? FIRST_WITH_QUESTIONS : 0,
+    audience || steps.some(({ others }) => others?.charts) ? FIRST_WITH_AUDIENCE : 0,
+    ...steps.flatMap(({ runs }) => runs.map(({ config }) => versionOfNew(config))),
+  )
   return {
-    // Earlier releases open lessons that need nothing newer. About others they say that they have to be updated.
-    version: Math.max(
-      isAssignment ? FIRST_WITH_QUESTIONS : 0,
-      audience || steps.some(({ others }) => others?.charts) ? FIRST_WITH_AUDIENCE : 0,
-      ...steps.flatMap(({ runs }) => runs.map(({ config }) => versionOfNew(config))),
-    ),
+    version,
     id: idOf(title),
     title,
     summary: summary.trim() === '' ? title : summary,
@@ -140,7 +151,7 @@ export function lessonOf({ title, summary, audience, conclusion, simulated, cont
     simulated,
     ...(controls.length > 0 && { controls }),
     // GPUs round differently, so nobody could tell whether students have the right results.
-    steps: (isAssignment ? steps.map(onCpu) : steps).map(stepOf),
+    steps: (isAssignment ? steps.map(onCpu) : steps).map((step) => stepOf(step, version)),
     ...(conclusion.trim() !== '' && { conclusion }),
   }
 }
@@ -150,9 +161,9 @@ const onCpu = (step: ComposedStep): ComposedStep => ({
   runs: step.runs.map((run) => (run.config.backend === 'auto' ? { ...run, config: { ...run.config, backend: 'simd' } } : run)),
 })
 
-function stepOf({ title, text, watch, view, questions, runs, others }: ComposedStep): LessonInput['steps'][number] {
+function stepOf({ title, text, watch, view, questions, runs, others }: ComposedStep, version: number): LessonInput['steps'][number] {
   const [first] = runs
-  const config = partOf(first.config, parseRunConfig({}))
+  const common = partOf(first.config, {}, version)
   const asked = partsOf(questions, /\n/)
   return {
     ...others,
@@ -161,10 +172,10 @@ function stepOf({ title, text, watch, view, questions, runs, others }: ComposedS
     ...(asked.length > 0 && { questions: asked }),
     ...(watch.trim() !== '' && { watch }),
     view,
-    config,
+    config: common,
     // A single configuration needs no button, because the step begins with it.
     ...((runs.length > 1 || first.label !== '') && {
-      trials: runs.map(({ label, config, isDraft }) => ({ label, config: partOf(config, first.config), ...(isDraft && { isDraft }) })),
+      trials: runs.map(({ label, config, isDraft }) => ({ label, config: partOf(config, common, version), ...(isDraft && { isDraft }) })),
     }),
   }
 }
@@ -175,10 +186,17 @@ const partsOf = (text: string, between: RegExp) =>
     .map((part) => part.trim())
     .filter((part) => part !== '')
 
-/** The fields in which `config` differs from `other`. */
-function partOf(config: RunConfig, other: RunConfig): Record<string, unknown> {
-  const others: Record<string, unknown> = other
-  return Object.fromEntries(Object.entries(config).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(others[name])))
+/** The whole fields that must be put over `beneath` to get `config`. A field can bring a recipe, which makes more of them necessary. */
+function partOf(config: RunConfig, beneath: Values, version: number, part: Values = {}): Values {
+  const { values } = tryResolve(chosenOf({ ...beneath, ...part }), { version })
+  const names = differences(chosenOf(config), values).map((path) => path.split('.')[0])
+  if (names.every((name) => name in part)) return part
+  return partOf(
+    config,
+    beneath,
+    version,
+    valuesWhere(config, (name) => name in part || names.includes(name)),
+  )
 }
 
 /** Turns a title into lower-case words for the address. */

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
+import { plannedIn } from '../../form/index.ts'
 import { memberOf, roomWith, runWith, without } from '../base/state.fixture.ts'
 import type { ShownRun } from '../base/state.ts'
-import { edgesOf, isNextRunDifferent, participants, plannedExchange, simulatedWorkers, waitingFor, workersOf } from './cluster-view.ts'
+import { edgesOf, isNextRunDifferent, participants, simulatedWorkers, waitingFor, workersOf } from './cluster-view.ts'
 import { MetricsStore } from './metrics/metrics-store.ts'
 
 const roomOf = (...ids: string[]) => roomWith(ids.map((id, rank) => memberOf(id, rank)))
@@ -104,18 +105,18 @@ describe('isNextRunDifferent', () => {
   })
 })
 
-describe('plannedExchange', () => {
+describe('plannedIn', () => {
   it('reads what the form says of the exchange, whatever else is wrong in it', () => {
-    const { algorithm, topology } = plannedExchange({ 'algorithm.id': 'd-psgd', topology: 'chain', steps: 'many' })
+    const { algorithm, topology } = plannedIn({ 'algorithm.id': 'd-psgd', topology: 'chain', steps: 'many' })
     expect([algorithm.id, topology]).toEqual(['d-psgd', 'chain'])
   })
 
   it('reads it of an algorithm for one worker, too', () => {
-    expect(plannedExchange({ 'algorithm.id': 'centralized' }).algorithm.id).toBe('centralized')
+    expect(plannedIn({ 'algorithm.id': 'centralized' }).algorithm.id).toBe('centralized')
   })
 
   it('is the default while that is not valid itself', () => {
-    expect(plannedExchange({ topology: 'moebius' })).toEqual(parseRunConfig({}))
+    expect(plannedIn({ topology: 'moebius' })).toEqual(parseRunConfig({}))
   })
 })
 

@@ -6,11 +6,10 @@ import {
   graphOf,
   isText,
   messageOf,
-  parseRunConfig,
   type RunConfig,
   stepsPerRound,
 } from '../../engine/index.ts'
-import { checkDraft, type Draft } from '../../form/index.ts'
+import type { Draft } from '../../form/index.ts'
 import { isolated } from '../base/format.ts'
 import { isActive, type ShownRoom, type ShownRun, type ShownTab } from '../base/state.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'
@@ -77,14 +76,6 @@ export const workersOf = (...of: Parameters<typeof participants>): Participant[]
 
 /** Which workers exchange with each other; null if none do. */
 export type ExchangeGraph = ReturnType<typeof exchangeGraph>
-
-/** The part of the form that `exchangeGraph` needs, as a configuration. Invalid values in other fields do not matter. */
-export function plannedExchange(draft: Draft): RunConfig {
-  const relevant = Object.entries(draft).filter(([path]) => /^(algorithm|aggregation|compressor|topology)\b/.test(path))
-  const exchange = Object.fromEntries(relevant)
-  // Centralized training allows only one worker. An exchange that is invalid for several workers may therefore be valid for one.
-  return checkDraft(exchange).config ?? checkDraft({ ...exchange, workers: '1' }).config ?? parseRunConfig({})
-}
 
 /** Whether a run with this configuration would have other workers or other links than the run on screen. */
 export function isNextRunDifferent(room: ShownRoom, run: ShownRun | null, next: RunConfig, planned: number | null = null): boolean {

@@ -217,7 +217,7 @@ it('says how private a run with noise was', () => {
 })
 
 it('speaks of bits a character where the models learn text', () => {
-  const text: RunConfigInput = { dataset: 'speeches', algorithm: { id: 'diloco' }, workers: 2, steps: 100 }
+  const text: RunConfigInput = { trainImages: 10_000, dataset: 'speeches', algorithm: { id: 'diloco' }, workers: 2, steps: 100 }
   const run = (input: RunConfigInput, losses: number[], averagedLoss: number, payloadBytes: number): EndedRun => ({
     ...ended(input, { own: [0.4, 0.4] }),
     metrics: storeOf(

@@ -8,7 +8,7 @@ import {
   trainedIn,
   writeSafetensors,
 } from '../../cluster/index.ts'
-import { type BackendChoice, leftToRecipe, parseRunConfig, type RunConfig, sleep, upToDate, withStoredNames } from '../../engine/index.ts'
+import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engine/index.ts'
 import type { ShownRun } from '../base/state.ts'
 import { leaveFront } from '../lab/page-actions.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
@@ -33,8 +33,10 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const { draft, room } = useLab.getState()
       const workers = tabWorkers({ room, simulated })
       const form = checkRun(draft, workers)
-      const chosen = config ? readScripted(workers === null ? config : { ...config, workers }) : form.config
+      const scripted = config && resolveScripted(workers === null ? config : { ...config, workers }, { isSimulated: simulated })
+      const chosen = scripted ? scripted.config : form.config
       if (!chosen) throw new Error(`the form of this tab is not valid: ${JSON.stringify(form.issues)}`)
+      if (scripted) useLab.setState({ settingsNotes: textsOf(scripted.notes) })
       await actions.start(chosen, simulated)
       // Scripts expect the dashboard.
       leaveFront()
@@ -60,7 +62,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       // A recording is summed up to its end, wherever its replay is.
       const whole = replay?.cursor.recording.whole ?? metrics
       const facts = { run: run.id, simulated: run.simulation !== null, config: run.config, backends: backendsOf(run, backends) }
-      return summarize(facts, replay?.kept.end ?? endOf(run.phase), whole.lastEvents())
+      return summarize({ ...facts, notes: (replay?.kept ?? run).notes }, replay?.kept.end ?? endOf(run.phase), whole.lastEvents())
     },
     model(which) {
       const { run } = useLab.getState()
@@ -75,12 +77,6 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       return links.map(({ peer, counts, measured }) => ({ peer, ...counts, measured, direct: direct.get(peer) ?? null }))
     },
   }
-}
-
-/** Settings that name no version mean what they meant in the first release, but a new run gets its model's recipe. */
-function readScripted(settings: Record<string, unknown>): RunConfig {
-  const today = upToDate(settings) as object
-  return parseRunConfig('version' in settings ? today : { ...today, ...leftToRecipe(withStoredNames(settings)) })
 }
 
 /** What each worker computes with, by rank. */

@@ -101,9 +101,9 @@ export async function startSession(): Promise<Session> {
 export function startEmbeddedSession(): Session {
   const address = new URL(location.href)
   address.searchParams.set('simulated', 'true')
-  const { draft, lesson, problems } = parseUrl(address)
+  const { draft, lesson, problems, notes } = parseUrl(address)
   if (lesson) enterStep(lesson)
-  useLab.setState({ draft, simulated: true, urlProblems: problems })
+  useLab.setState({ draft, simulated: true, urlProblems: problems, settingsNotes: notes })
   narrate()
   // Lessons compare their runs.
   keepRuns()
@@ -134,6 +134,7 @@ async function findRoom(address: URL) {
     simulated: simulated || !canReachOthers,
     meeting,
     urlProblems: [...requested.problems, ...problems],
+    settingsNotes: requested.notes,
   })
   useLab.setState(({ room }) => ({ room: { ...room, ...place } }))
   // The server tells its secret to all of its pages, so links do not need it.

@@ -66,7 +66,7 @@ The mixing matrix is computed again, and all continue from the furthest step. A 
 
 ### Local optimizers
 
-\`optimizer\` replaces the step of a worker, with the algorithm's own momentum, in ${titlesWhere(({ takesOptimizer }) => takesOptimizer)}. The others have a momentum or a correction made for SGD, and refuse.
+\`optimizer\` replaces the step of a worker, with the algorithm's own momentum, in ${titlesWhere(({ takesOptimizer }) => takesOptimizer)}. The others have a momentum or a correction made for SGD, and refuse. In DMSGD, the optimizer gets the mean gradient, and in gradient tracking the mixed tracker; with Muon, these are D-Muon and GT-Muon. No optimizer changes a model's constant tensors, not even by weight decay.
 
 | optimizer | |
 | --- | --- |

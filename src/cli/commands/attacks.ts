@@ -10,20 +10,22 @@ import {
   CONFIG_VERSION,
   chooseBackend,
   findAlgorithm,
+  isSameConfig,
   LabError,
   openBackend,
-  parseRunConfig,
   type RunConfig,
   readPastConfig,
+  resolve,
+  resolveStored,
   robustAggregationNames,
   type StoredConfig,
   storedConfig,
   topologyNames,
-  upToDate,
+  tryResolve,
 } from '../../engine/index.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { AliasedOption, withValueAliases } from '../flags/aliased-option.ts'
-import { addDefaultsFlag, tellCorrected } from '../flags/config-flags.ts'
+import { addDefaultsFlag, tellDefaults } from '../flags/config-flags.ts'
 import { listOf, parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
 import { loadBackbone, looksFor } from '../pictures/index.ts'
 import { jsonText, makeResultsFolder, writeWhole } from '../runs/results.ts'
@@ -116,13 +118,14 @@ export function attacksCommand(): Command {
     )
   return addDefaultsFlag(command).action(async (flags: Flags) => {
     const { topology, workers, steps, seed } = flags
-    const config = parseRunConfig(upToDate({ ...common, topology, workers, steps, seed }))
+    const config = resolveStored({ ...common, topology, workers, steps, seed }).config
     const earlier = await tableIn(flags.out, config)
     const defaults = flags.defaults ?? (earlier ? (earlier.defaults ?? 1) : CONFIG_VERSION)
     const wanted = cellsOf(flags)
     // Refuses settings that cannot run before the first run begins.
     for (const cell of wanted) configOf(config, cell, defaults)
-    if (!flags.defaults && !earlier) for (const id of flags.algorithms) tellCorrected({ 'algorithm.id': id })
+    if (!flags.defaults && !earlier)
+      for (const id of flags.algorithms) tellDefaults(tryResolve({ 'algorithm.id': id }, { frontEnd: 'flags' }))
     await makeResultsFolder(path.dirname(flags.out))
     const cells = earlier && (earlier.defaults ?? 1) === defaults ? earlier.cells : []
     const table: AttackTable = { schema: SCHEMA, config: storedConfig(config), defaults, cells }
@@ -155,10 +158,8 @@ function cellsOf({ algorithms, attacks, defences, attackers }: Flags): Wanted[] 
 
 /** @throws ConfigError where the algorithm has no such defense, or too many attack */
 function configOf(config: RunConfig, { algorithm, defence, attack, attackers }: Wanted, defaults: number): RunConfig {
-  const { defendAgainst: _, ...shared } = config
-  return parseRunConfig(
-    upToDate({ ...shared, version: defaults, algorithm: { id: algorithm }, defence, attack, attackers: Math.max(1, attackers) }),
-  )
+  const { defendAgainst, optimizerVersion, ...shared } = config
+  return resolve({ ...shared, algorithm, defence, attack, attackers: Math.max(1, attackers) }, { version: defaults }).config
 }
 
 /** The table of an earlier command with the same settings; null if there is none. */
@@ -167,7 +168,7 @@ async function tableIn(file: string, config: RunConfig): Promise<AttackTable | n
   if (text === null) return null
   try {
     const table = JSON.parse(text) as AttackTable
-    return JSON.stringify(readPastConfig(table.config)) === JSON.stringify(config) ? table : null
+    return isSameConfig(readPastConfig(table.config), config) ? table : null
   } catch {
     return null
   }

@@ -2,12 +2,13 @@ import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
 import { usesBackbone } from '../../engine/index.ts'
 import { ensureDataset } from '../datasets/index.ts'
-import { addConfigFlags, configOfFlags } from '../flags/config-flags.ts'
+import { addConfigFlags } from '../flags/config-flags.ts'
 import { loadBackbone } from '../pictures/index.ts'
 import { resultTable } from '../runs/result-table.ts'
 import { makeResultsFolder, recordRun } from '../runs/results.ts'
 import { limitLine, RunProgress } from '../runs/run-progress.ts'
-import { addUserDataFlags, findUserFiles, prepareFiles, refuseWithoutFiles } from '../runs/user-data.ts'
+import { printDryRun, settingsOfRun } from '../runs/run-settings.ts'
+import { addUserDataFlags } from '../runs/user-data.ts'
 import { checkDisplay, SOFTWARE_GPU_HELP } from '../system/chromium.ts'
 import { interruptSignal } from '../system/interrupt.ts'
 import { makeReady } from '../system/set-up.ts'
@@ -31,15 +32,15 @@ export function runCommand(): Command {
     .addOption(new Option('--headed', 'show the browser, to watch the tabs train').conflicts('headlessWorkers'))
     .addOption(new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('headlessWorkers'))
   return addConfigFlags(addUserDataFlags(command)).action(async (flags: Record<string, unknown> & RunFlags) => {
-    const files = await findUserFiles(flags)
-    const { config, shards } = files ? await prepareFiles(files, files.flags) : { config: await configOfFlags(flags), shards: undefined }
-    if (!files) await refuseWithoutFiles(config)
+    const settings = await settingsOfRun(flags)
+    if (flags.dryRun) return printDryRun(settings, flags.json)
+    const { config, notes, user } = settings
     if (flags.headed) checkDisplay('--headed')
     await makeResultsFolder(flags.out)
     if (!flags.headlessWorkers) await makeReady({ chromium: true, build: true })
     const signal = interruptSignal()
     const progress = new RunProgress(config)
-    if (!files && config.dataset !== 'shapes10')
+    if (!user && config.dataset !== 'shapes10')
       await ensureDataset(config.dataset, {
         signal,
         onProgress: ({ stage, fraction, detail }) => progress.prepare(stage, fraction, detail),
@@ -49,8 +50,8 @@ export function runCommand(): Command {
     const train = flags.headlessWorkers
       ? (await import('../worker/run-headless.ts')).runHeadless
       : (await import('../tabs/run-in-tabs.ts')).runInTabs
-    const summary = await recordRun({ root: flags.out, files: files?.filesOf?.(config), progress, signal }, (recorder) =>
-      train({ config, shards }, progress, recorder, flags),
+    const summary = await recordRun({ root: flags.out, files: user?.filesOf?.(config), notes, progress, signal }, (recorder) =>
+      train({ config, shards: user?.prepared.shards }, progress, recorder, flags),
     )
     if (summary.status !== 'finished') process.exitCode = 130
     // The advice may be to use direct links, which workers without a browser do not have.

@@ -16,20 +16,20 @@ import {
   loraOf,
   maxPlayers,
   modalityOfModel,
-  type Prepared,
   type RunConfig,
   type TrainedModel,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { ensureDataset } from '../datasets/index.ts'
-import { addConfigFlags, configOfFlags, refuseChanges } from '../flags/config-flags.ts'
+import { addConfigFlags } from '../flags/config-flags.ts'
 import { parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
-import { loadBackbone, looksFor, type UserFiles } from '../pictures/index.ts'
+import { loadBackbone, looksFor } from '../pictures/index.ts'
 import { flagsOfOwnData, type InterruptedRun, readInterrupted } from '../runs/interrupted-run.ts'
 import { resultTable } from '../runs/result-table.ts'
 import { MODEL_FILE, makeResultsFolder, modelFiles, personalFile, type RecordedRun, recordRun } from '../runs/results.ts'
 import { limitLine, RunProgress } from '../runs/run-progress.ts'
-import { addUserDataFlags, findUserFiles, prepareFiles, refuseWithoutFiles } from '../runs/user-data.ts'
+import { printDryRun, type RunSettings, settingsOfRun } from '../runs/run-settings.ts'
+import { addUserDataFlags } from '../runs/user-data.ts'
 import { interruptSignal } from '../system/interrupt.ts'
 import { readModel } from '../system/read-files.ts'
 import { inNode } from '../system/tunings.ts'
@@ -76,6 +76,7 @@ export function simulateCommand(): Command {
     )
   return addConfigFlags(addUserDataFlags(command)).action(async (flags: Flags, self: Command) => {
     const run = await plannedRun(flags)
+    if (flags.dryRun) return printDryRun(run, flags.json)
     const ownFolder = run.resumed?.folder
     if (!ownFolder) await makeResultsFolder(flags.out)
     else if (self.getOptionValueSource('out') === 'cli')
@@ -90,7 +91,7 @@ export function simulateCommand(): Command {
 }
 
 /** What to simulate, and what to start from. */
-interface PlannedRun {
+interface PlannedRun extends Partial<RunSettings> {
   config: RunConfig
   /** the network to simulate; without one, sending takes no time */
   links?: LinkModel
@@ -98,28 +99,26 @@ interface PlannedRun {
   resumed?: InterruptedRun
   /** the model that --from names */
   trained: TrainedModel | null
-  /** the images of --dataset folder:PATH, the texts of texts:PATH or the rows of table:PATH */
-  user?: UserFiles & { prepared: Prepared }
 }
 
-async function plannedRun(flags: Flags): Promise<PlannedRun> {
+async function plannedRun(flags: Flags): Promise<PlannedRun & RunSettings> {
   if (flags.from !== undefined && flags.resume !== undefined)
     throw new ConfigError([{ field: '--from', message: `got ${flags.from}, but --resume goes on with the models of its run` }])
   const resumed = flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
   const trained = flags.from === undefined ? null : await readModel(flags.from)
-  const files = await findUserFiles(flags, { run: resumed, trained })
   const allFlags: Flags = {
     ...(trained && { model: trained.model, layers: trained.layers, whitening: `${trained.whitening ?? false}` }),
     ...(trained && modalityOfModel(trained).needsBackbone && { startFrom: 'photos' }),
     ...(trained && isPretrained(trained.model) && loraFlags(trained)),
     ...flags,
-    ...files?.flags,
   }
-  const saved = resumed && (await savedSettings(resumed, allFlags))
-  const user = files ? { ...files, prepared: await prepareFiles(files, allFlags, saved?.config) } : undefined
-  const config = user?.prepared.config ?? saved?.config ?? (await newSettings(allFlags))
-  if (!user) await refuseWithoutFiles(config)
-  return { config, links: saved ? saved.links : linksOf(allFlags), resumed, trained, user }
+  const run = await settingsOfRun(allFlags, { isSimulated: true }, { run: resumed, trained })
+  // Clients are played by a worker for each thread, unless a flag or a file says how many workers there are.
+  if (hasClients(run.config) && run.origins.workers === 'schema' && flags.config === undefined) {
+    run.config.workers = Math.min(maxPlayers(run.config), flags.threads ?? availableParallelism())
+    run.origins.workers = 'implied'
+  }
+  return { ...run, links: resumed ? savedLinks(resumed, flags) : linksOf(flags), resumed, trained }
 }
 
 /** A linear probe has no adapters, and refuses their flags. */
@@ -130,18 +129,8 @@ function loraFlags(trained: TrainedModel): Record<string, string> {
   )
 }
 
-/** Clients are played by a worker for each thread, unless a flag or a file says how many workers there are. */
-async function newSettings(flags: Flags): Promise<RunConfig> {
-  const config = await configOfFlags(flags)
-  const isChosen = flags.workers !== undefined || flags.config !== undefined
-  return hasClients(config) && !isChosen
-    ? { ...config, workers: Math.min(maxPlayers(config), flags.threads ?? availableParallelism()) }
-    : config
-}
-
-/** A resumed run keeps its settings. @throws ConfigError if a flag says otherwise */
-async function savedSettings({ saved: { config, links } }: InterruptedRun, flags: Flags): Promise<Pick<PlannedRun, 'config' | 'links'>> {
-  await refuseChanges(flags, config)
+/** A resumed run keeps its network. @throws ConfigError if a flag says otherwise */
+function savedLinks({ saved: { links } }: InterruptedRun, flags: Flags): PlannedRun['links'] {
   const { bitsPerSecond, latencyMs, lossRate } = links ?? {}
   const network = [
     ['--bandwidth-mbits', flags.bandwidthMbits, bitsPerSecond && bitsPerSecond / 1e6],
@@ -153,11 +142,14 @@ async function savedSettings({ saved: { config, links } }: InterruptedRun, flags
       throw new ConfigError([
         { field, message: `got ${value}, but a run that is resumed keeps its settings; this one has ${saved ?? 'none'}` },
       ])
-  return { config, links }
+  return links
 }
 
 /** Trains, and writes the results. `findings` are lines about the model. */
-export async function carryOut({ config, links, resumed, trained, user }: PlannedRun, flags: Pick<Flags, 'out' | 'from' | 'threads'>) {
+export async function carryOut(
+  { config, links, resumed, trained, user, notes }: PlannedRun,
+  flags: Pick<Flags, 'out' | 'from' | 'threads'>,
+) {
   const signal = interruptSignal()
   const progress = new RunProgress(config)
   const openDataset = (name: string) =>
@@ -194,7 +186,7 @@ export async function carryOut({ config, links, resumed, trained, user }: Planne
       if (insight.type === 'clients') progress.learning(insight)
     },
   }
-  const place = { root: flags.out, files: user?.filesOf?.(config), model: flags.from }
+  const place = { root: flags.out, files: user?.filesOf?.(config), model: flags.from, notes }
   const summary = await recordRun<RecordedRun & SimulationResult>(
     { ...place, from: resumed, dataFlags: flagsOfOwnData(config, flags), links, progress, signal },
     async (recorder) => {

@@ -71,7 +71,7 @@ export function sweepCommand(): Command {
     const folder = flags.out ?? usualPlace(path.join('results', written.name))
     const sweep = await withUserData(written, await defaultsIn(folder, written))
     const plan = await planIn(folder, sweep)
-    for (const note of [...sweep.notes, ...(plan.notes ?? [])]) process.stderr.write(`${note}\n`)
+    for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])])) process.stderr.write(`${note}\n`)
     if (flags.dryRun) process.stdout.write(await dryRunText(plan, flags.threads))
     else {
       const again = `${shownCommand} sweep ${shellWord(file)} --out ${shellWord(folder)}`

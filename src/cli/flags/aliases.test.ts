@@ -3,23 +3,24 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Command } from 'commander'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { aliases, CONFIG_VERSION, parseRunConfig, pathOfName, type RunConfig, upToDate } from '../../engine/index.ts'
+import { aliases, CONFIG_VERSION, parseRunConfig, pathOfName, type RunConfig, resolve, resolveStored } from '../../engine/index.ts'
 import { allFields, asFlag, nameOf, repetitionOf, runFields } from '../../form/index.ts'
 import { type StrictSettings, withSettings } from '../../library/index.ts'
 import { labProgram } from '../program.ts'
 import { planOfSweep } from '../sweep/plan.ts'
 import { readSweep } from '../sweep/sweep-file.ts'
-import { addConfigFlags, configOfFlags } from './config-flags.ts'
+import { addConfigFlags, resolveFlags } from './config-flags.ts'
 
 type Written = Record<string, unknown>
 
-const ofFlags = (...args: string[]) => configOfFlags(addConfigFlags(new Command().exitOverride()).parse(args, { from: 'user' }).opts())
+const ofFlags = async (...args: string[]) =>
+  (await resolveFlags(addConfigFlags(new Command().exitOverride()).parse(args, { from: 'user' }).opts())).config
 const sweep = (content: Written) => planOfSweep(readSweep('sweep.yaml', JSON.stringify(content)))
 
 const readers: Record<string, (settings: Written) => Promise<RunConfig>> = {
   flags: (settings) => ofFlags(...Object.entries(settings).map(([name, value]) => `${asFlag(name)}=${value}`)),
-  library: (settings) => withSettings(settings, parseRunConfig),
-  'a config file': async (settings) => parseRunConfig(upToDate({ version: CONFIG_VERSION, ...settings })),
+  library: (settings) => withSettings(settings, (...written) => resolve(...written).config),
+  'a config file': async (settings) => resolveStored({ version: CONFIG_VERSION, ...settings }).config,
   'a sweep': async (base) => sweep({ base }).rows[0].choices[0].runs[0].config,
 }
 
@@ -61,13 +62,13 @@ describe.each(Object.entries(readers))('in %s', (_, read) => {
     expect((await read({ algorithm: 'fedavg', privacy: 'secure-aggregation-and-dp' })).privacy.id).toBe('masks-and-noise')
     const { privacy, whitening } = await read({ model: 'vit', noiseMultiplier: 2, dpClipNorm: 3, differentialPrivacy: true })
     expect([privacy, whitening]).toEqual([{ id: 'noise', noise: 2, clip: 3 }, false])
-    await expect(read({ noiseMultiplier: 2 })).rejects.toThrow(/noise-?multiplier: got 2/i)
+    await expect(read({ noiseMultiplier: 2 })).rejects.toThrow(/(noise-?multiplier|privacy.noise): got 2/i)
   })
 })
 
 it('every flag in camel case names its setting, and no alias hides one', () => {
   const fields = allFields(runFields)
-  for (const field of fields) expect(pathOfName(nameOf(field))).toBe(field.path.replace(/\.id$/, ''))
+  for (const field of fields) expect(pathOfName(nameOf(field))).toBe(field.path)
   expect(fields.map(({ path }) => path)).toEqual(expect.arrayContaining(Object.values(aliases.settings)))
 })
 
@@ -81,7 +82,7 @@ it('a switch for one protection never turns the other off', async () => {
   expect((await ofFlags('--config', file, '--secure-aggregation', 'false')).privacy.id).toBe('noise')
   expect((await readers.library({ ...given, secureAggregation: true })).privacy).toEqual(both)
   expect(given.privacy.id).toBe('dp')
-  expect(() => sweep({ base: given, axes: { secureAggregation: [true] } })).toThrow('privacy is given too')
+  expect(await readers['a sweep']({ ...given, secureAggregation: true })).toMatchObject({ privacy: both })
 })
 
 it('the library names a wrong setting as it was written, and refuses one with two names', async () => {

@@ -4,15 +4,15 @@ import path from 'node:path'
 import { Command } from 'commander'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { CONFIG_VERSION, parseRunConfig, type RunConfig } from '../../engine/index.ts'
-import { checkDraft, withRecipe } from '../../form/index.ts'
+import { checkDraft } from '../../form/index.ts'
 import { styled } from '../help/help-style.ts'
 import { readRecordFile } from '../runs/records.ts'
-import { addConfigFlags, configOfFlags, refuseChanges } from './config-flags.ts'
+import { addConfigFlags, refuseChanges, resolveFlags } from './config-flags.ts'
 
 async function parse(...args: string[]): Promise<RunConfig> {
   const command = addConfigFlags(new Command('run').exitOverride().configureOutput({ writeErr: () => {} }))
   command.parse(args, { from: 'user' })
-  return configOfFlags(command.opts())
+  return (await resolveFlags(command.opts())).config
 }
 
 describe('flags', () => {
@@ -56,14 +56,16 @@ describe('flags', () => {
   it('take the model’s recipe and say so, unless another recipe or earlier defaults are named', async () => {
     const said = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     const vit = (...args: string[]) => parse('--dataset', 'cifar10', '--model', 'vit', ...args)
-    expect(await vit('--weight-decay', '0')).toEqual(
-      parseRunConfig({ dataset: 'cifar10', model: 'vit', weightDecay: 0, evaluateBetweenRounds: false }),
-    )
+    expect(await vit('--weight-decay', '0')).toEqual(parseRunConfig({ dataset: 'cifar10', model: 'vit', weightDecay: 0 }))
     expect(said.mock.calls).toEqual([[expect.stringMatching(/^the model's recipe sets --train-images 50000 .*--schedule triangle/)]])
     const plain = { ...(await parse('--dataset', 'cifar10')), model: 'vit' }
-    expect(await vit('--recipe', 'usual')).toEqual(plain)
+    expect(await vit('--recipe', 'usual', '--defaults', '6')).toEqual(plain)
+    expect(await vit('--recipe', 'usual')).toEqual(await vit('--defaults', '7'))
     expect(await vit('--defaults', '5')).toEqual(plain)
-    expect(await vit('--recipe', 'fast')).toEqual({ ...(await parse('--dataset', 'cifar10', '--recipe', 'fast')), model: 'vit' })
+    expect(await vit('--recipe', 'fast', '--defaults', '6')).toEqual({
+      ...(await parse('--dataset', 'cifar10', '--recipe', 'fast', '--defaults', '6')),
+      model: 'vit',
+    })
     expect(said).toHaveBeenCalledTimes(1)
     said.mockRestore()
   })
@@ -71,13 +73,14 @@ describe('flags', () => {
   it('give the leaderboard’s first entry with the recipe for slow networks', async () => {
     const task = '--dataset cifar10 --test-images 10000 --workers 16 --alpha 0.1 --backend simd --evaluate-every 0 --own-model-tests 100'
     const { config } = await readRecordFile('records/d-muon.json')
-    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual(config)
+    expect(await parse('--recipe', 'slow-network', ...task.split(' '), '--defaults', '6')).toEqual(config)
+    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual({ ...config, optimizerVersion: 7 })
   })
 
   it('take a recipe for what they leave out', async () => {
     const fast = await parse('--recipe', 'fast', '--dataset', 'cifar10', '--steps', '16')
     expect(fast).toMatchObject({ model: 'fast-bn', whitening: true, schedule: 'triangle', batchSize: 64, steps: 16 })
-    const { config } = checkDraft(withRecipe({ dataset: 'cifar10' }, 'fast'))
+    const { config } = checkDraft({ dataset: 'cifar10', recipe: 'fast' })
     expect({ ...fast, steps: 160 }).toEqual({ ...config, evaluateBetweenRounds: false })
     expect((await parse('--recipe', 'usual')).model).toBe('cnn-tiny')
     await expect(parse('--recipe', 'fats')).rejects.toThrow(/fats.*fast/)
@@ -142,9 +145,9 @@ describe('flags', () => {
     ['--algorithm cser --slow-lr 1', /has no such hyperparameter; it has --beta, --nesterov, --reset-interval$/],
     ['--algorithm own-rule --beta 0.5', /it has --rule, whose lines set its numbers$/],
     ['--algorithm gt-dsum --max-stale-rounds 2', /^--max-staleness: got 2, but --algorithm gt-dsum needs the vectors of all from the same/],
-    ['--compressor topk', /^--compressor: got topk, but --algorithm d-sum sends without compression, unless --compress-updates is set$/],
+    ['--compressor top-k', /^--compressor: got top-k, but --algorithm d-sum sends without compression, unless --compress-updates is set$/],
     ['--algorithm gmc --reset-compressor byte', /^--reset-compressor: got byte, but --algorithm gmc has no error reset$/],
-    ['--optimizer adam', /^--optimizer: got adam, but --algorithm d-sum has a momentum or correction of its own, which is made for sgd$/],
+    ['--optimizer adam', /^--optimizer: got adam, but --algorithm d-sum has a step of its own .*dmsgd.*; allowed: sgd$/],
     [
       '--algorithm fedavg --optimizer adan',
       /^--optimizer: got "adan"; allowed: sgd, momentum, adam, adamw, muon, muon-sgd\. Did you mean adam/,

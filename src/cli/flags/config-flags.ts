@@ -2,47 +2,44 @@
 
 import { type Command, Option } from 'commander'
 import {
-  allowedNames,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  DEFAULT_ALGORITHM,
-  isPrivacySwitch,
+  camelName,
+  chosenOf,
+  correctedDefaults,
+  differentialPrivacyOf,
+  hasSecureAggregation,
+  isChoosable,
   parseJsonText,
   parseRunConfig,
   privacySwitches,
+  type Resolved,
+  type ResolveOptions,
   type RunConfig,
-  readAllowed,
-  settings,
+  resolve,
+  resolveStored,
   shown,
   standardValue,
-  switchedPrivacy,
   TextError,
-  upToDate,
+  tryResolve,
+  type Values,
 } from '../../engine/index.ts'
 import {
-  activeFields,
-  algorithmFields,
   allFields,
   asFlag,
-  correctedDefaults,
+  chosenIn,
   type Draft,
   draftOf,
-  fieldValue,
+  fieldAt,
   flagOf,
   issueText,
-  nameOf,
   numberIn,
   numberNote,
-  recipeNames,
-  recipes,
+  recipeField,
   runFields,
-  scriptDraft,
-  toInput,
   usageOf,
-  whyIdle,
   withNumbers,
-  withoutModelRecipe,
 } from '../../form/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { AliasedOption, withValueAliases } from './aliased-option.ts'
@@ -52,14 +49,10 @@ import { offering, oneOf, parseNumber } from './flag-values.ts'
 /** Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha, `algorithm.localSteps` becomes --local-steps. */
 export function addConfigFlags(command: Command): Command {
   command.option('--config <file>', 'begin with the config.json of an earlier run instead of the defaults; flags change it')
+  command.option('--dry-run', 'print every setting with its origin, and the notes; train nothing')
   addDefaultsFlag(command)
-  const recipe = new Option(
-    '--recipe <name>',
-    'settings that belong together, for what other flags leave out. Without this flag, ResNets, ViTs and the fast CNNs bring a recipe of their own; usual: the plain defaults; fast: most accuracy in little time, on images; slow-network: most accuracy for few bytes, by D-Muon with sparse 1-bit gradients; linear-probe: a linear head on a pretrained backbone, which --start-from backbone also chooses',
-  )
-  command.addOption(withValueAliases('recipe', offering(recipe.default(undefined, recipeNames[0]), [...recipeNames])))
   const seen = new Set<string>()
-  for (const field of allFields(runFields)) {
+  for (const field of [recipeField, ...allFields(runFields)]) {
     if (seen.has(flagOf(field))) continue
     seen.add(flagOf(field))
     const option = new AliasedOption(field.path, usageOf(field), helpOf(field))
@@ -81,14 +74,17 @@ export function addDefaultsFlag(command: Command): Command {
   return command.addOption(option.argParser(parseNumber('--defaults', { integer: true, min: 1, max: CONFIG_VERSION })))
 }
 
-/** Says which defaults have been corrected since the first version, for a run that leaves these settings out. */
-export function tellCorrected(draft: Draft): void {
-  const corrected = correctedDefaults(draft)
-  for (const { path, before, now } of corrected.filter(({ isOfRecipe }) => !isOfRecipe))
-    process.stderr.write(`${flagOf({ path })} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`)
-  const recipe = corrected.filter(({ isOfRecipe }) => isOfRecipe).map(({ path, now }) => `${flagOf({ path })} ${now}`)
-  if (recipe.length > 0)
-    process.stderr.write(`the model's recipe sets ${recipe.join(' ')}; --recipe usual has the plain defaults of earlier releases\n`)
+const nameOfFlag = (path: string) => flagOf({ path })
+
+/** Says what the model's recipe has set, and which other defaults have been corrected since the first version. */
+export function tellDefaults(today: Resolved, options: ResolveOptions = { frontEnd: 'flags' }): void {
+  if (today.chosen.recipe !== undefined || options.file || options.data?.modality === 'tabular') return
+  const corrected = correctedDefaults(tryResolve(today.chosen, { ...options, version: 1 }), today)
+  const ofRecipe = corrected.filter(({ path }) => ['dataset', 'model', 'algorithm'].includes(today.origins[path]))
+  for (const { path, before, now } of corrected.filter(({ path, before }) => today.origins[path] === 'schema' && before !== 'none'))
+    process.stderr.write(`${nameOfFlag(path)} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`)
+  const flags = ofRecipe.map(({ path, now }) => `${nameOfFlag(path)} ${now}`).join(' ')
+  if (flags) process.stderr.write(`the model's recipe sets ${flags}; --dry-run shows every setting\n`)
 }
 
 /** These two names suggest the lab's own engine, and mean TensorFlow.js. */
@@ -99,60 +95,55 @@ function tellFasterBackend(backend: unknown): void {
 }
 
 /**
- * The run that the flags describe. They change the configuration that --config names, or else the defaults.
- * @param options the options that commander parsed, by camel-case name
- * @param beneath takes the place of some defaults
+ * Lets `plan` resolve what the flags choose. They change the settings that --config names, or else the defaults.
+ * @param flags the options that commander parsed, by camel-case name
  * @throws ConfigError naming flag, value and what is allowed
  */
-export async function configOfFlags(options: Record<string, unknown>, beneath: Draft = {}): Promise<RunConfig> {
-  const { flags, chosen } = await chosenByFlags(options)
-  const given = { ...beneath, ...chosen }
-  const draft = options.recipe === undefined ? given : withoutModelRecipe(given)
+export async function withFlags<Plan extends { resolved: Resolved }>(
+  flags: Record<string, unknown>,
+  more: ResolveOptions,
+  plan: (chosen: Values, options: ResolveOptions) => Plan | Promise<Plan>,
+): Promise<Plan> {
+  const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
+  const draft = await withLines(flagsDraft(flags))
+  const options: ResolveOptions = { ...more, file, version: flags.defaults as number | undefined, frontEnd: 'flags', nameOf: nameOfFlag }
   try {
-    if ('steps' in flags && 'epochs' in flags)
-      throw new ConfigError([{ field: 'epochs', message: `got ${flags.epochs}, but --steps says already how long the run is` }])
-    refuseUnreadable(flags)
-    refuseIdle(Object.keys(flags), draft)
-    const { defaults } = options
-    const config = parseRunConfig(toInput(scriptDraft(draft, defaults as number | undefined)))
-    if (defaults === undefined) tellCorrected(draft)
-    tellFasterBackend(flags.backend)
-    for (const [path, value] of Object.entries(flags)) {
-      const note = numberNote(path, value)
-      if (note) process.stderr.write(`${flagOf({ path })}: ${note}\n`)
-    }
-    return config
+    if ('steps' in draft && 'epochs' in draft)
+      throw new ConfigError([{ field: 'epochs', message: `got ${draft.epochs}, but --steps says already how long the run is` }])
+    const planned = await plan(chosenIn(draft), options)
+    if (flags.defaults === undefined && !flags.dryRun) tellDefaults(planned.resolved, options)
+    tellFasterBackend(draft.backend)
+    tellNumbers(draft, nameOfFlag)
+    return planned
   } catch (error) {
     throw error instanceof ConfigError ? new ConfigError(error.issues.map(inFlags)) : error
   }
 }
 
-/** What the flags say themselves, and together with --config and --recipe. */
-export async function chosenByFlags(options: Record<string, unknown>): Promise<Record<'flags' | 'chosen', Draft>> {
-  const base = typeof options.config === 'string' ? await readConfigFile(options.config) : {}
-  const flags = await withLines(flagsDraft(options, base))
-  return { flags, chosen: { ...base, ...namedRecipe(options, base), ...('steps' in flags && { epochs: '0' }), ...flags } }
-}
+/** The run that the flags describe, if it needs none of the user's files. */
+export const resolveFlags = async (flags: Record<string, unknown>, more: ResolveOptions = {}): Promise<Resolved> =>
+  (await withFlags(flags, more, (chosen, options) => ({ resolved: resolve(chosen, options) }))).resolved
 
-/** @throws ConfigError for a recipe that does not exist */
-function namedRecipe({ startFrom, ...options }: Record<string, unknown>, base: Draft): Draft {
-  // Other defaults would keep the backbone busy for a quarter of an hour.
-  const { recipe = startFrom === 'photos' && base.startFrom !== 'photos' ? 'photos' : recipeNames[0] } = options
-  const name = recipeNames.find((known) => known === recipe)
-  const allowed = recipeNames.map((known) => standardValue('recipe', known))
-  if (!name) throw new ConfigError([{ field: '--recipe', message: `got ${shown(recipe)}; ${allowedNames(recipe, allowed)}` }])
-  return recipes[name]
+/** Says how numbers with two possible meanings were read. */
+function tellNumbers(draft: Values, placeOf: (path: string) => string): void {
+  for (const [path, typed] of Object.entries(draft)) {
+    const note = typeof typed === 'string' && numberNote(path, typed)
+    if (note) process.stderr.write(`${placeOf(path)}: ${note}\n`)
+  }
 }
 
 /** Refuses flags that would change a resumed run; those that repeat its settings are fine. @throws ConfigError naming the flags */
 export async function refuseChanges(options: Record<string, unknown>, config: RunConfig): Promise<void> {
-  const saved = draftOf(config)
-  const { config: file, defaults, recipe } = options
+  const saved = draftOf({
+    ...config,
+    secureAggregation: hasSecureAggregation(config),
+    differentialPrivacy: differentialPrivacyOf(config) !== null,
+  })
+  const { config: file, defaults } = options
   const flags = Object.entries({
-    ...(await withLines(flagsDraft(options, saved))),
+    ...(await withLines(flagsDraft(options))),
     ...(typeof file === 'string' && { config: file }),
     ...(defaults !== undefined && { defaults: String(defaults) }),
-    ...(recipe !== undefined && { recipe: String(recipe) }),
   })
   const issues = flags
     .filter(([path, value]) => value !== saved[path] && (numberIn(path, value) ?? Number.NaN) !== Number(saved[path]))
@@ -163,19 +154,13 @@ export async function refuseChanges(options: Record<string, unknown>, config: Ru
   if (issues.length > 0) throw new ConfigError(issues)
 }
 
-/** @param base the settings that the flags change; a switch for one half of its privacy leaves the other half on */
-function flagsDraft(options: Record<string, unknown>, base: Draft): Draft {
+function flagsDraft(options: Record<string, unknown>): Draft {
   const draft: Record<string, string | boolean> = {}
-  for (const field of allFields(runFields)) {
-    const value = options[nameOf(field)]
+  for (const path of [...fieldAt.keys(), ...Object.keys(privacySwitches)]) {
     // A switch without a value is on.
-    const text = value === true ? 'true' : value
-    if (typeof text !== 'string') continue
-    draft[field.path] = field.kind === 'switch' && (text === 'true' || text === 'false') ? text === 'true' : text
-  }
-  for (const name of Object.keys(options).filter(isPrivacySwitch)) {
-    const id = switchedPrivacy(draft['privacy.id'] ?? base['privacy.id'], name, options[name] !== 'false')
-    if (id !== undefined) draft['privacy.id'] = id
+    const text = options[camelName(path)] === true ? 'true' : options[camelName(path)]
+    const isSwitch = (fieldAt.get(path)?.kind ?? 'switch') === 'switch'
+    if (typeof text === 'string') draft[path] = isSwitch && (text === 'true' || text === 'false') ? text === 'true' : text
   }
   return draft
 }
@@ -206,65 +191,24 @@ async function withLines(flags: Draft): Promise<Draft> {
 const OWN_RULE = 'algorithm.rule'
 const MAX_LINES_BYTES = 100_000
 
-/** Refuses what is no number, before it makes other flags look idle: with `--clients 10k`, there seem to be no clients. */
-function refuseUnreadable(flags: Draft): void {
-  for (const field of allFields(runFields)) {
-    const typed = flags[field.path]
-    if (field.kind === 'number' && typeof typed === 'string' && numberIn(field.path, typed) === null)
-      throw new ConfigError([{ field: field.path, message: String(readAllowed(typed, field).said) }])
-  }
-}
-
-/** Refuses flags that the chosen algorithm or compressor does not use. If there is no such algorithm or compressor, the schema says so later. */
-function refuseIdle(flags: string[], draft: Draft): void {
-  const fields = activeFields(draft)
-  if (fields.some((field) => field.kind === 'variant' && !field.options.includes(String(fieldValue(draft, field))))) return
-  const active = new Set(fields.map(nameOf))
-  const idle = allFields(runFields).find(
-    (field) => flags.includes(field.path) && !active.has(nameOf(field)) && !mayBeIdle(field.path, draft[field.path]),
-  )
-  if (idle) throw new ConfigError([{ field: idle.path, message: `got ${draft[idle.path]}, but ${reasonOf(idle.path, draft)}` }])
-}
-
-/** @throws ConfigError if any value may be given, but this one is none */
-function mayBeIdle(path: string, value: string | boolean): boolean {
-  const { idleValues = [] } = settings[path.replace(/\.id$/, '')] ?? {}
-  if (idleValues === 'any') parseRunConfig({ [path]: value })
-  return idleValues === 'any' || idleValues.includes(String(value))
-}
-
-function reasonOf(path: string, draft: Draft): string {
-  const [head] = path.split('.')
-  const reason = whyIdle(path, draft) ?? whyIdle(head, draft)
-  if (reason !== null) return reason
-  if (head === 'privacy') return 'differential privacy is off; add --differential-privacy'
-  if (head !== 'algorithm') return `${flagOf({ path: head })} ${draft[`${head}.id`]} has no such hyperparameter`
-  const algorithm = String(draft['algorithm.id'] ?? DEFAULT_ALGORITHM)
-  const own = algorithmFields()[algorithm].map(flagOf)
-  return `--algorithm ${algorithm} has no such hyperparameter; it has ${own.join(', ') || 'none'}${algorithm === 'own-rule' ? ', whose lines set its numbers' : ''}`
-}
-
 /** An issue of the schema, with the name of the flag instead of the field's. */
 function inFlags({ field: path, message }: ConfigIssue): ConfigIssue {
-  return { field: flagOf({ path }), message: issueText(path, message) }
+  return { field: isChoosable(path) ? flagOf({ path }) : path, message: issueText(path, message) }
 }
 
 /** Far more than any configuration needs: the longest part is 20 class names of 100 characters. */
 const MAX_BYTES = 1_000_000
 
 /**
- * Reads a configuration, such as the `config.json` of an earlier run, as a draft that flags can change.
+ * Reads a configuration, such as the `config.json` of an earlier run.
  * @throws ConfigError naming the file, the field, its value and what is allowed
  */
-async function readConfigFile(file: string): Promise<Draft> {
+async function readConfigFile(file: string): Promise<Resolved> {
   try {
-    const settings = upToDate(parseJsonText(await readTextFile(file, MAX_BYTES)))
-    const config = parseRunConfig(withNumbers(settings))
-    for (const [path, typed] of Object.entries(draftOf(settings as object))) {
-      const note = numberNote(path, typed)
-      if (note) process.stderr.write(`${file}: ${path}: ${note}\n`)
-    }
-    return draftOf(config)
+    const written = chosenOf(parseJsonText(await readTextFile(file, MAX_BYTES)))
+    const resolved = resolveStored(withNumbers(written), { frontEnd: 'file' })
+    tellNumbers(written, (path) => `${file}: ${path}`)
+    return resolved
   } catch (error) {
     if (error instanceof ConfigError)
       throw new ConfigError(error.issues.map(({ field, message }) => ({ field: `${file}: ${field}`, message: issueText(field, message) })))
@@ -283,11 +227,10 @@ const defaults = parseRunConfig({})
  */
 export async function givenSettings(flags: Record<string, unknown>, resumed?: RunConfig) {
   const given: Record<string, unknown> = {
-    ...(typeof flags.config === 'string' && (await readConfigFile(flags.config))),
+    ...(typeof flags.config === 'string' && draftOf((await readConfigFile(flags.config)).values)),
     ...flags,
     ...resumed,
   }
   const numberOf = (path: 'workers' | 'batchSize') => numberIn(path, String(given[path] ?? defaults[path])) ?? defaults[path]
-  const isLegacy = Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) <= 5
-  return { given, numberOf, isLegacy }
+  return { given, numberOf }
 }

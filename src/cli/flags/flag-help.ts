@@ -1,11 +1,12 @@
 import { describeRange, settings } from '../../engine/index.ts'
-import { algorithmFields, type FieldSpec, isHyperparameter, runFields, scriptDefault, usageOf } from '../../form/index.ts'
+import { algorithmFields, type FieldSpec, isHyperparameter, recipeField, runFields, scriptDefault, usageOf } from '../../form/index.ts'
 
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
 const MAX_NAMED = 8
 
 /** The heading under which the help lists a field's flag. */
 export function groupOf(field: FieldSpec): string {
+  if (field === recipeField) return 'Options:'
   const name = field.path.split('.')[0] as keyof typeof settings
   return isHyperparameter(field) ? 'Hyperparameters of algorithms:' : `${settings[name].group}:`
 }

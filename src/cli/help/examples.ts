@@ -11,11 +11,14 @@ const MODEL = 'results/RUN/model.safetensors'
 /** Each line begins with the names of its command. */
 const examples: readonly Example[] = [
   ['serve --lan', 'serves the lab to other devices on the local network too'],
-  ['run --workers 4 --dataset cifar10 --model resnet20-bn', 'trains ResNet20 with D-SUM in four real tabs'],
+  ...['run', 'simulate'].flatMap((name): Example[] => [
+    [name, 'trains a tiny CNN on built-in images with four workers, in under a minute'],
+    [`${name} --recipe cifar10-resnet20`, 'trains ResNet20 on non-IID CIFAR-10 with gradient tracking and compressed gossip'],
+    [`${name} --recipe cifar10-vit --algorithm d-sum --dry-run`, 'shows what another algorithm changes, and trains nothing'],
+  ]),
   ['run --workers 4 --links direct', 'lets the tabs bypass WebRTC, which is several times as fast'],
   ['run --workers 100 --headless-workers', 'uses WebRTC without a browser, with 20 MB of memory for each worker'],
   ['worker --join https://lab.example/#room=class-7', 'joins a room from a server'],
-  ['simulate --dataset cifar10 --model vit --algorithm gt-muon --alpha 0.1', 'trains the ViT on strongly non-IID shards'],
   ['simulate --workers 16 --algorithm gmc --bandwidth-mbits 20', 'also says how long the run would take at 20 Mbit/s, and what would help'],
   ['simulate --dataset folder:pets', 'trains on a folder of images; texts:FOLDER and table:FILE take text and tabular data'],
   ['simulate --resume results/RUN', 'continues an interrupted run from its checkpoint'],
@@ -52,11 +55,30 @@ export const namesOf = (command: Command): string => (command.parent ? `${namesO
 /** The examples of a command, with those of its subcommands. */
 export const examplesOf = (command: Command): Example[] => examples.filter(([line]) => `${line} `.startsWith(`${namesOf(command)} `))
 
+/** Of the hundred flags of a run, those that most people need. */
+const firstFlags = `
+    --recipe NAME       cifar10-resnet20, cifar10-vit, cifar10-lora, ...
+    --dataset NAME      shapes10, cifar10, folder:PATH, table:FILE, ...
+    --model NAME        cnn-tiny, resnet20-bn, vit, ...; each brings its recipe
+    --algorithm NAME    d-sum, gt-dsum, pr-sgd-m, gmc, gt-muon, fedavg, ...
+    --workers N         how many train together
+    --alpha X           label skew: 0.1 is strongly non-IID, 100 nearly IID
+    --topology NAME     who gossips with whom: ring, complete, ...
+    --value-bits N      compression: 2 sends a thirteenth of the bytes
+    --epochs X          the length of the run
+    --learning-rate X   in place of the recipe's
+    --seed N            determines every random choice
+    --dry-run           every setting with its origin, without training`
+
+/** Indented further than flags, so that programs that read the help do not take them for flags. */
+const linesOf = (some: Example[]) => some.map(([line, effect]) => `\n    # ${effect}\n    ${commandName} ${line}`).join('')
+
 export function withExamples(program: Command): Command {
   for (const command of commandsBelow(program)) {
-    // Indented further than flags, so that programs that read the help do not take them for flags.
-    const lines = examplesOf(command).map(([line, effect]) => `    # ${effect}\n    ${commandName} ${line}`)
-    command.addHelpText('after', `\nExamples:\n${lines.join('\n')}`)
+    const own = examplesOf(command)
+    const first = command.options.some(({ long }) => long === '--recipe') && own.splice(0, 3)
+    if (first) command.addHelpText('before', `Examples:${linesOf(first)}\n\nThe flags that most runs need:${firstFlags}\n`)
+    command.addHelpText('after', `\n${first ? 'More examples' : 'Examples'}:${linesOf(own)}`)
   }
   return program
 }

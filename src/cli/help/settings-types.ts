@@ -1,11 +1,11 @@
 /* Writes the library's types of all settings from their schema. */
 
 import { privacySwitches, standardName, standardValue } from '../../engine/index.ts'
-import { allFields, type FieldSpec, nameOf, runFields } from '../../form/index.ts'
+import { allFields, type FieldSpec, nameOf, recipeField, runFields } from '../../form/index.ts'
 import { helpOf } from '../flags/flag-help.ts'
 
 export function settingsTypes(): string {
-  const fields = allFields(runFields).filter((field, i, all) => all.findIndex(({ path }) => path === field.path) === i)
+  const fields = [recipeField, ...allFields(runFields)].filter((field, i, all) => all.findIndex(({ path }) => path === field.path) === i)
   const members = fields.flatMap((field) => {
     const [stored, standard] = [nameOf(field), standardName(field.path)]
     const current = member(standard ?? stored, typeOf(field), helpOf(field))
@@ -36,10 +36,9 @@ function typeOf(field: FieldSpec): string {
     case 'choice':
       return field.isNumeric ? field.options.join(' | ') : literals(field.path, field.options)
     case 'variant': {
-      const objects = Object.entries(field.variants).map(([id, own]) => {
-        const parts = own.map((part) => `; ${part.path.split('.')[1]}?: ${typeOf(part)}`)
-        return `{ id: ${literals(field.path, [id])}${parts.join('')} }`
-      })
+      const partsOf = (id: string) => field.variants[id].map((part) => `; ${part.path.split('.')[1]}?: ${typeOf(part)}`).join('')
+      const having = (parts: string) => field.options.filter((id) => partsOf(id) === parts)
+      const objects = [...new Set(field.options.map(partsOf))].map((parts) => `{ id: ${literals(field.path, having(parts))}${parts} }`)
       return [literals(field.path, field.options), ...objects].join('\n    | ')
     }
     default:

@@ -1,16 +1,24 @@
-/* The manual's table of what goes with which kind of user data, from the definitions of the modalities. */
+/* The manual's tables of what works together, from the table of constraints and the definitions of the modalities. */
 
-import { asSentence, type Modality, modalities, WHY_NO_CLIENTS, WHY_NO_QUEUE } from '../../engine/index.ts'
+import {
+  algorithms,
+  asSentence,
+  chosenOf,
+  findAlgorithm,
+  type Modality,
+  modalities,
+  tryResolve,
+  WHY_NO_CLIENTS,
+  WHY_NO_QUEUE,
+  WRONG_VALUE,
+  writtenName,
+} from '../../engine/index.ts'
+import { markdownTable } from '../sweep/table.ts'
 
 const all: Modality[] = Object.values(modalities)
 
-/** Each says why it does not work with a modality, or null. What goes through `prepare` works with all. */
+/** Each says why it does not work with a modality, or null. */
 const features: Record<string, (modality: Modality) => string | null> = {
-  'the page, `lab simulate`, `lab run`, `lab worker`': () => null,
-  'the library: `simulate` and `join`': () => null,
-  'sweeps, also with `tune`': () => null,
-  'secure aggregation and DP-SGD': () => null,
-  'export as safetensors and as a web page': () => null,
   'export as ONNX': ({ whyNot }) => whyNot.onnx,
   'the attack `label-flip`': ({ whyNot }) => whyNot.labelFlip,
   'feature skew': ({ whyNot, needsBackbone }) =>
@@ -20,17 +28,60 @@ const features: Record<string, (modality: Modality) => string | null> = {
   'leaderboard entries': () => 'nobody else could verify them',
 }
 
+const pairable: Record<string, object> = {
+  AdamW: { optimizer: 'adamw' },
+  compression: { compressUpdates: true },
+  float16: { float16: true },
+  'secure aggregation': { secureAggregation: true },
+  'DP-SGD': { differentialPrivacy: true },
+  median: { robustAggregation: 'median' },
+  clients: { clients: 100 },
+  participation: { participation: 0.5 },
+  'personal tensors': { personal: 'fedper' },
+  'fine-tuning': { fineTuneSteps: 10 },
+  staleness: { maxStaleness: 2 },
+  'drop rate': { dropRate: 0.1 },
+}
+
+/** Why an algorithm refuses or ignores these features; undefined if it takes them. */
+function objectionOf(algorithm: string, ...names: string[]): string | undefined {
+  const { partners, topologies, maxWorkers = 8 } = findAlgorithm(algorithm) ?? {}
+  const topology =
+    partners === 'neighbors' ? (topologies?.names.includes('complete') === false ? topologies.names[0] : 'complete') : undefined
+  const { issues, notes } = tryResolve(
+    chosenOf(Object.assign({ algorithm, topology, workers: maxWorkers }, ...names.map((name) => pairable[name]))),
+  )
+  return [
+    ...issues.map(({ field, message }) => `\`${writtenName(field)}\`:${message.replace(WRONG_VALUE, '')}`),
+    ...notes.map(({ text }) => text.replace(/^\w+/, '`$&`')),
+  ][0]
+}
+
 export function supportPage(generated: string): string {
-  const reasons = [...new Set(Object.values(features).flatMap((whyNot) => all.flatMap((one) => whyNot(one) ?? [])))]
-  const row = (name: string, cell: (modality: Modality) => string) => `| ${[name, ...all.map(cell)].join(' | ')} |`
-  const answer = (why: string | null) => (why === null ? 'yes' : `no (${reasons.indexOf(why) + 1})`)
-  const rows = [
-    row('your own', ({ title }) => title),
-    row('---', () => '---'),
-    row('`--dataset`', ({ user, needsBackbone }) => `\`${user.prefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``),
-    row('default model', ({ models }) => `\`${models[0]}\``),
-    row('secure aggregation by default', ({ user }) => (user.isSecureByDefault ? 'from three workers on' : 'no')),
-    ...Object.entries(features).map(([name, whyNot]) => row(name, (one) => answer(whyNot(one)))),
+  const reasons: string[] = []
+  const answer = (why?: string | null) => (why ? `no (${reasons.indexOf(why) + 1 || reasons.push(why)})` : 'yes')
+  const names = Object.keys(pairable)
+  const takers = new Map(names.map((name) => [name, algorithms.map(({ id }) => id).filter((id) => !objectionOf(id, name))]))
+  const pair = (a: string, b: string) => {
+    const objections = (takers.get(a) ?? []).filter((id) => takers.get(b)?.includes(id)).map((id) => objectionOf(id, a, b))
+    return answer(objections.includes(undefined) ? null : (objections[0] ?? 'no algorithm takes both'))
+  }
+  const table = (header: string[], rows: string[][]) => markdownTable(header, rows, { isAligned: false })
+  const pairs = names.slice(1).map((a, i) => [a, ...names.slice(0, -1).map((b, j) => (j > i ? '' : pair(a, b)))])
+  const ofAlgorithms = [...takers].map(([name, ids]) => [name, ids.join(', ')])
+  const ofData = [
+    ['`--dataset`', ...all.map(({ user, needsBackbone }) => `\`${user.prefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``)],
+    ['default model', ...all.map(({ models }) => `\`${models[0]}\``)],
+    ['secure aggregation by default', ...all.map(({ user }) => (user.isSecureByDefault ? 'from three workers on' : 'no'))],
+    ...Object.entries(features).map(([name, whyNot]) => [name, ...all.map((one) => answer(whyNot(one)))]),
   ]
-  return `# What works with your own data\n\n${generated}\n\n${rows.join('\n')}\n\n${reasons.map((why, i) => `${i + 1}. ${asSentence(why)}\n`).join('')}`
+  return [
+    `# What works together\n\n${generated}\n\n## Features`,
+    'Whether some algorithm takes both features, with eight workers on the complete graph. `--dry-run` checks any other combination.',
+    table(['', ...names.slice(0, -1)], pairs),
+    table(['feature', 'algorithms that take it'], ofAlgorithms),
+    '## Your own data\n\nEvery kind works on the page, in the commands, the library and sweeps, with secure aggregation and DP-SGD, and is exported as safetensors and as a web page.',
+    table(['your own', ...all.map(({ title }) => title)], ofData),
+    `## Reasons\n\n${reasons.map((why, i) => `${i + 1}. ${asSentence(why)}\n`).join('')}`,
+  ].join('\n\n')
 }

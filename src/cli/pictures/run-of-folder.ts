@@ -18,9 +18,11 @@ import {
   type Pool,
   type Prepared,
   type RunConfig,
+  readsAsIn5,
   type Source,
   shortened,
   type TrainedModel,
+  type Values,
 } from '../../engine/index.ts'
 import { numberIn } from '../../form/index.ts'
 import { givenSettings } from '../flags/config-flags.ts'
@@ -36,8 +38,8 @@ const FOLDER = modalities.images.user.prefix
 /** The files that --dataset names, and what follows from them for the run. */
 export interface UserFiles {
   source: Source
-  /** the user's flags, and those that follow from the files even beside --config, such as the class names */
-  flags: Record<string, unknown>
+  /** the settings that follow from the files even beside --config, such as the class names */
+  found: Values
   /** Returns sentences about the model that the run has left. */
   findings?(trained: TrainedModel, prepared: Prepared): Promise<string[]>
   /** more files for the run's folder, by name */
@@ -72,20 +74,12 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   }
   if (!areDealt) refuseFew(owners ?? [])
   const workers = workersFor(owners, areDealt ? given.workers : undefined) ?? numberOf('workers')
-  const trainImages = String(epochOf(files.length, workers, numberOf('batchSize')))
-  const follows = { classNames: joinNames(classes.map(({ name }) => name)), trainImages, workers: String(workers) }
+  const classNames = classes.map(({ name }) => name)
   const notes: string[] = []
   const load = (config: RunConfig) => readFolder(folder, config, notes, flags.threads as number | undefined)
   return {
-    source: {
-      modality: 'images',
-      classNames: classes.map(({ name }) => name),
-      count: files.length,
-      ownerCount: owners?.length ?? 0,
-      notes,
-      load,
-    },
-    flags: flags.resume === undefined ? { ...follows, ...flags, dataset: 'own' } : { ...flags, dataset: 'own' },
+    source: { modality: 'images', classNames, count: files.length, ownerCount: owners?.length ?? 0, notes, load },
+    found: { classNames, workers, trainImages: epochOf(files.length, workers, numberOf('batchSize')) },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
   }
 }
@@ -105,7 +99,7 @@ const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
 async function readFolder(pictures: PictureFolder, config: RunConfig, told: string[], threads?: number): Promise<Pool> {
   const progress = progressLine('run')
   const tell = (line: string) => told.includes(line) || told.push(line)
-  const isLegacy = config.pipelineVersion <= 5
+  const isLegacy = readsAsIn5(config)
   const { folder, place, base, files, labels, classes, owners, leftOut, notes } = pictures
   const { classNames } = config
   if (classNames.length !== classes.length) {

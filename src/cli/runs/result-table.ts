@@ -107,7 +107,11 @@ function clientLines({ config, steps, clientAccuracy, clientBytes }: RunSummary)
           `clients' accuracy on their own images: a tenth up to ${percent(clientAccuracy.low)}, half up to ${percent(clientAccuracy.median)}, nine tenths up to ${percent(clientAccuracy.high)}`,
         ]
       : []),
-    ...(clientBytes ? [`a client would send ${(clientBytes / turns / 1e6).toFixed(2)} MB in a round, and get as much`] : []),
+    ...(clientBytes
+      ? [
+          `a client would send ${(clientBytes / turns / 1e6).toFixed(2)} MB in a round, and get ${config.compressUpdates ? 'the whole model' : 'as much'}`,
+        ]
+      : []),
   ]
 }
 

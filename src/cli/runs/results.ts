@@ -241,9 +241,9 @@ export const jsonText = (value: unknown) => `${JSON.stringify(value, null, 2)}\n
 
 /**
  * Where a run's results go: to a new folder in `root`, or to `folder`, which already exists. `files` are written there, by name, when it begins.
- * `model` is the file of the trained model from which the run began.
+ * `model` is the file of the trained model from which the run began, and `notes` are for its summary.
  */
-export type ResultsPlace = ({ root: string } | { folder: string }) & { files?: Record<string, string>; model?: string }
+export type ResultsPlace = ({ root: string } | { folder: string }) & { files?: Record<string, string>; model?: string; notes?: string[] }
 
 /** The calls through which a run reports to `recordRun`. */
 export interface RunRecorder {
@@ -284,11 +284,13 @@ export async function recordRun<Ended extends RecordedRun>(
   },
   run: (recorder: RunRecorder) => Promise<Ended>,
 ): Promise<Ended['summary']> {
+  const earlier = (from?.folder && (await summaryIn(from.folder).catch(() => null))?.notes) || []
   const broken = new AbortController()
   let results = null as ResultsFolder | null
   try {
     const { summary, attachments } = await run({
       onBegin(summary) {
+        summary.facts.notes = [...new Set([...earlier, ...(place.notes ?? [])])]
         results = new ResultsFolder(place, from, summary, (error) => broken.abort(error))
       },
       onEvent(event) {

@@ -4,25 +4,23 @@ import { createHash } from 'node:crypto'
 import {
   ConfigError,
   deal,
-  defaultsFor,
   type Examples,
   leavesModelOpen,
   modalities,
-  parseRunConfig,
   prepare,
+  type ResolveOptions,
   type RunConfig,
-  type RunConfigInput,
   type Source,
+  valuesWhere,
 } from '../../engine/index.ts'
-import { asFlag, chosenInput, type Draft, draftOf, scriptDraft, toInput } from '../../form/index.ts'
+import { asFlag, chosenIn, type Draft } from '../../form/index.ts'
 import { findUserFiles } from '../runs/user-data.ts'
 import { meantInput } from '../system/user-paths.ts'
 import { keyOf } from './plan.ts'
 import type { SweepFile } from './sweep-file.ts'
 
 export interface DataOfSweep {
-  /** Returns the settings that apply where the file says nothing. */
-  beneath(chosen: Draft): Draft
+  options: Pick<ResolveOptions, 'data' | 'found'>
   /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
   keyOf(config: RunConfig): string
   /** @throws LabError */
@@ -57,18 +55,18 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
   })
   if (!files) return sweep
   const source = remembering(files.source)
-  const follows: Draft = Object.fromEntries(
-    ['workers', 'partition'].flatMap((name) => (files.flags[name] && !division[name] ? [[name, String(files.flags[name])]] : [])),
-  )
-  const asDraft = (defaults: RunConfigInput) => ({ ...draftOf(defaults as Partial<RunConfig>), ...follows })
+  const found = valuesWhere(files.found, (name) => ['workers', 'partition'].includes(name) && !division[name])
   // Validation chooses one model for all runs, so that they differ only in what the file says.
   const isModelFixed = [...sweep.base, ...[...sweep.axes, ...sweep.tune].flatMap(({ options }) => options)].some(
-    ({ draft }) => !leavesModelOpen(chosenInput(draft)),
+    ({ draft }) => !leavesModelOpen(chosenIn(draft)),
   )
-  const given = { ...chosenInput({ ...follows, ...division }), ...(isModelFixed && { model: modalities[source.modality].models[0] }) }
-  const { config, notes } = await prepare(source, given, (usual) =>
-    parseRunConfig(toInput(scriptDraft({ ...asDraft(usual), ...division }, defaults))),
-  )
+  const chosen = {
+    ...chosenIn(division),
+    mirroring: first.mirroring,
+    augment: first.augment,
+    ...(isModelFixed && { model: modalities[source.modality].models[0] }),
+  }
+  const { config, notes } = await prepare(source, chosen, { found, version: defaults, frontEnd: 'sweep' })
   const { parts, owners } = await source.load(config)
   const hash = createHash('sha256').update(owners ?? '')
   for (const { images, labels, targets } of parts)
@@ -78,7 +76,7 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
       .update(targets ?? '')
   const ofExamples = hash.digest('hex')
   const data: DataOfSweep = {
-    beneath: (chosen) => asDraft(defaultsFor(source, { model: config.model, ...chosenInput({ ...follows, ...chosen }) })),
+    options: { data: source, found: { ...found, ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }) } },
     keyOf: (config) => keyOf(config, ofExamples),
     shardsFor: async (config) => deal(await source.load(config), config).shards,
   }

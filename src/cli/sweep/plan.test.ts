@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { imagesLearned, readSweepSummary } from '../../cluster/index.ts'
-import { CONFIG_VERSION, parseRunConfig, type RunConfigInput, upToDate } from '../../engine/index.ts'
+import { CONFIG_VERSION, parseRunConfig, type RunConfigInput, resolveStored } from '../../engine/index.ts'
 import { sweepOf } from '../../form/index.ts'
 import { begunIn, defaultsNote, planIn } from './defaults.ts'
 import { countRuns, keyOf, keysIn, planOfSweep, type SweepPlan } from './plan.ts'
@@ -170,7 +170,7 @@ it.each([
   ['56cf6228efbe60c39562365fb9f5b3b8', { defence: 'median', workers: 8 }],
   ['aaaf64c2704cb66dbee9b6e8fbc9f327', { algorithm: { id: 'diloco' }, sizeAlpha: 1 }],
 ])('%s is the key that the release of 2026-12-21 gave this run, which today’s rules would compute otherwise', (key, settings) => {
-  expect(keyOf(parseRunConfig(upToDate({ version: 3, ...settings })))).toBe(key)
+  expect(keyOf(resolveStored({ version: 3, ...settings }).config)).toBe(key)
   expect(keyOf(parseRunConfig(settings))).not.toBe(key)
 })
 
@@ -277,4 +277,23 @@ it.each([
   const plan = planOfSweep(readSweep('copied.yaml', sweepOf({ config })))
   expect(countRuns(plan)).toBe(3)
   expect(keysIn(plan)).toContain(keyOf(config))
+})
+
+it('a compressor for GMC leaves its baselines dense, with a note, while bits alone are for all', () => {
+  const planned = (base: object) => planOfSweep(readSweep('s', JSON.stringify({ base, axes: { algorithm: ['gmc', 'dmsgd', 'fedavg'] } })))
+  const bitsIn = ({ rows }: ReturnType<typeof planned>) => rows.map(({ choices }) => choices[0].runs[0].config.valueBits)
+  const named = planned({ compressor: 'block', valueBits: 8 })
+  expect(bitsIn(named)).toEqual([8, 32, 32])
+  expect(named.notes).toContain(
+    'compressor block has no effect: algorithm fedavg sends without compression, unless compressUpdates is set.',
+  )
+  expect(bitsIn(planned({ valueBits: 8 }))).toEqual([8, 8, 8])
+})
+
+it('recipes can be an axis', () => {
+  const { rows } = planOfSweep(readSweep('s', 'axes: { recipe: [cifar10-vit, cifar10-lora] }'))
+  expect(rows.map(({ settings, choices }) => [settings, choices[0].runs[0].config.model])).toEqual([
+    [{ recipe: 'cifar10-vit' }, 'vit'],
+    [{ recipe: 'cifar10-lora' }, 'dinov2-small'],
+  ])
 })

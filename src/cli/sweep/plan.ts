@@ -1,28 +1,22 @@
 import { createHash } from 'node:crypto'
 import {
-  aboutSecureAggregation,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
-  DEFAULT_LAYERS,
-  hasClients,
-  hasUnevenShards,
-  isDrawnAnew,
-  loraOf,
-  parseRunConfig,
-  type RunConfig,
-} from '../../engine/index.ts'
-import {
-  activeFields,
   type CorrectedDefault,
-  chosenInput,
   correctedDefaults,
-  type Draft,
-  draftOf,
-  issueText,
-  scriptDraft,
-  toInput,
-} from '../../form/index.ts'
+  findAlgorithm,
+  identityOf,
+  isKept,
+  isPrivacySwitch,
+  type Resolved,
+  type ResolveOptions,
+  type RunConfig,
+  resolve,
+  tryResolve,
+  valuesWhere,
+} from '../../engine/index.ts'
+import { chosenIn, type Draft, draftOf, issueText } from '../../form/index.ts'
 import { ruleSettings, withRuleNumbers } from './rule-numbers.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 
@@ -78,31 +72,26 @@ export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile
   const count = [...others, ...tune].reduce((product, { options }) => product * options.length, Math.max(1, seeds.length))
   if (count > MAX_RUNS) throw new ConfigError([{ field: name, message: `these are ${count} runs; at most ${MAX_RUNS} are allowed` }])
 
-  const complaints = new Complaints(name, defaults)
+  const complaints = new Complaints(name)
   const corrected = new Map<string, CorrectedDefault>()
   const since = defaults === CONFIG_VERSION ? 1 : defaults
   const used = new Set<string>()
   const notes = new Set<string>()
+  const options: ResolveOptions = { ...data?.options, version: defaults, frontEnd: 'sweep', isSimulated: true }
+  const baseline = denseBaseline([...base, ...axes.flatMap(({ options }) => options)])
   const rows = new Map<string, PlannedRow>()
   /** Combines entries to a run; null if its configuration is invalid. */
   const planned = (entries: SweepEntry[], extra: Draft = {}): PlannedRun | null => {
-    const chosen: Draft = { ...draftIn(entries), ...extra }
-    const { steps, ...beneath } = data?.beneath(chosen) ?? {}
-    const draft: Draft = { ...beneath, ...(steps && !('epochs' in chosen) && { steps }), ...chosen }
-    const config = complaints.check(entries, draft)
-    if (!config) return null
-    if (data) for (const note of aboutSecureAggregation(config, chosenInput(chosen))) notes.add(note)
-    const active = new Set([...activeFields(draft).map((field) => field.path), ...Object.keys(ruleSettings(config))])
-    for (const path of active) used.add(path)
-    const varied = entries.slice(base.length).flatMap((entry) => Object.keys(entry.draft))
-    return {
-      key: (data?.keyOf ?? keyOf)(config),
-      config,
-      settings: settingsAt(
-        config,
-        [...new Set(varied)].filter((path) => active.has(path)),
-      ),
-    }
+    const resolved = complaints.check(entries, { ...baseline, ...draftIn(entries), ...extra }, options)
+    if (!resolved) return null
+    const { config } = resolved
+    // Trials differ from the runs only in what the lab itself has chosen.
+    if (!Number(extra.heldOutImages)) for (const { text } of resolved.notes) notes.add(text)
+    const ofRule = ruleSettings(config)
+    const isActive = (path: string) => isKept(resolved, path) || path in ofRule || path === 'recipe' || isPrivacySwitch(path)
+    for (const path of Object.keys(draftIn(entries)).filter(isActive)) used.add(path)
+    const varied = Object.keys(draftIn(entries.slice(base.length))).filter(isActive)
+    return { key: (data?.keyOf ?? keyOf)(config), config, settings: settingsAt(resolved, varied) }
   }
 
   for (const combination of product(others)) {
@@ -117,8 +106,10 @@ export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile
       const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
       const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => planned([...entries, ...seed], evaluated))
       if (!trial || runs.includes(null) || choices.has(trial.key)) continue
-      if (choices.size === 0 && !data)
-        for (const one of correctedDefaults(withRuleNumbers(draftIn(entries)), since)) corrected.set(one.path, one)
+      const inVersion = (version: number) =>
+        tryResolve(chosenIn(withRuleNumbers({ ...baseline, ...draftIn(entries) })), { ...options, version })
+      if (choices.size === 0 && !data && !('recipe' in draftIn(entries)))
+        for (const one of correctedDefaults(inVersion(since), inVersion(CONFIG_VERSION))) corrected.set(one.path, one)
       const tuned = Object.fromEntries(Object.entries(trial.settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
       choices.set(trial.key, { tuned, trial, runs: runs.filter((run) => run !== null) })
     }
@@ -127,6 +118,13 @@ export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile
   complaints.end()
   refuseIdle([...axes, ...tune], base, used)
   return { name, rows: [...rows.values()], defaults, corrected: [...corrected.values()], notes: [...notes] }
+}
+
+/** A compressor that a sweep names for algorithms such as GMC is not meant for their dense baselines, and neither are its bits. */
+function denseBaseline(entries: readonly SweepEntry[]): Draft {
+  const hasOwn = entries.some(({ draft }) => findAlgorithm(String(draft['algorithm.id']))?.compressors)
+  const named = Object.keys(draftIn(entries)).map((path) => path.split('.')[0])
+  return hasOwn && named.includes('compressor') && !named.includes('recipe') ? { compressUpdates: false } : {}
 }
 
 const draftIn = (entries: readonly SweepEntry[]): Draft => Object.assign({}, ...entries.map((entry) => entry.draft))
@@ -140,57 +138,13 @@ export function countRuns({ rows }: SweepPlan): number {
   return rows.reduce((sum, { choices }) => sum + (choices.length > 1 ? choices.length : 0) + (choices.at(0)?.runs.length ?? 0), 0)
 }
 
-/** What settings say that came with a later version and cannot be off, while they change nothing. */
-const usual: Readonly<Record<string, unknown>> = {
-  participation: 1,
-  speedRatio: 1,
-  pictureSize: 32,
-  biasRate: 1,
-  cropBy: 4,
-  cropFill: 'black',
-  mirroring: 'random',
-  testViews: 1,
-  valueBits: 32,
-  ownModelTests: 0,
-  clientsPerRound: 10,
-  localEpochs: 1,
-  table: '',
-  layers: DEFAULT_LAYERS,
-  fineTuneRate: 0.3,
-  ...loraOf({}),
-}
-
 /**
- * A run's key, which does not depend on how the run was written. Settings that are off are left out, so that keys stay the same when a later
- * version of the lab adds settings.
+ * A run's key, which does not depend on how the run was written.
  * @param ofRows a hash of the rows of people's own tables
  */
 export function keyOf(config: RunConfig, ofRows?: string): string {
-  const { partition, classesPerWorker, optimizer, secret, secretShare, defence, defendAgainst, drawVersion } = config
-  const { weighted, trackingStrength = 1, overSenders, ...algorithm } = config.algorithm
-  const effective = {
-    ...config,
-    ...(ofRows && { ofRows }),
-    algorithm: (weighted && hasUnevenShards(config)) || trackingStrength !== 1 || overSenders ? config.algorithm : algorithm,
-    // It has been converted to `steps`.
-    epochs: 0,
-    rounds: 0,
-    // Clients give the same model however many workers play them.
-    workers: hasClients(config) ? 0 : config.workers,
-    optimizer: optimizer.id === 'sgd' ? 0 : optimizer,
-    classesPerWorker: partition === 'classes' ? classesPerWorker : 0,
-    // Rank 0 is not the usual one, so it must not count as off.
-    loraRank: config.loraRank || 'linear probe',
-    secretShare: secret === 'none' ? 0 : secretShare,
-    defendAgainst: defence === 'none' || defendAgainst === 'fixed-share' ? 0 : defendAgainst,
-    pipelineVersion: ofRows && config.pipelineVersion > 5 ? config.pipelineVersion : 0,
-    drawVersion: drawVersion === 4 || !isDrawnAnew(config) ? 0 : drawVersion,
-  }
-  const isOff = ([name, value]: [string, unknown]) =>
-    value === 0 || value === false || value === 'none' || (Object.hasOwn(usual, name) && value === usual[name])
-  const chosen = Object.entries(effective).filter((entry) => !isOff(entry))
   return createHash('sha256')
-    .update(sortedJson(Object.fromEntries(chosen)))
+    .update(sortedJson(identityOf(config, ofRows)))
     .digest('hex')
     .slice(0, 32)
 }
@@ -204,8 +158,9 @@ function sortedJson(value: unknown): string {
 const heldOutOf = ({ trainImages, heldOutImages }: RunConfig) => String(heldOutImages || Math.round(HELD_OUT_SHARE * trainImages))
 
 /** The values of these fields, with numbers as numbers. `algorithm.id` becomes `algorithm`. */
-function settingsAt(config: RunConfig, paths: string[]): Settings {
-  const draft = { ...draftOf(config), ...ruleSettings(config, paths) }
+function settingsAt({ config, values, chosen }: Resolved, varied: string[]): Settings {
+  const paths = varied.map((path) => (isPrivacySwitch(path) ? 'privacy.id' : path))
+  const draft = { ...draftOf(valuesWhere({ ...chosen, ...values }, (path) => paths.includes(path))), ...ruleSettings(config, paths) }
   return Object.fromEntries(
     paths.map((path) => {
       const value = draft[path]
@@ -223,20 +178,19 @@ function product(axes: readonly Axis[]): SweepEntry[][] {
 class Complaints {
   private readonly issues = new Map<string, ConfigIssue>()
 
-  constructor(
-    private readonly sweep: string,
-    private readonly defaults: number,
-  ) {}
+  constructor(private readonly sweep: string) {}
 
-  /** Parses the configuration; null if it is invalid. */
-  check(entries: SweepEntry[], draft: Draft): RunConfig | null {
+  /** Null if the settings are invalid. */
+  check(entries: SweepEntry[], draft: Draft, options: ResolveOptions): Resolved | null {
     const placeOf = (field: string) =>
-      entries.flatMap((entry) => [entry, ...(entry.inner ?? [])]).findLast((entry) => field in entry.draft || `${field}.id` in entry.draft)
-        ?.place ?? `${this.sweep}: ${field}`
+      entries
+        .flatMap((entry) => [entry, ...(entry.inner ?? [])])
+        .findLast((entry) => field in entry.draft || (field === 'privacy.id' && Object.keys(entry.draft).some(isPrivacySwitch)))?.place ??
+      `${this.sweep}: ${field}`
     try {
       if ('steps' in draft && 'epochs' in draft)
         throw new ConfigError([{ field: 'epochs', message: `got ${draft.epochs}, but steps say already how long runs are` }])
-      return parseRunConfig(toInput(scriptDraft(withRuleNumbers(draft), this.defaults)))
+      return resolve(chosenIn(withRuleNumbers(draft)), options)
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
       for (const { field, message } of error.issues) {

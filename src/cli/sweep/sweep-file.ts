@@ -1,27 +1,25 @@
 import path from 'node:path'
 import { CST, type Document, isAlias, isMap, isScalar, isSeq, Lexer, LineCounter, type Node, parseDocument, Scalar, visit } from 'yaml'
 import {
-  aliases,
   allowedNames,
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
+  choosableNames,
   didYouMean,
+  isChoosable,
   isPrivacySwitch,
   isVersion,
   joinNames,
   modalities,
-  type PrivacySwitch,
   pathOfName,
-  privacySwitches,
   shortened,
   storedValue,
-  switchedPrivacy,
   TextError,
 } from '../../engine/index.ts'
-import { allFields, checkDraft, type Draft, numberIn, numberNote, runFields } from '../../form/index.ts'
+import { allFields, checkDraft, type Draft, fieldAt, numberIn, numberNote, runFields } from '../../form/index.ts'
 import { readTextFile } from '../system/read-files.ts'
-import { TABLE, type TableWords, tableWords } from '../tables/choice.ts'
+import { type TableWords, tableWords } from '../tables/choice.ts'
 import type { DataOfSweep } from './of-user-data.ts'
 import { isRuleNumber } from './rule-numbers.ts'
 
@@ -60,11 +58,11 @@ export interface SweepFile {
 const MAX_ISSUES = 10
 
 const PARTS = ['name', 'defaults', 'base', 'axes', 'tune']
-const paths = new Set(allFields(runFields).map((field) => field.path))
-/** Names as people write them: `algorithm`, not `algorithm.id` */
-const fieldNames = [...paths, ...Object.keys({ ...aliases.settings, ...privacySwitches })].map((name) => name.replace(/\.id$/, ''))
+const fieldNames = [...new Set([...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableNames))]
+/** As people write it: `algorithm`, not `algorithm.id` */
+const nameIn = (written: string) => (fieldAt.has(`${written}.id`) ? written : pathOfName(written))
 
-const isField = (name: string) => paths.has(pathOfName(name)) || paths.has(`${name}.id`) || isPrivacySwitch(name) || isRuleNumber(name)
+const isField = (name: string) => isChoosable(pathOfName(name)) || isRuleNumber(name)
 const isKnown = (name: string) => isField(name) || PARTS.includes(name)
 const userDataIn = (typed: string) => Object.values(modalities).some(({ user }) => typed === user.dataset || typed.startsWith(user.prefix))
 const isTableWord = (name: string) => tableWords.some((word) => word === name)
@@ -91,10 +89,6 @@ class SweepReader {
   private readonly issues: ConfigIssue[] = []
   private readonly lines = new LineCounter()
   private readonly said: string[] = []
-  /** the names by which the file chooses its privacy, each with a place */
-  private readonly privacyNames = new Map<string, string>()
-  /** for tables, secure aggregation is on by default */
-  private hasTable = false
   private readonly yaml: YamlDocument
   private readonly text: string
 
@@ -125,7 +119,6 @@ class SweepReader {
       }
     const name = parts.get('name')
     const { source, others } = this.sourceIn(this.pairsOf('base', parts))
-    this.hasTable = source?.prefix === TABLE
     const sweep = {
       name: isScalar(name) ? String(name.value) : path.basename(this.file).replace(/\.ya?ml$/, ''),
       ...(source && { source }),
@@ -135,7 +128,6 @@ class SweepReader {
       defaults: this.defaultsOf(parts),
       notes: this.said,
     }
-    this.refuseTwoPrivacyNames()
     if (this.issues.length > 0) throw new ConfigError(this.issues)
     return sweep
   }
@@ -195,12 +187,11 @@ class SweepReader {
 
   /** Reads a setting with one value; null if it is wrong, which is added to the issues. */
   private entry(name: string, place: string, value: Node | null): SweepEntry | null {
-    const variant = paths.has(`${name}.id`)
+    const variant = fieldAt.has(`${name}.id`)
     if (!isField(name)) {
       this.complain(place, unknownField(name))
       return null
     }
-    if (isPrivacySwitch(name) || /^privacy(\.id)?$/.test(name)) this.privacyNames.set(name.replace('.id', ''), place)
     if (variant && isMap(value)) {
       const prefix = `${place.slice(place.lastIndexOf(' ') + 1)}.`
       const inner = this.pairs(value, place, 'settings', prefix).flatMap(
@@ -219,27 +210,9 @@ class SweepReader {
       )
       return null
     }
-    if (isPrivacySwitch(name)) return this.privacyEntry(name, place, value)
     const note = numberNote(name, value?.source ?? '')
     if (note) this.said.push(`${place}: ${note}`)
     return { place, draft: { [variant ? `${name}.id` : name]: settingOf(name, value?.value ?? '') } }
-  }
-
-  private privacyEntry(name: PrivacySwitch, place: string, value: Scalar | null): SweepEntry | null {
-    const isOn = switches.get(withoutQuotes(String(value?.value)).toLowerCase())
-    if (isOn !== undefined) return { place, draft: { 'privacy.id': switchedPrivacy(this.hasTable ? 'masks' : 'none', name, isOn) } }
-    this.complain(place, `got ${value ? this.source(value) : 'nothing'}; allowed: true, false`)
-    return null
-  }
-
-  /** Each of them sets all of `privacy`, so the later one would switch the earlier off. */
-  private refuseTwoPrivacyNames(): void {
-    const [first, second] = this.privacyNames
-    if (second)
-      this.complain(
-        second[1],
-        `${first[0]} is given too; allowed: one of them. For both protections, write privacy: secure-aggregation-and-dp`,
-      )
   }
 
   /** Refuses `[0,005]`: to YAML these are the two values 0 and 005, but the writer meant a decimal comma. */
@@ -278,7 +251,7 @@ class SweepReader {
 
   private pairsOf(part: string, parts: ReadonlyMap<string, Node | null>) {
     const node = parts.get(part)
-    return node ? this.pairs(node, part, 'fields of a run', `${part}.`, pathOfName) : []
+    return node ? this.pairs(node, part, 'fields of a run', `${part}.`, nameIn) : []
   }
 
   private pairs(
@@ -375,12 +348,11 @@ function wholeNumbersIn(name: string, typed: string): number[] | null {
 }
 
 const switches = new Map(Object.entries({ true: true, yes: true, on: true, false: false, no: false, off: false }))
-const kinds = new Map(allFields(runFields).map((field) => [field.path.replace(/\.id$/, ''), field.kind]))
 
 /** The value of a setting: a number may have a decimal comma, a switch may be `yes`, and names may be in curly quotes. */
 function settingOf(name: string, value: unknown): string | boolean {
   if (typeof value === 'boolean') return value
-  const kind = kinds.get(name)
+  const kind = isPrivacySwitch(name) ? 'switch' : fieldAt.get(name)?.kind
   if (kind === 'text' || kind === 'lines' || kind === 'names') return String(value)
   const word = withoutQuotes(String(value))
   if (kind === 'switch') return switches.get(word.toLowerCase()) ?? word

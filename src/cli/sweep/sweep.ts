@@ -164,6 +164,7 @@ class Collector {
       schema: 'tabswarm/sweep/1',
       name: plan.name,
       defaults: plan.defaults,
+      notes: plan.notes,
       status,
       runCount: this.outlook.runCount,
       expectedEnd: end?.toISOString() ?? null,

@@ -1,12 +1,12 @@
 /* What follows from `--dataset table:FILE` for a run: its settings, the rows of its workers, and what is said about its model at the end. */
 
 import {
-  CONFIG_VERSION,
   ConfigError,
   guessingScore,
   importantColumns,
   predictsNumber,
   readLayout,
+  readsAsIn5,
   rowsAt,
   scoreOn,
   shown,
@@ -39,7 +39,7 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
     return null
   }
   const saved = run?.saved.config
-  const { given, numberOf, isLegacy } = await givenSettings(flags, saved)
+  const { given, numberOf } = await givenSettings(flags, saved)
   const typed: TableWords = Object.fromEntries(tableWords.flatMap((word) => (flags[word] === undefined ? [] : [[word, flags[word]]])))
   const fixed = trained?.layout ?? (flags.table === undefined ? null : readLayout(String(flags.table)))
   const before = fixed ?? readLayout(String(given.table ?? ''))
@@ -51,7 +51,7 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
     { ...chosen, ...typed },
     {
       layout,
-      isLegacy: layout ? !layout.version : isLegacy,
+      isLegacy: layout ? !layout.version : readsAsIn5(given, flags.defaults),
       onProgress: (fraction) => progress.update('reading tables', fraction),
     },
   )
@@ -69,7 +69,7 @@ export async function runOfTables(flags: Record<string, unknown>, { run, trained
     throw new ConfigError([{ field: '--workers', message }])
   }
   return {
-    flags: { ...(!saved && { defaults: CONFIG_VERSION, table }), ...flags, dataset: 'own-table' },
+    found: { table },
     source: agreed,
     findings: async (model, { config, testPositions }) =>
       config.heldOutImages > 0 ? [] : findingLines(model as TableModel, rowsAmong(agreed.tables, testPositions())),

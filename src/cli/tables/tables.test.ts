@@ -117,7 +117,7 @@ describe('a run that is repeated', () => {
   it('is only resumed with the same rows', async () => {
     const { config } = await planned('hospitals', flags)
     const resume = (files: string[]) => runOfTables({ dataset: `table:${files}`, resume: 'run' }, { run: { saved: { config } } } as Earlier)
-    expect((await resume(own))?.flags).toEqual({ dataset: 'own-table', resume: 'run' })
+    expect((await resume(own))?.found).toEqual({ table: config.table })
     await expect(resume(own.slice(1))).rejects.toThrow('the run began with other rows')
   })
 })

@@ -3,8 +3,18 @@
 import type { Browser } from 'playwright'
 import type * as promised from '../../../scripts/playwright.d.mts'
 import { setUp } from '../../../scripts/setup.mjs'
-import { MAX_WORKERS, parseRunConfig, type RunConfig, type RunConfigInput, userDataOf, usesBackbone } from '../../engine/index.ts'
-import { labAddress, type RunEvent, runOf, type Settings, unlessAborted, withSettings, wrong } from '../../library/index.ts'
+import { MAX_WORKERS, type RunConfig, userDataOf, usesBackbone, type Values } from '../../engine/index.ts'
+import {
+  labAddress,
+  type RunEvent,
+  runOf,
+  type Settings,
+  unlessAborted,
+  warnAbout,
+  withNotes,
+  withSettings,
+  wrong,
+} from '../../library/index.ts'
 import { type DatasetProgress, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { loadModel } from '../library.ts'
 import { launchOptionsFor } from '../system/chromium.ts'
@@ -47,12 +57,13 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
     signal: AbortSignal,
   ): Promise<promised.ClusterResult> {
     cluster.checkOpen()
-    const config = await withSettings(settings, (given) => configFor(given, cluster.pages.length))
+    const { config, notes } = await withSettings(settings, (given, options) => withNotes(forTabs(given, cluster.pages.length), options))
+    warnAbout(notes)
     // A lab that is running already has its own data sets.
     if (!lab) await prepareData(config, tell, AbortSignal.any([signal, closed.signal]))
     const { summary, model } = await cluster.train(config, { onEvent: tell, signal })
     signal.throwIfAborted()
-    return { summary, model: model && loadModel(model) }
+    return { summary: { ...summary, notes }, model: model && loadModel(model) }
   }
 
   return {
@@ -76,10 +87,10 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
 }
 
 /** @throws ConfigError */
-function configFor(given: RunConfigInput, tabs: number): RunConfig {
+function forTabs(given: Values, tabs: number): Values {
   if (given.workers !== undefined && given.workers !== tabs) throw wrong('workers', given.workers, `${tabs}, one for each tab`)
   if (userDataOf(given)) throw wrong('dataset', given.dataset, 'a built-in or published data set, such as shapes10 or cifar10')
-  return parseRunConfig({ ...given, workers: tabs })
+  return { ...given, workers: tabs }
 }
 
 async function prepareData({ dataset, startFrom, model }: RunConfig, tell: (event: RunEvent) => void, signal: AbortSignal): Promise<void> {

@@ -44,12 +44,7 @@ export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlie
   const classes = classesOf(authors)
   const all = passagesOf(authors)
   const workers = given.workers === undefined && !found.isOneFile ? Math.min(authors.length, numberOf('workers')) : numberOf('workers')
-  const follows = {
-    classNames: joinNames(authors.map(({ name }) => name)),
-    partition,
-    trainImages: String(epochOf(all.labels.length, workers, numberOf('batchSize'))),
-    workers: String(workers),
-  }
+  const classNames = authors.map(({ name }) => name)
   const load = (config: RunConfig): Pool => {
     if (config.classNames.length !== authors.length) {
       const message = `got ${config.classNames.length} names for ${authors.length} authors: ${joinNames(authors.map(({ name }) => name))}`
@@ -60,9 +55,9 @@ export async function runOfTexts(flags: Record<string, unknown>, earlier: Earlie
     return { parts: [all], areShards: false, owners: Uint32Array.from(all.labels) }
   }
   return {
-    flags: { ...(flags.resume === undefined && follows), ...flags, dataset: 'own-texts' },
+    found: { classNames, partition, workers, trainImages: epochOf(all.labels.length, workers, numberOf('batchSize')) },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
-    source: { modality: 'text', classNames: authors.map(({ name }) => name), count: all.labels.length, ownerCount: 0, notes, load },
+    source: { modality: 'text', classNames, count: all.labels.length, ownerCount: 0, notes, load },
   }
 }
 

@@ -1,7 +1,7 @@
 /* What `lab worker --dataset` brings to its room. The room's next run says how it is used, so here it is only read. */
 
 import { concatBytes } from '@noble/hashes/utils.js'
-import { ConfigError, defaultsFor, parseRunConfig, pictureSizes, shown } from '../../engine/index.ts'
+import { ConfigError, pictureSizes, resolve, shown } from '../../engine/index.ts'
 import type { OwnData } from '../../library/index.ts'
 import { findUserFiles } from '../runs/user-data.ts'
 import { choiceOf, readTables, TABLE, type TableWords, wishesOf } from '../tables/index.ts'
@@ -21,7 +21,7 @@ export async function readOwnData(dataset: string, words: TableWords): Promise<O
   if (!source || source.modality === 'tabular') throw refuse('table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab')
   const { modality, notes, classNames } = source
   const side = pictureSizes[1]
-  const { parts } = await source.load(parseRunConfig({ ...defaultsFor(source, {}), ...(modality === 'images' && { pictureSize: side }) }))
+  const { parts } = await source.load(resolve(modality === 'images' ? { pictureSize: side } : {}, { data: source }).config)
   const all = concatBytes(...parts.map(({ images }) => images))
   if (modality === 'text') return { modality, notes, passages: all }
   const labels = parts.flatMap((part) => Array.from(part.labels, (label) => classNames[label]))

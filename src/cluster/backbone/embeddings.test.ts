@@ -85,7 +85,7 @@ it('keeps in the file that a model needs the network', () => {
 it.each([
   [{ dataset: 'speeches' }, 'startFrom: got "backbone"; allowed with speeches: scratch'],
   [{ model: 'cnn' }, 'model: got "cnn"; allowed with embeddings: logistic, mlp'],
-  [{ whitening: true }, 'whitening: got true; allowed with the pretrained backbone: false'],
+  [{ whitening: true }, 'whitening: got true, but the rows of the pretrained backbone have no pixels to whiten; allowed: false'],
   [
     { dataset: 'own', classNames: ['a', 'b'], shift: 'blur' },
     'shift: got "blur"; allowed with own images and the pretrained backbone: none',

@@ -11,6 +11,7 @@ import {
   hasGroups,
   isChanging,
   isPretrained,
+  isSameConfig,
   LabError,
   mixingMatrix,
   modelNames,
@@ -259,7 +260,7 @@ function configWith(config: RunConfig, input: Partial<RunConfigInput>): RunConfi
   try {
     const changed = parseRunConfig({ ...config, ...input })
     if (!isChanging(changed.topology)) mixingMatrix(changed.topology, changed.workers)
-    return JSON.stringify(changed) === JSON.stringify(config) ? null : changed
+    return isSameConfig(changed, config) ? null : changed
   } catch (error) {
     if (error instanceof ConfigError || error instanceof LabError) return null
     throw error

@@ -5,7 +5,7 @@ import { memoryLine } from './memory.ts'
 const GB = 1e9
 const line = (config: RunConfigInput, threads: number, total: number | null, free = total) =>
   memoryLine(parseRunConfig(config), threads, total !== null && free !== null ? { total: total * GB, free: free * GB } : null)
-const text: RunConfigInput = { dataset: 'speeches', workers: 128 }
+const text: RunConfigInput = { dataset: 'speeches', workers: 128, algorithm: { id: 'd-sum' }, optimizer: { id: 'sgd' }, batchSize: 32 }
 const gathered: RunConfigInput = { ...text, algorithm: { id: 'fedavg' } }
 
 it('says before the start what a run needs, and what is free', async () => {

@@ -6,13 +6,12 @@ import { z } from 'zod'
 import {
   ConfigError,
   isFormatName,
-  issuesOf,
   type OpenDataset,
-  parseRunConfig,
   type RunConfig,
+  resolveStored,
+  schemaIssue,
   shown,
   storedConfig,
-  upToDate,
 } from '../../engine/index.ts'
 import { type Finished, outcomeOf, outcomeSchema, settingsOf, sha256Schema, unrepeatableIn, whyUnrepeatable } from './outcome.ts'
 
@@ -47,8 +46,8 @@ export function readRecord(json: unknown): RunRecord {
     throw new ConfigError([{ field: 'schema', message: `got ${shown(schema)}; allowed: ${SCHEMA}. ${advice}` }])
   }
   const { data, error } = fileSchema.safeParse(json, { reportInput: true })
-  if (error) throw new ConfigError(issuesOf(error))
-  const config = parseRunConfig(upToDate(data.config))
+  if (error) throw new ConfigError(error.issues.map((issue) => schemaIssue(issue.path.join('.') || 'record', issue)))
+  const config = resolveStored(data.config).config
   const issues = unrepeatableIn(config)
   if (issues.length > 0) throw new ConfigError(issues)
   return { ...data, config }

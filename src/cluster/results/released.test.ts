@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { chooseBackend, type MetricEvent, openBackend, parseRunConfig, upToDate } from '../../engine/index.ts'
+import { chooseBackend, type MetricEvent, openBackend, resolveStored } from '../../engine/index.ts'
 import { readMetricLine, readSweepSummary, simulate } from '../index.ts'
 
 /** A file that a release has written, from src/released. */
@@ -34,7 +34,7 @@ it('a run of 41407ff that is repeated writes the same keys, the same kinds of va
   const events: MetricEvent[] = []
   const { summary } = await simulate({
     run: 'again',
-    config: parseRunConfig(upToDate(JSON.parse(stored('41407ff/config.json')))),
+    config: resolveStored(JSON.parse(stored('41407ff/config.json'))).config,
     openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
     backend: await openBackend(await chooseBackend('simd')),
     onEvent: (event) => events.push(event),
@@ -56,7 +56,7 @@ it('a run of eb034445 goes on with the same numbers, although shards, clients an
   const modelOf = async (version: number) => {
     const { summary } = await simulate({
       run: 'again',
-      config: parseRunConfig(upToDate({ version, ...written })),
+      config: resolveStored({ version, ...written }).config,
       openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
       backend: await openBackend(await chooseBackend('simd')),
       onEvent: () => {},

@@ -35,6 +35,8 @@ export interface RunSummary {
   /** True if all workers were in one process; otherwise each was a tab. */
   simulated: boolean
   config: StoredConfig
+  /** what the resolver and the data pipeline had to say, such as settings without an effect; absent in older files */
+  notes?: string[]
   workers: {
     rank: number
     backend: string
@@ -90,7 +92,7 @@ export interface RunSummary {
 }
 
 /** What a summary contains besides facts from the events. */
-export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated'> {
+export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'notes'> {
   config: RunConfig
   /** Backend of each worker, by rank; null where it is unknown. */
   backends: readonly (BackendChoice | null)[]
@@ -122,7 +124,7 @@ export class RunningSummary {
 
 /** Summarizes all events of a run, or the last of each type and worker. Events of one worker must be in order. */
 export function summarize(
-  { run, simulated, config, backends }: SummaryFacts,
+  { run, simulated, config, backends, notes = [] }: SummaryFacts,
   status: RunSummary['status'],
   events: readonly MetricEvent[],
 ): RunSummary {
@@ -162,6 +164,7 @@ export function summarize(
     status,
     simulated,
     config: storedConfig(config),
+    notes,
     workers,
     steps: furthest,
     accuracy: result?.accuracy ?? null,

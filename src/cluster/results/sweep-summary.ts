@@ -72,6 +72,8 @@ const summary = z.object({
   name: z.string(),
   /** The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this is missing, as in sweeps up to 2026-12-21. */
   defaults: z.int().min(1).optional(),
+  /** about settings that have no effect in some of its runs */
+  notes: z.array(z.string()).optional(),
   /** An `unfinished` sweep is under way or was interrupted. */
   status: z.enum(['finished', 'stopped', 'unfinished']),
   /** Number of runs as far as it is known, including trials. */

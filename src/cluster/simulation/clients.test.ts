@@ -56,6 +56,20 @@ describe.each<RunConfigInput['algorithm'] & { id: string }>([
   { id: 'scaffold' },
   { id: 'feddyn' },
 ])('many clients with $id', (algorithm) => {
+  it('compress their updates in the same way whoever plays them, and learn nearly the same with 8 bits', async () => {
+    const sparse = { algorithm, compressor: { id: 'sampled-top-k', ratio: 0.1 }, valueBits: 2 } as const
+    const [one, three, bytes, dense] = await Promise.all(
+      [sparse, { ...sparse, workers: 3 }, { algorithm, valueBits: 8 as const }, { algorithm }].map(train),
+    )
+    expect(modelOf(three)).toEqual(modelOf(one))
+    expect(modelOf(bytes)).not.toEqual(modelOf(dense))
+    const lossOf = (events: MetricEvent[]) => Number(events.findLast((event) => event.type === 'evaluation')?.loss)
+    expect(lossOf(bytes)).toBeCloseTo(lossOf(dense), 1)
+    // Each 64 values have a scale of 32 bits. SCAFFOLD's control variate stays dense.
+    const share = finishes(bytes)[0].serverScalars.up / finishes(dense)[0].serverScalars.up
+    expect(share).toBeCloseTo(algorithm.id === 'scaffold' ? 40.5 / 64 : 8.5 / 32, 3)
+  })
+
   it('give the same model to the last bit, however many workers play them', async () => {
     const models = await Promise.all([1, 3, 4].map(async (workers) => [...modelOf(await train({ algorithm, workers }))]))
     expect(models[0]).toHaveLength(1)
@@ -211,12 +225,15 @@ it('count how much a client sends: a model up and a model down', async () => {
 it.each<[RunConfigInput, string]>([
   [
     { algorithm: { id: 'd-sum' } },
-    'clients: got 30; allowed: 0 with D-SUM, which needs every worker in each round. Clients go with: FedAvg',
+    'clients: got 30; allowed: 0 with D-SUM, which needs every worker in each round. Clients go with: fedavg',
   ],
   [{ clients: 200 }, 'clients: got 200; allowed: at most 150, the number of training images'],
   [{ clientsPerRound: 31 }, 'clientsPerRound: got 31; allowed: at most 30, the number of clients'],
   [{ candidates: 5 }, 'candidates: got 5; allowed: 0, or 7 to 30'],
-  [{ clipClients: 5, privacy: { id: 'noise' } }, 'clipClients: got 5; allowed with differential privacy: 0'],
+  [
+    { clipClients: 5, privacy: { id: 'noise' } },
+    'clipClients: got 5, but differential privacy has a limit of its own, dpClipNorm; allowed: 0',
+  ],
   [{ participation: 0.5 }, 'participation: got 0.5; allowed: 1 with clients'],
   [{ attack: 'nan', workers: 3 }, 'attack: got "nan"; allowed: none with clients'],
   [{ privacy: { id: 'masks' }, workers: 3 }, 'privacy.id: got "secure-aggregation"; allowed with clients: none, dp'],
@@ -225,7 +242,7 @@ it.each<[RunConfigInput, string]>([
     'allowed with SCAFFOLD and clients: none. Its clients send more than a model',
   ],
   [{ privacy: { id: 'noise' }, rounds: 1_000_000 }, 'allowed with differential privacy and 30 clients: at most 666666 rounds'],
-  [{ clients: 0 }, 'rounds: got 3; allowed: 0 without clients. Take steps or epochs'],
+  [{ clients: 0 }, 'rounds: got 3, but it is for runs with clients; others have steps or epochs; allowed: 0'],
 ])('%j is refused with a reason', (input, message) => {
   expect(() => parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, ...input })).toThrow(message)
 })

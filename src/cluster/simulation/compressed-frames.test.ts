@@ -105,9 +105,9 @@ describe('the decoder', () => {
     expect(Math.min(outcomes.read, outcomes.refused)).toBeGreaterThan(200)
   })
 
-  it('refuses signs that would grow beyond the largest message', () => {
+  it('refuses signs that would grow beyond the largest message', async () => {
     const size = 2 ** 20
-    const signs: Message = { kind: 'dense', size, values: new Float32Array(size), bits: 1 }
+    const signs = await compressed(new Float32Array(size), 'identity', 1)
     expect(decodeFrame(frameOf(...new Array(21).fill(signs)))).toEqual({ ok: false, reason: 'size' })
   })
 })

@@ -153,14 +153,14 @@ it('the server answers with no more bytes than a worker sends', async () => {
 })
 
 it.each<[RunConfigInput, RegExp]>([
-  [{ algorithm: { id: 'oldsgd' }, compressUpdates: true }, /^compressUpdates: got true; allowed: false with .*fedavg/],
+  [{ algorithm: { id: 'oldsgd' }, compressUpdates: true }, /^compressUpdates: got true, but .*fedavg.*; allowed: false/],
   [{ compressUpdates: true, dropRate: 0.1 }, /^compressUpdates: got true; allowed: false with dropRate/],
   [{ algorithm: { id: 'fedavg' }, compressUpdates: true, privacy: { id: 'masks' } }, /^compressUpdates: .* secure aggregation/],
-  [{ algorithm: { id: 'fedavg' }, compressUpdates: true, clients: 100 }, /^compressUpdates: .* clients/],
+  [{ algorithm: { id: 'fedavg' }, compressUpdates: true, clients: 100, ...bothWays }, /^compressDownlink: .* clients/],
   [{ algorithm: { id: 'fedavg' }, ...bothWays }, /^compressDownlink: .* unless compressUpdates/],
-  [{ algorithm: { id: 'cser' }, ...bothWays }, /^compressDownlink: got true; allowed: false with CSER/],
+  [{ algorithm: { id: 'cser' }, ...bothWays }, /^compressDownlink: got true, but algorithm cser .*; allowed: false/],
   [{ algorithm: { id: 'gmc' }, compressDownlink: true }, /^aggregation: got "all-gather"; allowed with a compressed downlink: server/],
-  [{ algorithm: { id: 'gmc' }, compressor: { id: 'sign' }, valueBits: 2 }, /^valueBits: got 2; allowed: 32 with/],
+  [{ algorithm: { id: 'gmc' }, compressor: { id: 'sign' }, valueBits: 2 }, /^valueBits: got 2, but compressor sign .*; allowed: 32/],
   [{ valueBits: 4 as 2 }, /^valueBits: got 4; .*32, 16, 8, 2, 1/],
 ])('%j is refused', (input, message) => {
   expect(() => parseRunConfig(input)).toThrow(message)

@@ -55,5 +55,5 @@ it('lets the slower ones rest at the end of each round', async () => {
 })
 
 it('is refused where a method needs the same steps of all', () => {
-  expect(() => config({ algorithm: { id: 'd-sum' } })).toThrow(/^speedRatio: got 4; allowed: 1 with D-SUM, .* FedNova/)
+  expect(() => config({ algorithm: { id: 'd-sum' } })).toThrow(/^speedRatio: got 4; allowed: 1 with D-SUM, .* fednova/)
 })

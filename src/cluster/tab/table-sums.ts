@@ -10,7 +10,6 @@ import {
   byNameIn,
   type ColumnChoice,
   configure,
-  type DataFacts,
   encodeTable,
   type Fit,
   fitsLayout,
@@ -26,8 +25,8 @@ import {
   outlineOf,
   parseRunConfig,
   piecesOf,
+  type ResolveOptions,
   RosterChanged,
-  type RunConfigInput,
   readLayout,
   sumsFrom,
   sumsOf,
@@ -123,12 +122,12 @@ export class TableSums {
   }
 
   /** Does the same, and resolves with the settings that `prepare` would give these tables in one place. @throws also ConfigError */
-  configure(givenFor: (facts: DataFacts) => RunConfigInput): ReturnType<typeof configure> {
+  configure(chosen: object, options?: ResolveOptions): ReturnType<typeof configure> {
     const { tabs, fit, isMasked } = this.tables
     const rows = fit?.members.map((position) => tabs[position].outline.rows) ?? []
     return this.agreeing((layout, about) => {
       const facts = { modality: 'tabular', layout, ownerCount: rows.length, minRows: Math.min(...rows), canMask: isMasked } as const
-      return configure(facts, givenFor(facts), ({ table, seed }) => this.ask({ about, validation: { table, seed } }))
+      return configure(facts, chosen, options, ({ table, seed }) => this.ask({ about, validation: { table, seed } }))
     })
   }
 

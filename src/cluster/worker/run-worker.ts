@@ -46,7 +46,6 @@ import {
   type WorkerState,
   weakenedAggregation,
   weightedAverage,
-  whitenTogether,
   withCanary,
   withCompression,
 } from '../../engine/index.ts'
@@ -180,7 +179,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const context = model.positions > 1 ? model.positions : undefined
   const augment = config.augment && !modalityOf(config).whyNot.pixelSettings
   const oncePerPass = dpSgdOf(config) !== null && mayDifferInSize(config)
-  const batching = { ...config, augment, canFlip: data.canFlip, worker, context, oncePerPass }
+  const batching = { ...config, augment, canFlip: config.mirroring !== 'none' && data.canFlip, worker, context, oncePerPass }
   const batches = data.clients
     ? new ClientBatches(data.clients, data.table, batching)
     : new BatchStream(shard, data.table, batching, data.shardSize)
@@ -189,7 +188,8 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   onProgress?.('model', 0)
   const algorithm = findAlgorithm(config.algorithm)
   if (!algorithm) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
-  const definition = withCompression(algorithm, config)
+  // Clients compress in their own turns.
+  const definition = data.clients ? algorithm : withCompression(algorithm, config)
   const weight = weighsWorkers(config) && !data.clients ? shard.labels.length / data.shardSize : undefined
   const calibration =
     config.calibrationImages > 0 && model.normalizes
@@ -227,9 +227,8 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     await exchange.renewed(() => options.renewRoster(`${reason}. Training continues ${where}.`))
     return replaced
   }
-  // The first state has the filters that whiten images.
-  const restartFrom = async (last: Snapshot | null) =>
-    (await place.open(withModel({ ...(last ?? start), state: last?.state ?? start.state }))).device
+  const restartFrom = async ({ parameters = start.parameters, state }: Partial<Snapshot>) =>
+    (await place.open(withModel({ parameters, state: state ?? start.state }))).device
   const trainer = new Trainer({
     ...options,
     denseDown: definition.denseDown ?? false,
@@ -247,14 +246,14 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
       batches instanceof ClientBatches ? { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } : undefined,
     communicator: exchange,
     shared: options.sharedDevice && hasPlainSums(config) ? { device: options.sharedDevice, rounds: exchange } : undefined,
-    begin: config.whitening
-      ? async (runner) => {
+    pixelProducts: config.whitening
+      ? async () => {
           // With clients, all workers take the same images of theirs.
           const some = data.clients
             ? await data.clients.examplesAt(uniformChoice(data.clients.labels, WHITENED_BY, config.seed, 0))
             : examplesAt(shard, uniformChoice(shard.labels, WHITENED_BY, config.seed, worker))
           const images = { bytes: some.images, crops: new Int8Array(some.labels.length * 3), table: data.table }
-          start.state = await whitenTogether(runner, exchange, productsOf(images, data.imageShape))
+          return productsOf(images, data.imageShape)
         }
       : undefined,
     onPaused(step) {

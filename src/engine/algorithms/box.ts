@@ -3,7 +3,7 @@
  * can change it into a rule of their own.
  */
 
-import { type OptimizerConfig, optimizerLines } from '../optimizers/index.ts'
+import { type OptimizerConfig, optimizers } from '../optimizers/index.ts'
 import { letter, programOf, ruleAlgorithm, typeset } from '../rules/index.ts'
 import type { Equations } from './notation.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
@@ -67,9 +67,11 @@ export function equationsOf(
       isWeighted: hyperparameters.weighted === true,
     })
   if (optimizer.id === 'sgd' || !definition.takesOptimizer) return drawn
+  const { lines } = optimizers[optimizer.id]
+  if (definition.estimateLines) return { point: 'x_i', step: [...definition.estimateLines, ...lines] }
   // Up to the first line that changes the model, what changes it or its momentum is the worker's own step.
   const last = drawn.step.findIndex(({ tex }) => tex.startsWith('x_i '))
   const others = drawn.step.filter(({ tex }, i) => i > last || !/^[xm]_i /.test(tex))
   const before = others.filter((line) => drawn.step.indexOf(line) < last)
-  return { ...drawn, step: [...before, ...optimizerLines(optimizer), ...others.slice(before.length)] }
+  return { ...drawn, step: [...before, ...lines, ...others.slice(before.length)] }
 }

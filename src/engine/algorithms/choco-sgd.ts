@@ -30,6 +30,7 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onTimeVaryingTopologies:
     'It mixes as exactly as on a fixed graph. A worker keeps one vector per neighbor it has met: a copy of that neighbor’s public model. When two meet again, each sends what the other has missed.',
   takesOptimizer: true,
+  lacksMomentum: true,
   compressors: 1,
   whyNoRobustAggregation: 'Its copies of the other models hold only if every change of them is added as it was sent.',
   hyperparameters,

@@ -24,6 +24,7 @@ export const dPsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   onTimeVaryingTopologies: 'The mean model follows SGD on the mean gradient, as on a fixed graph.',
   onStaleVectors: 'Gossip no longer keeps the mean model exactly: stale vectors pull it back slightly, less so as the learning rate falls.',
   takesOptimizer: true,
+  lacksMomentum: true,
   compressors: 0,
   compressible: ['model'],
   hyperparameters,

@@ -29,6 +29,7 @@ export const d2: AlgorithmDefinition<typeof hyperparameters.shape> = {
     reason: 'It needs a fixed, symmetric mixing matrix: on other graphs the models drift further and further apart.',
   },
   mixesLazily: true,
+  lacksMomentum: true,
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { localStep } from '../optimizers/index.ts'
-import { beta, localSteps, outerLr } from './hyperparameters.ts'
+import { beta, coefficient, localSteps, outerLr } from './hyperparameters.ts'
+import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 import { momentumStep } from './vector-algebra.ts'
 
 const hyperparameters = z.object({
   beta,
-  outerBeta: z.number().min(0).lt(1).default(0.9).describe('Momentum coefficient of the outer step'),
+  outerBeta: coefficient(0.9, 'Momentum coefficient of the outer step'),
   outerLr: outerLr(0.7),
   localSteps: localSteps.default(10),
   weighted: z
@@ -46,28 +46,11 @@ export const diloco: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ beta, outerBeta, outerLr, localSteps }, parts) {
-    const { model: x, memory } = parts
-    const takeStep = localStep(parts, { beta })
-    const u = memory.vector('u')
-    const start = memory.scratch().set(x)
-    const d = memory.scratch()
-    return {
-      model: x,
-      async step(context) {
-        await takeStep(x, await context.gradient(x), context)
-        if ((context.step + 1) % localSteps !== 0) return
-        await context.average({ model: x })
-        d.set(start).add(-1, x)
-        u.scale(outerBeta).add(1, d)
-        x.set(start)
-        momentumStep(x, u, d, outerLr, outerBeta, true)
-        start.set(x)
-      },
-      async onRosterChange(context) {
-        await context.makeCommon({ model: x, momentum: u })
-        start.set(x)
-      },
-    }
+  create({ outerBeta, outerLr, ...local }, parts) {
+    const [u, d] = [parts.memory.vector('u'), parts.memory.scratch()]
+    return withOuterStep(local, parts, { momentum: u }, (x, start) => {
+      u.scale(outerBeta).add(1, d.set(start).add(-1, x))
+      momentumStep(x.set(start), u, d, outerLr, outerBeta, true)
+    })
   },
 }

@@ -1,13 +1,15 @@
 import { z } from 'zod'
+import { localStep } from '../optimizers/index.ts'
 import { stepAlong } from './box.ts'
 import { beta, nesterov } from './hyperparameters.ts'
+import { exchange, meanOf } from './notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
-import { momentumStep } from './vector-algebra.ts'
 
 const hyperparameters = z.object({ beta, nesterov })
 
 /**
- * DMSGD: momentum SGD on the exact mean gradient of all workers, so they all keep the same model. With beta = 0 it is PSGD.
+ * DMSGD: momentum SGD on the exact mean gradient of all workers, so they all keep the same model. With beta = 0 it is PSGD, and with another
+ * optimizer ordinary data-parallel training.
  *
  * Equation 3 of the GMC paper (arXiv 1905.12948), which calls it global momentum.
  */
@@ -26,23 +28,29 @@ export const dmsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   commonModel: true,
   partners: 'everybody',
   sendsOnlySums: true,
+  takesOptimizer: true,
+  estimateLines: [exchange`g_i \leftarrow ${meanOf`g_j`}`],
   compressors: 0,
+  compressible: ['gradient'],
   hyperparameters,
   stepsPerRound: () => 1,
-  create({ beta, nesterov }, { model: w, memory }) {
-    const m = memory.vector('m')
+  create(momentum, parts) {
+    const { model: w, memory } = parts
+    const takeStep = localStep(parts, momentum)
     const mean = memory.scratch()
     return {
       model: w,
       async step(context) {
-        const eta = context.learningRate
         mean.set(await context.gradient(w))
         await context.average({ gradient: mean })
-        m.scale(beta).add(1, mean)
-        momentumStep(w, m, mean, eta, beta, nesterov)
+        await takeStep(w, mean, context)
       },
-      // Some workers may have taken the step in which others were interrupted, so models and momenta can differ.
-      onRosterChange: (context) => context.makeCommon({ model: w, momentum: m }),
+      // Some workers may have taken the step in which others were interrupted, so models and optimizers can differ.
+      async onRosterChange(context) {
+        if ((parts.optimizer?.id ?? 'sgd') === 'sgd') return context.makeCommon({ model: w, momentum: memory.known('m') })
+        await context.makeCommon({ model: w })
+        takeStep.restart()
+      },
     }
   },
 }

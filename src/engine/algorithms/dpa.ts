@@ -8,7 +8,7 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import { z } from 'zod'
-import { beta } from './hyperparameters.ts'
+import { beta, fraction, positiveFraction } from './hyperparameters.ts'
 import { type Equation, exchange, line } from './notation.ts'
 import { pullOnOtherGraphs } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
@@ -26,27 +26,18 @@ const MIN_FALL = 2.5
 
 const hyperparameters = z.object({
   beta,
-  momentumRate: z
-    .number()
-    .min(0)
-    .max(1)
-    .default(0.8)
-    .describe('How much of the quasi-global momentum is replaced by the last movement at each step'),
-  averagingStart: z
-    .number()
-    .positive()
-    .max(1)
-    .default(0.005)
-    .describe(
-      `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_FALL} times the last weight`,
-    ),
+  momentumRate: fraction(0.8, 'How much of the quasi-global momentum is replaced by the last movement at each step'),
+  averagingStart: positiveFraction(
+    0.005,
+    `Weight of the fast iterate in the model’s moving average at the start; short runs raise it to ${MIN_FALL} times the last weight`,
+  ),
   averagingEnd: z
     .number()
     .positive()
     .max(1_000)
     .default(1.96)
     .describe('Weight of the fast iterate in the model’s moving average at the end, times the number of steps'),
-  warmupShare: z.number().min(0).max(1).default(0.25).describe('Share of the run over which the learning rate rises from zero'),
+  warmupShare: fraction(0.25, 'Share of the run over which the learning rate rises from zero'),
 })
 
 export const fastIterateLines: Equation[] = [

@@ -4,9 +4,9 @@
  */
 
 import { z } from 'zod'
-import { localStep } from '../optimizers/index.ts'
-import { localSteps } from './hyperparameters.ts'
+import { coefficient, localSteps, positiveFraction } from './hyperparameters.ts'
 import { type Equation, exchange, gradientStep, line, meanOf } from './notation.ts'
+import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 const hyperparameters = z.object({
@@ -16,9 +16,9 @@ const hyperparameters = z.object({
     .max(10)
     .default(0.02)
     .describe('Learning rate of the outer step: about how far each parameter moves in a round'),
-  outerBeta: z.number().min(0).lt(1).default(0.9).describe('Momentum coefficient of the outer step'),
-  squareBeta: z.number().min(0).lt(1).default(0.99).describe('How much of the old mean square is kept in each round'),
-  tau: z.number().positive().max(1).default(1e-3).describe('Added to the root mean square: larger values adapt less'),
+  outerBeta: coefficient(0.9, 'Momentum coefficient of the outer step'),
+  squareBeta: coefficient(0.99, 'How much of the old mean square is kept in each round'),
+  tau: positiveFraction(1e-3, 'Added to the root mean square: larger values adapt less'),
   localSteps,
 })
 
@@ -90,15 +90,12 @@ function create(
   parts: AlgorithmParts,
   meanSquare: MeanSquare,
 ): ReturnType<AlgorithmDefinition['create']> {
-  const { model: x, memory } = parts
-  const takeStep = localStep(parts)
-  const start = memory.scratch()
-  start.write(new Float32Array(x.size).fill(tau * tau))
-  const v = memory.vector('v', start)
-  const u = memory.vector('u')
-  start.set(x)
-  /** The model has just been averaged on the host, so this step costs little there, and is the same on every backend. */
-  const outerStep = async () => {
+  const first = parts.memory.space.zeros()
+  first.write(new Float32Array(first.size).fill(tau * tau))
+  const [v, u] = [parts.memory.vector('v', first), parts.memory.vector('u')]
+  first.dispose()
+  // The model has just been averaged on the host, so this step costs little there, and is the same on every backend.
+  return withOuterStep({ localSteps }, parts, { momentum: u, tracker: v }, async (x, start) => {
     const [next, mean, momentum, squares] = await Promise.all([start.read(), x.read(), u.read(), v.read()])
     for (let k = 0; k < next.length; k++) {
       const d = mean[k] - next[k]
@@ -109,19 +106,5 @@ function create(
     u.write(momentum)
     v.write(squares)
     x.write(next)
-    start.set(x)
-  }
-  return {
-    model: x,
-    async step(context) {
-      await takeStep(x, await context.gradient(x), context)
-      if ((context.step + 1) % localSteps !== 0) return
-      await context.average({ model: x })
-      await outerStep()
-    },
-    async onRosterChange(context) {
-      await context.makeCommon({ model: x, momentum: u, tracker: v })
-      start.set(x)
-    },
-  }
+  })
 }

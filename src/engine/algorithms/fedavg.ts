@@ -25,6 +25,7 @@ export const fedavg: AlgorithmDefinition<typeof hyperparameters.shape> = {
   takesOptimizer: true,
   weighsByImages: true,
   samplesWorkers: true,
+  lacksMomentum: true,
   compressors: 0,
   compressible: ['model'],
   hyperparameters,

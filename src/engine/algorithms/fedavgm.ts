@@ -1,10 +1,10 @@
 import { z } from 'zod'
-import { localStep } from '../optimizers/index.ts'
-import { localSteps, outerLr } from './hyperparameters.ts'
+import { coefficient, localSteps, outerLr } from './hyperparameters.ts'
+import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
-  outerBeta: z.number().min(0).lt(1).default(0.9).describe('Momentum coefficient of the outer step; 0 is FedAvg'),
+  outerBeta: coefficient(0.9, 'Momentum coefficient of the outer step; 0 is FedAvg'),
   serverLr: outerLr(1),
   localSteps,
 })
@@ -35,25 +35,11 @@ export const fedavgm: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ outerBeta, serverLr, localSteps }, parts) {
-    const { model: x, memory } = parts
-    const takeStep = localStep(parts)
-    const u = memory.vector('u')
-    const start = memory.scratch().set(x)
-    return {
-      model: x,
-      async step(context) {
-        await takeStep(x, await context.gradient(x), context)
-        if ((context.step + 1) % localSteps !== 0) return
-        await context.average({ model: x })
-        u.scale(outerBeta).add(1, start).add(-1, x)
-        x.set(start).add(-serverLr, u)
-        start.set(x)
-      },
-      async onRosterChange(context) {
-        await context.makeCommon({ model: x, momentum: u })
-        start.set(x)
-      },
-    }
+  create({ outerBeta, serverLr, ...local }, parts) {
+    const u = parts.memory.vector('u')
+    return withOuterStep(local, parts, { momentum: u }, (x, start) => {
+      u.scale(outerBeta).add(1, start).add(-1, x)
+      x.set(start).add(-serverLr, u)
+    })
   },
 }

@@ -39,6 +39,7 @@ export const feddyn: AlgorithmDefinition<typeof hyperparameters.shape> = {
   takesOptimizer: true,
   samplesWorkers: true,
   keptByClients: ['own'],
+  lacksMomentum: true,
   compressors: 0,
   compressible: ['model'],
   hyperparameters,

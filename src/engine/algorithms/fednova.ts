@@ -34,6 +34,7 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   weighsByImages: true,
   samplesWorkers: true,
   clientsSendMore: true,
+  lacksMomentum: true,
   compressors: 0,
   compressible: ['model'],
   hyperparameters,

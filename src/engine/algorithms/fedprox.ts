@@ -36,6 +36,7 @@ export const fedprox: AlgorithmDefinition<typeof hyperparameters.shape> = {
   takesOptimizer: true,
   weighsByImages: true,
   samplesWorkers: true,
+  lacksMomentum: true,
   compressors: 0,
   compressible: ['model'],
   hyperparameters,

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Message } from '../compression/message.ts'
+import { globalMomentum } from './gmc.ts'
 import { beta, lambda } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
@@ -32,27 +32,5 @@ export const gmcPlus: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,
-  create({ beta, lambda }, { model: w, memory, compressor }) {
-    const e = memory.vector('e')
-    const point = memory.scratch()
-    const q = memory.value<Message | null>('q', null)
-    return {
-      model: w,
-      async step(context) {
-        const eta = context.learningRate
-        point.set(w).add(-lambda * eta, e)
-        e.add(1, await context.gradient(point))
-        if (q.value) e.addMessage(beta, q.value)
-        const sent = await compressor.compress(e, context.step)
-        q.value = await context.averageMessage(sent)
-        e.addMessage(-1, sent)
-        w.addMessage(-eta, q.value)
-      },
-      // Some workers may have taken the step in which others were interrupted, so the models can differ, and so can the last direction.
-      async onRosterChange(context) {
-        await context.makeCommon({ model: w })
-        q.value = null
-      },
-    }
-  },
+  create: globalMomentum,
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { Message } from '../compression/message.ts'
 import { beta } from './hyperparameters.ts'
-import type { AlgorithmDefinition } from './types.ts'
+import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 const hyperparameters = z.object({ beta })
 
@@ -32,24 +32,34 @@ export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressors: 1,
   hyperparameters,
   stepsPerRound: () => 1,
-  create({ beta }, { model: w, memory, compressor }) {
-    const e = memory.vector('e')
-    const q = memory.value<Message | null>('q', null)
-    return {
-      model: w,
-      async step(context) {
-        e.add(1, await context.gradient(w))
-        if (q.value) e.addMessage(beta, q.value)
-        const sent = await compressor.compress(e, context.step)
-        q.value = await context.averageMessage(sent)
-        e.addMessage(-1, sent)
-        w.addMessage(-context.learningRate, q.value)
-      },
-      // Some workers may have taken the step in which others were interrupted, so the models can differ, and so can the last direction.
-      async onRosterChange(context) {
-        await context.makeCommon({ model: w })
-        q.value = null
-      },
-    }
-  },
+  create: globalMomentum,
+}
+
+/** GMC and two of its forms: `lambda` detaches the point of the gradient, and `inSteps` moves the learning rate into the residual. */
+export function globalMomentum(
+  { beta, lambda, inSteps }: { beta: number; lambda?: number; inSteps?: boolean },
+  parts: AlgorithmParts,
+): Algorithm {
+  const { model: w, memory, compressor } = parts
+  const e = memory.vector('e')
+  const point = lambda === undefined ? w : memory.scratch()
+  const q = memory.value<Message | null>('q', null)
+  return {
+    model: w,
+    async step(context) {
+      const eta = context.learningRate
+      if (lambda !== undefined) point.set(w).add(-lambda * eta, e)
+      e.add(inSteps ? eta : 1, await context.gradient(point))
+      if (q.value) e.addMessage(beta, q.value)
+      const sent = await compressor.compress(e, context.step)
+      q.value = await context.averageMessage(sent)
+      e.addMessage(-1, sent)
+      w.addMessage(inSteps ? -1 : -eta, q.value)
+    },
+    // Some workers may have taken the step in which others were interrupted, so the models can differ, and so can the last direction.
+    async onRosterChange(context) {
+      await context.makeCommon({ model: w })
+      q.value = null
+    },
+  }
 }

@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { localStep } from '../optimizers/index.ts'
+import { exchange, line } from './notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 import { center } from './vector-algebra.ts'
 
@@ -7,7 +9,8 @@ const hyperparameters = z.object({})
 /**
  * Gradient tracking: each worker steps along an estimate v of the mean gradient, which gossip keeps up to date.
  *
- * The trackers always sum to the gradients over the workers. Adapt-then-combine form.
+ * The trackers always sum to the gradients over the workers. With SGD, this is the adapt-then-combine form. Other optimizers step after
+ * the round, because the mean of their steps is no step along the mean: they need the mixed tracker, which is closer to the mean gradient.
  */
 export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gt-dsgd',
@@ -24,10 +27,20 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'neighbors',
   onTimeVaryingTopologies:
     'The trackers sum to the gradients for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
+  takesOptimizer: true,
+  estimateLines: [
+    exchange`v_i \leftarrow \textstyle\sum_j W_{ij}\, (v_j + g_j - g_j^{\text{before}})`,
+    exchange`x_i \leftarrow \textstyle\sum_j W_{ij}\, x_j`,
+    line`g_i^{\text{before}} \leftarrow g_i, \quad g_i \leftarrow v_i`,
+  ],
+  lacksMomentum: true,
   compressors: 0,
+  compressible: ['model', 'tracker'],
   hyperparameters,
   stepsPerRound: () => 1,
-  create(_hyperparameters, { model: x, memory }) {
+  create(_hyperparameters, parts) {
+    const { model: x, memory } = parts
+    const takeStep = (parts.optimizer?.id ?? 'sgd') === 'sgd' ? null : localStep(parts)
     const v = memory.vector('v')
     const before = memory.vector('before')
     const scratch = memory.scratch()
@@ -38,8 +51,9 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         // Both v and g_before start at zero, so the first step makes v = g.
         v.add(1, g).add(-1, before)
         before.set(g)
-        x.add(-context.learningRate, v)
+        if (!takeStep) x.add(-context.learningRate, v)
         await context.mix({ model: x, tracker: v })
+        await takeStep?.(x, scratch.set(v), context)
       },
       async onRosterChange(context) {
         // The sum of v - g_before over the workers must be zero.

@@ -1,7 +1,7 @@
 /* Workers with very different images pull their common model apart. Gradient tracking corrects the gradients of each worker for that. */
 
 import { z } from 'zod'
-import { beta, localSteps, s } from './hyperparameters.ts'
+import { beta, fraction, localSteps, s } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 import { center } from './vector-algebra.ts'
 
@@ -15,12 +15,7 @@ const hyperparameters = z.object({
     .describe(
       'When the momentum changes. each-round, the lab’s own reading of the paper: it stays the same during the local steps, which is stable with any number of them. each-step: it follows every gradient, and neighbors mix it (half as many bytes again)',
     ),
-  trackingStrength: z
-    .number()
-    .min(0)
-    .max(1)
-    .default(1)
-    .describe('How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none'),
+  trackingStrength: fraction(1, 'How much of the tracker’s correction is added to each gradient: 1 is full gradient tracking, 0 is none'),
 })
 
 /**

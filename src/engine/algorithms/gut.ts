@@ -1,8 +1,9 @@
 import { z } from 'zod'
+import { fraction } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
-  mu: z.number().min(0).max(1).default(0.9).describe('How much of the correction is applied: 0 is D-PSGD, 1 is D2'),
+  mu: fraction(0.9, 'How much of the correction is applied: 0 is D-PSGD, 1 is D2'),
 })
 
 /**
@@ -34,6 +35,7 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
     reason:
       'It needs a fixed mixing matrix without large negative eigenvalues: on other graphs the models drift further and further apart.',
   },
+  lacksMomentum: true,
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

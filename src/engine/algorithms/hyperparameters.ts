@@ -1,7 +1,13 @@
 import { z } from 'zod'
 
+const within = (range: z.ZodNumber) => (initial: number, help: string) => range.default(initial).describe(help)
+export const fraction = within(z.number().min(0).max(1))
+export const positiveFraction = within(z.number().positive().max(1))
+/** of a momentum or a moving average */
+export const coefficient = within(z.number().min(0).lt(1))
+
 /** Hyperparameters that several algorithms share, each with its range, default and meaning. */
-export const beta = z.number().min(0).lt(1).default(0.9).describe('Momentum coefficient: how much of the old momentum is kept at each step')
+export const beta = coefficient(0.9, 'Momentum coefficient: how much of the old momentum is kept at each step')
 
 export const s = z.number().min(0).default(0).describe('Kind of momentum: 0 is heavy ball, 1 is Nesterov, 1/(1-beta) cancels the momentum')
 
@@ -14,12 +20,10 @@ export const localSteps = z
   .describe('Gradient steps that each worker takes alone between two rounds of communication')
 
 /** For algorithms that gossip through public copies. */
-export const gamma = z
-  .number()
-  .positive()
-  .max(1)
-  .default(0.1)
-  .describe('Consensus step: 1 applies the whole mixed difference; smaller values are safer with strong compression')
+export const gamma = positiveFraction(
+  0.1,
+  'Consensus step: 1 applies the whole mixed difference; smaller values are safer with strong compression',
+)
 
 /** For algorithms that take one outer step per round, along the distance that the local steps covered. */
 export const outerLr = (initial: number) =>

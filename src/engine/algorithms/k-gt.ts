@@ -27,6 +27,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
   partners: 'neighbors',
   onTimeVaryingTopologies:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
+  lacksMomentum: true,
   compressors: 0,
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { localStep } from '../optimizers/index.ts'
-import { beta, localSteps, outerLr } from './hyperparameters.ts'
+import { beta, coefficient, localSteps, outerLr } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  pairBeta: z.number().min(0).lt(1).default(0.5).describe('Momentum coefficient of the outer step, which a worker takes with its partner'),
+  pairBeta: coefficient(0.5, 'Momentum coefficient of the outer step, which a worker takes with its partner'),
   outerLr: outerLr(0.7),
   localSteps,
 })

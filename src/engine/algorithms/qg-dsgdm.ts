@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { stepAlong } from './box.ts'
-import { beta, nesterov } from './hyperparameters.ts'
+import { beta, coefficient, nesterov } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 import { momentumStep } from './vector-algebra.ts'
 
 const hyperparameters = z.object({
   beta,
-  mu: z.number().min(0).lt(1).default(0.9).describe('How much of the old quasi-global momentum is kept at each step'),
+  mu: coefficient(0.9, 'How much of the old quasi-global momentum is kept at each step'),
   nesterov,
 })
 

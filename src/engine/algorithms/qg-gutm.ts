@@ -1,16 +1,11 @@
 import { z } from 'zod'
-import { beta } from './hyperparameters.ts'
+import { beta, coefficient } from './hyperparameters.ts'
 import { factorOf, pullOnOtherGraphs } from './pull.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  mu: z
-    .number()
-    .min(0)
-    .lt(1)
-    .default(0.06)
-    .describe('How much of the correction is applied (in qg-dsgdm: how much of the old quasi-global momentum is kept)'),
+  mu: coefficient(0.06, 'How much of the correction is applied (in qg-dsgdm: how much of the old quasi-global momentum is kept)'),
 })
 
 /**

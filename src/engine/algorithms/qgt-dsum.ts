@@ -1,16 +1,11 @@
-import { z } from 'zod'
+import { fraction } from './hyperparameters.ts'
 import { factorOf } from './pull.ts'
 import { createQgDsum, qgDsum } from './qg-dsum.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = qgDsum.hyperparameters.extend({
-  trackerGain: z
-    .number()
-    .min(0)
-    .max(1)
-    .default(0.05)
-    .describe('How much of the movement that gossip causes is added to the correction in each round; 0 is QG-DSUM'),
-  trackerDecay: z.number().min(0).max(1).default(0.97).describe('How much of the old correction is kept in each round'),
+  trackerGain: fraction(0.05, 'How much of the movement that gossip causes is added to the correction in each round; 0 is QG-DSUM'),
+  trackerDecay: fraction(0.97, 'How much of the old correction is kept in each round'),
 })
 
 /**

@@ -34,6 +34,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange: 'Sums in progress only fit the old tree, so all workers restart from the mean model.',
   partners: 'neighbors',
   takesOptimizer: true,
+  lacksMomentum: true,
   compressors: 0,
   topologies: {
     names: ['chain', 'star'],

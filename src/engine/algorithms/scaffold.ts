@@ -29,6 +29,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
   samplesWorkers: true,
   clientsSendMore: true,
   keptByClients: ['own'],
+  lacksMomentum: true,
   compressors: 0,
   compressible: ['model', 'tracker'],
   hyperparameters,

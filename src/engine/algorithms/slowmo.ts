@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { localStep } from '../optimizers/index.ts'
-import { beta, localSteps } from './hyperparameters.ts'
+import { beta, coefficient, localSteps } from './hyperparameters.ts'
+import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  slowBeta: z.number().min(0).lt(1).default(0.5).describe('Momentum coefficient of the slow step'),
+  slowBeta: coefficient(0.5, 'Momentum coefficient of the slow step'),
   slowLr: z.number().positive().max(10).default(1).describe('Learning rate of the slow step; 1 with slowBeta 0 is plain averaging'),
   localSteps,
 })
@@ -35,28 +35,13 @@ export const slowmo: AlgorithmDefinition<typeof hyperparameters.shape> = {
   compressible: ['model'],
   hyperparameters,
   stepsPerRound: ({ localSteps }) => localSteps,
-  create({ beta, slowBeta, slowLr, localSteps }, parts) {
-    const { model: x, memory } = parts
-    const takeStep = localStep(parts, { beta })
-    const u = memory.vector('u')
-    const start = memory.scratch().set(x)
-    return {
-      model: x,
-      async step(context) {
-        const eta = context.learningRate
-        await takeStep(x, await context.gradient(x), context)
-        if ((context.step + 1) % localSteps !== 0) return
-        await context.average({ model: x })
-        u.scale(slowBeta)
-          .add(1 / eta, start)
-          .add(-1 / eta, x)
-        x.set(start).add(-slowLr * eta, u)
-        start.set(x)
-      },
-      async onRosterChange(context) {
-        await context.makeCommon({ model: x, momentum: u })
-        start.set(x)
-      },
-    }
+  create({ slowBeta, slowLr, ...local }, parts) {
+    const u = parts.memory.vector('u')
+    return withOuterStep(local, parts, { momentum: u }, (x, start, eta) => {
+      u.scale(slowBeta)
+        .add(1 / eta, start)
+        .add(-1 / eta, x)
+      x.set(start).add(-slowLr * eta, u)
+    })
   },
 }

@@ -1,16 +1,11 @@
 import { z } from 'zod'
 import { localStep } from '../optimizers/index.ts'
-import { beta, localSteps, outerLr } from './hyperparameters.ts'
+import { beta, fraction, localSteps, outerLr } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({
   beta,
-  errorBeta: z
-    .number()
-    .min(0)
-    .max(1)
-    .default(0.95)
-    .describe('How much of the error residual is kept from one round to the next; 1 keeps everything'),
+  errorBeta: fraction(0.95, 'How much of the error residual is kept from one round to the next; 1 keeps everything'),
   outerLr: outerLr(1),
   localSteps,
   overSenders: z

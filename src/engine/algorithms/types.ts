@@ -8,8 +8,7 @@ import type { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import type { Averaging, Message } from '../compression/message.ts'
 import type { Compressor } from '../compression/types.ts'
-import type { OptimizerConfig } from '../optimizers/index.ts'
-import type { Matrix } from '../optimizers/orthogonal.ts'
+import type { LocalStepParts, OptimizerConfig } from '../optimizers/index.ts'
 import type { VectorKind } from '../trainer/events.ts'
 import type { Equations } from './notation.ts'
 
@@ -96,7 +95,7 @@ export interface Algorithm {
 }
 
 /** What an algorithm is created from. */
-export interface AlgorithmParts {
+export interface AlgorithmParts extends LocalStepParts {
   /** the same on all workers at the start; from then on it belongs to the algorithm */
   model: Vector
   /** source of all other vectors, and of everything that lasts from one round to the next */
@@ -104,12 +103,6 @@ export interface AlgorithmParts {
   compressor: Compressor
   /** CSER's second compressor, for its resets */
   resetCompressor: Compressor
-  /** how each worker takes its own steps, in algorithms that leave it open; default SGD */
-  optimizer?: OptimizerConfig
-  /** that of an optimizer which shrinks the model itself; default 0 */
-  weightDecay?: number
-  /** the model's inner matrices, for which an optimizer can have steps of their own; default none */
-  matrices?: readonly Matrix[]
   /** whether the mixing matrix changes from round to round; default false */
   isGraphChanging?: boolean
   /** the share of gossip's movement that a quasi-global momentum can take up on the run's graph (pull.ts); default 1 */
@@ -169,6 +162,10 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   onStaleVectors?: string
   /** whether workers can take their own steps with Adam; absent: the algorithm says how a gradient changes the model */
   takesOptimizer?: true
+  /** If the optimizer gets an estimate of the mean gradient in place of the worker's own: the lines in TeX that make it. */
+  estimateLines?: Equations['step']
+  /** whether it has no momentum, and so needs the larger learning rates of plain SGD */
+  lacksMomentum?: true
   /** the optimizer that is part of the algorithm, in place of the run's; it decides on weight decay and on a model's learning rate */
   ownOptimizer?(hyperparameters: Readonly<Record<string, unknown>>): OptimizerConfig
   /**

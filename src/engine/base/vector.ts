@@ -51,7 +51,7 @@ export interface GpuMath {
   addClippedTo(sum: Vector, maxNorm: number): void
   /** Scales each matrix to a Frobenius norm, unless it is zero. */
   normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void
-  /** Replaces each matrix by a multiple of its orthogonal form (algorithms/orthogonal.ts), and all other values by zero. */
+  /** Replaces each matrix by a multiple of its orthogonal form (optimizers/orthogonal.ts), and all other values by zero. */
   orthogonalize(matrices: readonly Matrix[], factorOf: (matrix: Matrix) => number, iterations: number): void
   /** Does `Vector.reaching`, with the magnitude that is the `rank`-th largest (from 1) of a sample, or of all, as the threshold. */
   reachingRank(rank: number, most: number, among?: Sampling): Promise<Entries | null>
@@ -92,7 +92,7 @@ export interface VectorSpace {
   newtonSchulz?: NewtonSchulz
 }
 
-/** Scales a matrix by `before`, iterates as in algorithms/orthogonal.ts, and scales it by `after`. Returns false for a shape that it leaves alone. */
+/** Scales a matrix by `before`, iterates as in optimizers/orthogonal.ts, and scales it by `after`. Returns false for a shape that it leaves alone. */
 export type NewtonSchulz = (
   values: Float32Array,
   shape: { rows: number; columns: number },

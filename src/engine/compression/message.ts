@@ -1,18 +1,21 @@
 /**
  * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are zero. `size` is the length of the complete
- * vector. `bits` says that a quantizer has rounded the values, so that each needs only so many.
+ * vector.
  */
 export type Message =
   /** all values */
-  | { kind: 'dense'; size: number; values: Float32Array; bits?: FewerBits }
+  | ({ kind: 'dense'; size: number; values: Float32Array } & Quantized)
   /** values at strictly ascending positions */
-  | { kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array; bits?: FewerBits }
+  | ({ kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array } & Quantized)
   /** neighboring values, from the first edge up to the second, from the third up to the fourth, and so on; edges are strictly ascending */
-  | { kind: 'blocks'; size: number; edges: Uint32Array; values: Float32Array; bits?: FewerBits }
+  | ({ kind: 'blocks'; size: number; edges: Uint32Array; values: Float32Array } & Quantized)
   /** each value is scale * code / 127, with codes from -127 to 127 */
   | { kind: 'byte'; size: number; scale: number; codes: Int8Array }
   /** each value is `scale` if its bit is set, otherwise -scale; the bit of value i is 1 << (i & 7) in byte i >> 3, and unused bits are zero */
   | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
+
+/** What a quantizer adds: `codes` are the bytes that are sent in place of the rounded values (p2p/wire/values.ts), with so many `bits` for each. */
+type Quantized = { bits?: FewerBits; codes?: Uint8Array }
 
 export type FewerBits = 16 | 8 | 2 | 1
 

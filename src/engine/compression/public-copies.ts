@@ -78,6 +78,8 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
     /** ranks whose copies this worker keeps */
     heard: [] as number[],
   })
+  // Checkpoints of release 0.2.0 have increments without their codes. Sending all of h gives the same copies.
+  if (ledger.value.recent.some((message) => 'values' in message && message.bits && !message.codes)) ledger.value.recent = []
 
   const remember = (increment: Message) => {
     const { recent } = ledger.value

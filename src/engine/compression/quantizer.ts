@@ -1,5 +1,5 @@
 /*
- * The quantizer: rounds the values that a selector has kept, so that the wire needs fewer bits for them (p2p/wire/values.ts). Each group of 64 values has
+ * The quantizer: rounds the values that a selector has kept, and writes their codes as the wire has them (p2p/wire/values.ts). Each group of 64 values has
  * its own scale, because layers differ widely in magnitude. A group's error is never longer than the group, which error feedback relies on.
  */
 
@@ -20,12 +20,19 @@ function quantized(selected: Message, bits: FewerBits): Message {
   if (!('values' in selected)) return selected
   const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
   const values = message.values.slice()
-  for (let first = 0; first < values.length; first += GROUP) {
+  const headerBytes = bits === 1 ? 2 : 4
+  const start = Math.ceil(values.length / GROUP) * headerBytes
+  const codes = new Uint8Array(start + Math.ceil((values.length * bits) / 8))
+  const [headers, body] = [new DataView(codes.buffer), codes.subarray(start)]
+  for (let first = 0, at = 0; first < values.length; first += GROUP, at += headerBytes) {
     const end = Math.min(first + GROUP, values.length)
-    if (bits === 8 || bits === 16) roundUniformly(values, first, end, (1 << (bits - 1)) - 1)
-    else roundToLevels(values, first, end, bits === 2)
+    if (bits > 2) headers.setFloat32(at, roundUniformly(values, first, end, bits, body), true)
+    else {
+      roundToLevels(values, first, end, bits, body)
+      for (let level = 0; level < bits; level++) headers.setUint16(at + 2 * level, levelBits[level] >>> 16, true)
+    }
   }
-  return { ...message, values, bits }
+  return { ...message, values, bits, codes }
 }
 
 /** With 1 or 2 bits, no level is zero, and weights that are not trained must stay as they are. */
@@ -41,11 +48,18 @@ function withoutZeros(message: Extract<Message, { kind: 'sparse' }>): typeof mes
   return { ...message, indices: indices.slice(0, count), values: values.subarray(0, count) }
 }
 
-/** Rounds to whole multiples of the largest magnitude over `steps`. */
-function roundUniformly(values: Float32Array, first: number, end: number, steps: number): void {
+/** Rounds to equal steps up to the largest magnitude, and returns that. */
+function roundUniformly(values: Float32Array, first: number, end: number, bits: number, codes: Uint8Array): number {
+  const steps = (1 << (bits - 1)) - 1
   let scale = 0
   for (let k = first; k < end; k++) scale = Math.max(scale, Math.abs(values[k]))
-  if (scale !== 0) for (let k = first; k < end; k++) values[k] = (scale * Math.round((values[k] / scale) * steps)) / steps
+  for (let k = first; k < end && scale !== 0; k++) {
+    const code = Math.round((values[k] / scale) * steps)
+    values[k] = (scale * code) / steps
+    codes[(k * bits) >>> 3] = code
+    if (bits === 16) codes[2 * k + 1] = code >> 8
+  }
+  return scale
 }
 
 /** The two magnitudes of a group, and their bits. */
@@ -56,12 +70,12 @@ const levelBits = new Uint32Array(levels.buffer)
  * Keeps the signs. Magnitudes become their mean, or the means of the smaller and of the larger ones (Lloyd's algorithm), cut to bfloat16. Comparisons
  * are used as numbers, because no processor could predict these branches.
  */
-function roundToLevels(values: Float32Array, first: number, end: number, hasTwo: boolean): void {
+function roundToLevels(values: Float32Array, first: number, end: number, bits: number, codes: Uint8Array): void {
   let sum = 0
   for (let k = first; k < end; k++) sum += Math.abs(values[k])
   levels.fill(sum / (end - first))
   let threshold = 0
-  for (let iteration = 0; hasTwo && iteration < LLOYD_ITERATIONS; iteration++) {
+  for (let iteration = 0; bits === 2 && iteration < LLOYD_ITERATIONS; iteration++) {
     threshold = (levels[0] + levels[1]) / 2
     let count = 0
     let upper = 0
@@ -76,5 +90,10 @@ function roundToLevels(values: Float32Array, first: number, end: number, hasTwo:
   }
   levelBits[0] &= 0xffff0000
   levelBits[1] &= 0xffff0000
-  for (let k = first; k < end; k++) values[k] = (1 - 2 * Number(values[k] < 0)) * levels[Number(Math.abs(values[k]) > threshold)]
+  for (let k = first; k < end; k++) {
+    const isNegative = Number(values[k] < 0)
+    const level = Number(Math.abs(values[k]) > threshold) & (bits - 1)
+    values[k] = (1 - 2 * isNegative) * levels[level]
+    codes[(k * bits) >>> 3] |= (isNegative | (level << 1)) << ((k * bits) & 7)
+  }
 }

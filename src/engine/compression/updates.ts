@@ -24,8 +24,8 @@ function stepSizeOf({ consensusStepSize, compressor }: Compression): number {
 }
 
 /** Whether a server can compress its answers: the algorithm must add every mean to one common sum, so that what is held back only comes late. */
-export const takesDownlink = ({ id, partners, compressors, compressible }: AlgorithmDefinition, compressUpdates: boolean): boolean =>
-  partners === 'everybody' && id !== 'own-rule' && (compressors === 1 || (compressUpdates && compressible !== undefined))
+export const takesDownlink = ({ id, partners, compressors, compressible }: AlgorithmDefinition): boolean =>
+  partners === 'everybody' && id !== 'own-rule' && (compressors === 1 || compressible !== undefined)
 
 /** Returns an algorithm with the compression that a run asks for. */
 export function withCompression(definition: AlgorithmDefinition, run: Compression): AlgorithmDefinition {

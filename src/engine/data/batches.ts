@@ -69,7 +69,7 @@ export class BatchStream implements Batches {
       augment: boolean
       cropBy?: number
       cropFill?: 'black' | 'reflection'
-      mirroring?: 'random' | 'alternate'
+      mirroring?: 'random' | 'alternate' | 'none'
       canFlip?: boolean
       seed: number
       worker: number

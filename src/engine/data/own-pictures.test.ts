@@ -18,7 +18,9 @@ it('only own images are scaled, and the trained start knows those of 32 x 32 pix
   const own = { dataset: 'own', classNames: ['cat', 'dog'], model: 'cnn' }
   expect(parseRunConfig(own)).toMatchObject({ pictureSize: 32, startFrom: 'cifar10' })
   expect(parseRunConfig({ ...own, pictureSize: 64 })).toMatchObject({ pictureSize: 64, startFrom: 'scratch' })
-  expect(() => parseRunConfig({ ...own, pictureSize: 64, startFrom: 'cifar10' })).toThrow(/^startFrom: got "cifar10"; allowed: scratch/)
-  expect(() => parseRunConfig({ dataset: 'cifar10', pictureSize: 64 })).toThrow(/^pictureSize: got 64; allowed: 32/)
+  expect(() => parseRunConfig({ ...own, pictureSize: 64, startFrom: 'cifar10' })).toThrow(
+    /^startFrom: got cifar10, but .*; allowed: scratch/,
+  )
+  expect(() => parseRunConfig({ dataset: 'cifar10', pictureSize: 64 })).toThrow(/^pictureSize: got 64, but .*; allowed: 32/)
   expect(() => parseRunConfig({ ...own, pictureSize: 48 })).toThrow('pictureSize: got 48; allowed: 32, 64')
 })

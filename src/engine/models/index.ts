@@ -67,6 +67,9 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   'gpt-small': () => gpt('gpt-small'),
 }
 
+/** Own layers may have BatchNorm too, which only building them shows. */
+export const modelsWithBatchNorm: readonly ModelName[] = ['resnet20-bn', 'resnet56-bn', 'fast-bn', 'fast-narrow-bn', 'fast-wide-bn']
+
 const built = new Map<string, Model>()
 
 /** Returns the model of this name for such data. It is always the same object, so that workers in one process can share what is compiled for it. */

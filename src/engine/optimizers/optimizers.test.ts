@@ -13,8 +13,6 @@ const gradients = [
   [2, 0.1, 0],
 ]
 
-const unused = { compress: () => Promise.reject(new Error('not asked for')) }
-
 /** A worker with three parameters, and what it needs to take a step. */
 function createWorker(optimizer: OptimizerConfig, weightDecay = 0.01, saved?: Remembered, matrices?: Matrix[]) {
   const memory = new Memory(plainVectors(start.length), saved)
@@ -22,7 +20,7 @@ function createWorker(optimizer: OptimizerConfig, weightDecay = 0.01, saved?: Re
   initial.write(Float32Array.from(start))
   const model = memory.vector('model', initial)
   const g = memory.scratch()
-  const take = localStep({ model, memory, compressor: unused, resetCompressor: unused, optimizer, weightDecay, matrices })
+  const take = localStep({ memory, optimizer, weightDecay, matrices })
   return {
     memory,
     async step(gradient: number[], rests = false) {

@@ -5,8 +5,8 @@ import { sum } from '../base/sums.ts'
 import { predictsNumber, type TableLayout } from '../data/layout.ts'
 import { named } from '../data/picture-folder.ts'
 import { MIN_EXAMPLES } from '../modalities/index.ts'
+import { fitTables } from '../tables/fit.ts'
 import {
-  agreeHere,
   auditSpellings,
   auditTable,
   byNameIn,
@@ -20,6 +20,7 @@ import {
   outlineOf,
   type Table,
 } from '../tables/index.ts'
+import { addedSums, layoutOf, sumsOf } from '../tables/sums.ts'
 import type { Source } from './prepare.ts'
 
 export type TableSource = Extract<Source, { modality: 'tabular' }> & {
@@ -111,3 +112,18 @@ const MAX_LISTED = 30
 
 const listed = (names: readonly string[], between = ', ') =>
   `${names.slice(0, MAX_LISTED).join(between)}${names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''}`
+
+/**
+ * Agrees on a layout for tables that are all here, with the same result as tabs that have one each.
+ * @throws LabError `dataset` if nothing can be learned from them
+ */
+export function agreeHere(tables: readonly Table[], choice: ColumnChoice): { fit: Fit; layout: TableLayout; members: Table[] } {
+  const fit = fitTables(
+    tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
+    choice,
+  )
+  const { wanted, problem } = fit
+  if (!wanted) throw new LabError('dataset', String(problem))
+  const members = fit.members.map((position) => tables[position])
+  return { fit, members, layout: layoutOf(wanted, addedSums(members.map((table) => sumsOf(table, wanted)))) }
+}

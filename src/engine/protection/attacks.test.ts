@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput } from '../settings/index.ts'
-import { upToDate } from '../settings/versions/versions.ts'
+import { resolveStored } from '../settings/versions/stored.ts'
 import { expectedByzantine, taughtExamples, weakenedAggregation, whyDiverged } from './attacks.ts'
 
 it('blames the learning rate only where nobody attacks', () => {
@@ -78,7 +78,7 @@ describe('robust aggregation', () => {
 
   it('takes as many vectors for false as there are attackers, or a fixed share in settings of earlier versions', () => {
     const taken = (defence: 'trimmed-mean' | 'krum', version: number, attackers: number) => {
-      const config = parseRunConfig(upToDate({ version, ...average, workers: 16, attackers, defence }))
+      const config = resolveStored({ version, ...average, workers: 16, attackers, defence }).config
       return [1, 2, 3, 4, 5, 7, 16].map((combined) => expectedByzantine(config, combined))
     }
     expect(taken('trimmed-mean', 4, 2)).toEqual([0, 0, 1, 1, 2, 2, 2])
@@ -95,6 +95,6 @@ describe('robust aggregation', () => {
 
   it('of earlier settings still begins where it does little', () => {
     const old = { version: 3, workers: 4, topology: 'ring', defence: 'multi-krum' }
-    expect(parseRunConfig(upToDate(old)).defendAgainst).toBe('fixed-share')
+    expect(resolveStored(old).config.defendAgainst).toBe('fixed-share')
   })
 })

@@ -5,7 +5,6 @@
 
 import { findAlgorithm } from '../algorithms/index.ts'
 import type { Examples } from '../data/shard.ts'
-import type { Issue } from '../settings/fields/setting.ts'
 import { graphOf, type TopologyName } from '../topology/index.ts'
 import { participantsOf, type Sampled } from '../trainer/participation.ts'
 
@@ -17,7 +16,7 @@ export const byzantineBoundNames = ['attackers', 'fixed-share'] as const
  * Topologies on which a defense works. In the others, some workers receive from a single neighbor in some rounds, and have nobody to compare it
  * with.
  */
-const robustTopologies: readonly TopologyName[] = ['ring', 'complete', 'torus', 'exponential']
+export const robustTopologies: readonly TopologyName[] = ['ring', 'complete', 'torus', 'exponential']
 
 interface Attacked {
   attack: (typeof attackNames)[number]
@@ -29,52 +28,15 @@ interface Attacked {
 export interface RobustRun extends Attacked, Sampled {
   defence: (typeof robustAggregationNames)[number]
   defendAgainst: (typeof byzantineBoundNames)[number]
-  aggregation: string
   topology: TopologyName
-  dropRate: number
 }
 
-/** Finds attacks and defenses that make no sense with the rest of a configuration. */
-export function attackIssues(config: RobustRun): Issue[] {
-  const { attack, attackers, defence, aggregation, topology, workers } = config
-  const issues: Issue[] = []
-  if (attack === 'none' && defence === 'none') return issues
-  const { title, partners, whyNoRobustAggregation } = findAlgorithm(config.algorithm) ?? {}
-  const most = Math.ceil(workers / 2) - 1
-  if (attack !== 'none' && attackers > most)
-    issues.push({
-      field: 'attackers',
-      message: `allowed: fewer than half of the ${workers} workers${most > 0 ? `, so at most ${most}` : '; an attack takes at least 3'}`,
-    })
-  if (partners === 'nobody')
-    issues.push({ field: attack === 'none' ? 'defence' : 'attack', message: `allowed: none, for with ${title} nobody sends anything` })
-  if (partners === 'everybody' && aggregation === 'ring')
-    issues.push({
-      field: 'aggregation',
-      message:
-        'allowed with an attack or robust aggregation: all-gather, server. Ring all-reduce passes on partial sums, in which nobody sees what a single worker sent',
-    })
-  if (defence !== 'none' && whyNoRobustAggregation)
-    issues.push({ field: 'defence', message: `allowed with ${title}: none. ${whyNoRobustAggregation}` })
-  else if (defence !== 'none' && partners === 'neighbors' && !robustTopologies.includes(topology))
-    issues.push({
-      field: 'topology',
-      message: `allowed with robust aggregation: ${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
-    })
-  return issues.length > 0 || defence === 'none' || config.defendAgainst === 'fixed-share' ? issues : weaknesses(config)
-}
-
-/** Finds out why a defense cannot withstand as many attackers as it should. */
-function weaknesses(config: RobustRun): Issue[] {
-  const { attackers, defence, topology, participation, dropRate } = config
+/** Says why a defense cannot withstand as many attackers as it should; null if it can. */
+export function weaknessOf(config: RobustRun): string | null {
+  const { attackers, defence } = config
   const isGossip = findAlgorithm(config.algorithm)?.partners === 'neighbors'
-  if (isGossip && topology !== 'complete' && (participation < 1 || dropRate > 0)) {
-    const [field, all] = participation < 1 ? (['participation', 1] as const) : (['dropRate', 0] as const)
-    const why = 'A worker that hears only some of its neighbors cannot tell which of them are wrong; with the topology complete, it can'
-    return [{ field, message: `allowed with robust aggregation on ${topology}: ${all}. ${why}` }]
-  }
   const overrun = overrunOf(config)
-  if (!overrun) return []
+  if (!overrun) return null
   const { combined, wrong } = overrun
   const others = robustAggregationNames.filter((name) => name !== 'none' && !overrunOf({ ...config, defence: name }))
   const graphs = isGossip ? robustTopologies.filter((name) => !overrunOf({ ...config, topology: name })) : []
@@ -88,14 +50,10 @@ function weaknesses(config: RobustRun): Issue[] {
     ...(overrunOf({ ...config, workers: 4 * config.workers }) ? [] : ['more workers']),
   ]
   const rule = isKrum(defence) ? 'more than 2 f + 2' : 'more than 2 f'
-  return [
-    {
-      field: 'defence',
-      message:
-        `allowed here: ${['none', ...others].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be Byzantine (attackers: ${attackers}); ` +
-        `${defence} needs ${rule} for f Byzantine ones. Or take ${ways.join(', or ') || 'the topology complete and more workers'}`,
-    },
-  ]
+  return (
+    `allowed here: ${['none', ...others].join(', ')}. A worker combines ${combined} vectors, and ${wrong} can be Byzantine (attackers: ${attackers}); ` +
+    `${defence} needs ${rule} for f Byzantine ones. Or take ${ways.join(', or ') || 'the topology complete and more workers'}`
+  )
 }
 
 const isKrum = (defence: RobustRun['defence']) => defence === 'krum' || defence === 'multi-krum'

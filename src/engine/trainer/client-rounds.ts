@@ -9,7 +9,11 @@
 
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
 import { normal } from '../base/random.ts'
+import { meanOf } from '../base/sums.ts'
+import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
+import { createCompressor } from '../compression/index.ts'
+import { scalarCount } from '../compression/message.ts'
 import { type ClientBatches, type Turn, turnsOf } from '../data/clients.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
 import type { RoundArray } from './communicator.ts'
@@ -88,6 +92,7 @@ export class ClientRounds {
     memory.mark()
     const state = runner.state && (await runner.state.read())
     const start: Start | null = longest > 0 ? { model: await algorithm.model.read(), state } : null
+    const common = config.compressUpdates ? memory.space.zeros().set(algorithm.model) : null
     const begin = () => {
       memory.back()
       if (state) runner.state?.write(state)
@@ -113,6 +118,7 @@ export class ClientRounds {
         const average = async (vectors: Exchanged, numbers?: Float32Array) => {
           if (noise && numbers)
             throw new Error(`${config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`)
+          const saved = common && vectors.model ? await this.compress(vectors.model, common, turn.client, round) : 0
           const arrays = await this.contexts.copies(vectors)
           if (start) {
             share = shareWithin(longest, arrays[0].values, start.model)
@@ -121,7 +127,7 @@ export class ClientRounds {
           if (numbers) arrays.push({ kind: 'state', values: numbers })
           sums.add(arrays, weightOf(turn) / all)
           const scalars = arrays.reduce((sum, { values }) => sum + values.length, 0)
-          this.tally.countAtServer(scalars, scalars)
+          this.tally.countAtServer(scalars - saved, scalars)
           throw new TurnOver()
         }
         const count = await batches.begin(turn.client, round)
@@ -137,6 +143,7 @@ export class ClientRounds {
       }
     } finally {
       begin()
+      common?.dispose()
     }
     // One worker adds the noise for all, and the model of those without images.
     if (noise && start && communicator.rank === 0) {
@@ -160,7 +167,21 @@ export class ClientRounds {
     })
     if (kept.length > 0) stored.value = { ...stored.value, ...changed }
     const losses = start ? (await Promise.all(learned)).filter(Number.isFinite) : learned
-    return { loss: losses.length === 0 ? null : meanOf(losses) }
+    return { loss: losses.length === 0 ? null : Promise.all(losses).then(meanOf) }
+  }
+
+  /**
+   * x = common + compress(x - common), as in FedPAQ (Reisizadeh et al. 2020). There is no error feedback, because a client may never take part again.
+   * @returns how many floats that saves
+   */
+  private async compress(x: Vector, common: Vector, client: number, round: number): Promise<number> {
+    const { compressor, valueBits, seed } = this.parts.config
+    const place = { size: x.size, tensors: this.device.now.runner.model.parameters.map(({ size }) => size), seed, worker: client }
+    const sent = await createCompressor(compressor, place, valueBits).compress(x.add(-1, common), round)
+    x.set(common).addMessage(1, sent)
+    // The scales of quantized values count too.
+    const scales = 'values' in sent && sent.codes ? sent.codes.length / 4 - (sent.values.length * valueBits) / 32 : 0
+    return Math.floor(x.size - scalarCount(sent) - scales)
   }
 
   /** Returns what tells the page now and then how many clients have learned, if the round takes long. */
@@ -212,10 +233,6 @@ async function untilOver(step: Promise<void>): Promise<void> {
   } catch (error) {
     if (!(error instanceof TurnOver)) throw error
   }
-}
-
-async function meanOf(losses: readonly (number | Promise<number>)[]): Promise<number> {
-  return (await Promise.all(losses)).reduce((sum, loss) => sum + loss, 0) / losses.length
 }
 
 /**

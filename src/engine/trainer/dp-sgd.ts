@@ -7,7 +7,9 @@ import { normal, type RandomSource } from '../base/random.ts'
 import type { Vector } from '../base/vector.ts'
 import { drawnClients } from '../data/clients.ts'
 import { differentialPrivacyOf, mayDifferInSize } from '../protection/privacy.ts'
-import { hasClients, imagesPerWorker, type RunConfig } from '../settings/index.ts'
+import { hasClients } from '../settings/fields/clients.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { imagesPerWorker } from '../settings/fields/training.ts'
 import type { MetricEvent } from './events.ts'
 
 /*

@@ -6,11 +6,12 @@ import { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { Batches } from '../data/batches.ts'
-import { innerMatrices, sizeOfGroup } from '../models/index.ts'
+import { sizeOfGroup } from '../models/index.ts'
+import { tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { finishGradient } from './gradient.ts'
+import { isFrozenAt } from './model-state.ts'
 import { plainSteps } from './own-tensors.ts'
-import { isFrozenAt } from './schedule.ts'
 import type { OnDevice, Snapshot } from './worker-state.ts'
 
 /** Fine-tunes, tests the result, and leaves the worker as it was. */
@@ -26,7 +27,7 @@ export const fineTuning =
     const memory = new Memory(space)
     try {
       const [x, g] = [memory.vector('model', start), memory.scratch()]
-      const takeStep = plainSteps(config, memory, [...innerMatrices(model), ...innerMatrices(model, 'personal')])
+      const takeStep = plainSteps(config, memory, tensorsFor(model, config, [undefined, 'personal']))
       const trained = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {
         await yieldToMessages()

@@ -6,9 +6,9 @@
 import { optimizerOf } from '../algorithms/index.ts'
 import type { Backend, ModelRunner } from '../backends/types.ts'
 import { Memory, type Remembered } from '../base/memory.ts'
-import type { Matrix, Vector } from '../base/vector.ts'
-import { innerMatrices, sharedPart, sizeOfGroup } from '../models/index.ts'
-import { localStep } from '../optimizers/index.ts'
+import type { Vector } from '../base/vector.ts'
+import { sharedPart, sizeOfGroup } from '../models/index.ts'
+import { localStep, tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { SNAPSHOT_MS } from './recoverable-device.ts'
 import type { Snapshot } from './worker-state.ts'
@@ -22,10 +22,10 @@ export interface PersonalState {
 }
 
 /** Steps outside of the algorithm. They have its momentum, for which the run's learning rate is made. */
-export function plainSteps(config: RunConfig, memory: Memory, matrices: Matrix[]) {
+export function plainSteps(config: RunConfig, memory: Memory, tensors: ReturnType<typeof tensorsFor>) {
   const { beta } = config.algorithm
   return localStep(
-    { weightDecay: config.weightDecay, optimizer: optimizerOf(config), memory, matrices },
+    { weightDecay: config.weightDecay, optimizer: optimizerOf(config), memory, ...tensors },
     typeof beta === 'number' ? { beta } : undefined,
   )
 }
@@ -60,8 +60,8 @@ export class OwnTensors {
     if (personal > 0) {
       const memory = new Memory(backend.vectors(personal), kept?.memory)
       const g = memory.scratch().setPart(0, this.joined, part.size, personal)
-      const matrices = innerMatrices(model, 'personal').map((matrix) => ({ ...matrix, offset: matrix.offset - part.size }))
-      this.personal = { memory, x: memory.vector('model', g), g, takeStep: plainSteps(config, memory, matrices) }
+      const tensors = tensorsFor(model, config, ['personal'], part.size)
+      this.personal = { memory, x: memory.vector('model', g), g, takeStep: plainSteps(config, memory, tensors) }
     }
     this.whole = {
       ...runner,

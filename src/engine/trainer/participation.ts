@@ -1,7 +1,6 @@
 import { type AlgorithmConfig, findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import type { RunConfig } from '../settings/index.ts'
-import { type TopologyName, twoWayTopologies } from '../topology/index.ts'
 
 /** What decides who takes part in a round. */
 export interface Sampled {
@@ -38,26 +37,6 @@ export function participationAt(config: Sampled, { rank, size }: { rank: number;
   if (config.participation === 1 || partnersOf(config) !== 'everybody') return undefined
   const ranks = participantsOf(config, size, Math.floor(step / stepsPerRound(config)))
   return { share: ranks.length / size, own: ranks.includes(rank), ranks }
-}
-
-/** Says why every worker has to take part in each round with these settings; null if some may rest. */
-export function participationProblem({
-  participation,
-  algorithm,
-  topology,
-  maxStaleRounds,
-}: Sampled & { topology: TopologyName; maxStaleRounds: number }): string | null {
-  if (participation === 1) return null
-  const { title, partners, onTimeVaryingTopologies, samplesWorkers } = findAlgorithm(algorithm) ?? {}
-  if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
-  if (partners === 'everybody')
-    return samplesWorkers ? null : `allowed: 1 with ${title}, which needs something from every worker in each round`
-  if (!onTimeVaryingTopologies) return `allowed: 1 with ${title}, which needs the same neighbors in every round`
-  if (maxStaleRounds > 0) return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
-  // If a worker skips a round, its neighbors keep the weight that they would have given each other.
-  return twoWayTopologies.includes(topology)
-    ? null
-    : `allowed: 1 on ${topology}, whose links go one way; less than 1 on ${twoWayTopologies.join(', ')}`
 }
 
 /**

@@ -19,13 +19,6 @@ export function learningRateAt(
   return config.learningRate * warmup * factorAt(config.schedule, progress)
 }
 
-/**
- * Whether BatchNorm is frozen at a step. On a skewed shard, the statistics of a batch tell which classes it has. The network learns to rely on that,
- * and then fails on test images. Training on with the common running statistics mends it: FixBN (Zhong, Chen, Chao, arXiv 2303.06530).
- */
-export const isFrozenAt = ({ freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBatchNorm' | 'steps'>, step: number): boolean =>
-  step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
-
 /** Rises from 0.2 to 1 over the first 23 % of a run, and falls to 0.07, as in K. Jordan, arXiv 2404.00498. */
 const triangle = (progress: number): number =>
   progress < HIGHEST_AT ? 0.2 + (0.8 * progress) / HIGHEST_AT : 1 - (0.93 * (progress - HIGHEST_AT)) / (1 - HIGHEST_AT)

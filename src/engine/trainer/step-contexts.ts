@@ -8,9 +8,10 @@ import { noisyGradient } from './dp-sgd.ts'
 import type { VectorKind } from './events.ts'
 import { finishGradient } from './gradient.ts'
 import type { Losses } from './losses.ts'
+import { isFrozenAt, type ModelState } from './model-state.ts'
 import { participationAt, restsAt } from './participation.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
-import { isFrozenAt, learningRateAt } from './schedule.ts'
+import { learningRateAt } from './schedule.ts'
 import type { Tally } from './tally.ts'
 import type { TrainerParts } from './trainer.ts'
 import type { Snapshot } from './worker-state.ts'
@@ -28,6 +29,7 @@ export class StepContexts {
   constructor(
     private readonly parts: TrainerParts,
     private readonly device: RecoverableDevice,
+    private readonly state: ModelState,
     private readonly losses: Losses,
     private readonly tally: Tally,
   ) {}
@@ -53,7 +55,7 @@ export class StepContexts {
         return gradient
       },
       mix: (exchanged) => {
-        const [vectors, shared] = [this.withState(exchanged), this.sharedNow()]
+        const [vectors, shared] = [this.state.beside(exchanged), this.sharedNow()]
         if (shared) return this.timed(() => shared.device.mix(shared.rounds, vectors))
         return this.exchange(step, vectors, (arrays) => communicator.mix(arrays))
       },
@@ -93,7 +95,7 @@ export class StepContexts {
       },
       averageRest: async (numbers = new Float32Array()) => {
         const { weight } = this.parts
-        const state = config.calibrationImages > 0 ? null : this.device.now.runner.state
+        const state = this.state.alone
         if (!state && numbers.length === 0 && weight === undefined) return 1
         // The weighted mean of 1 / weight is 1 over the mean weight.
         const all = Float32Array.of(1 / (weight ?? 1), ...numbers)
@@ -102,8 +104,7 @@ export class StepContexts {
         numbers.set(all.subarray(1))
         return weight === undefined ? 1 : weight * all[0]
       },
-      // Statistics that will be measured again are not worth their bytes.
-      mixRest: async () => (config.calibrationImages > 0 ? undefined : this.mixState(step)),
+      mixRest: () => this.mixState(step, this.state.alone),
       mixMessages: (messages) => communicate(() => communicator.mixMessages('residual', messages)),
       neighbors: () => communicator.neighbors(),
       weights: () => communicator.weights(),
@@ -124,7 +125,7 @@ export class StepContexts {
       ...this.at(step),
       average: (vectors, numbers) =>
         this.exchangeWith(step, this.countedAtServer(vectors), numbers, (arrays) => this.parts.communicator.average(arrays)),
-      makeCommon: (vectors) => this.exchange(step, this.withState(vectors), averageOfStayed),
+      makeCommon: (vectors) => this.exchange(step, this.state.beside(vectors), averageOfStayed),
     }
   }
 
@@ -136,7 +137,7 @@ export class StepContexts {
 
   /** Returns the vectors of an average. @param uploads whether this worker's part counts. Workers that rest only receive the average. */
   private countedAtServer(exchanged: Exchanged, uploads = true): Exchanged {
-    const vectors = this.withState(exchanged)
+    const vectors = this.state.beside(exchanged)
     const scalars = Object.values(vectors).reduce((sum, vector) => sum + vector.size, 0)
     this.tally.countAtServer(uploads ? scalars : 0, scalars)
     return vectors
@@ -144,7 +145,7 @@ export class StepContexts {
 
   /** Copies the vectors of an average to the host, for somebody else who averages them. The next call uses the memory again. */
   async copies(exchanged: Exchanged): Promise<RoundArray[]> {
-    const vectors = Object.entries(this.withState(exchanged)) as [VectorKind, Vector][]
+    const vectors = Object.entries(this.state.beside(exchanged)) as [VectorKind, Vector][]
     const arrays = await Promise.all(vectors.map(async ([kind, vector]) => ({ kind, values: await vector.read(this.copied.get(kind)) })))
     for (const { kind, values } of arrays) this.copied.set(kind, values)
     return arrays
@@ -152,7 +153,7 @@ export class StepContexts {
 
   /** Does a round with the vectors and numbers of an average. */
   exchangeWith(step: number, vectors: Exchanged, numbers: Float32Array | undefined, round: (arrays: RoundArray[]) => Promise<void>) {
-    return this.exchange(step, this.withState(vectors), (arrays) => withNumbers(arrays, numbers, round))
+    return this.exchange(step, this.state.beside(vectors), (arrays) => withNumbers(arrays, numbers, round))
   }
 
   /** Writes the gradient of the next batch. */
@@ -168,14 +169,7 @@ export class StepContexts {
     await finishGradient(into, at, runner.model, config)
   }
 
-  /** Adds the model's state, such as running statistics, to a round that exchanges the model. Algorithms never see it. */
-  private withState(vectors: Exchanged): Exchanged {
-    const { state } = this.device.now.runner
-    return state && vectors.model ? { ...vectors, state } : vectors
-  }
-
-  private async mixState(step: number): Promise<void> {
-    const { state } = this.device.now.runner
+  private async mixState(step: number, state = this.device.now.runner.state): Promise<void> {
     if (state) await exchangeVectors({ state }, (arrays) => this.communicate(step, () => this.parts.communicator.mix(arrays)))
   }
 

@@ -3,9 +3,8 @@
  * leaves. The trainer gets a model, a shard, an algorithm and a communicator, and emits metric events.
  */
 
-import { findAlgorithm, stepsPerRound } from '../algorithms/index.ts'
+import { stepsPerRound } from '../algorithms/index.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
-import type { ModelRunner } from '../backends/types.ts'
 import { LabError } from '../base/errors.ts'
 import type { RandomSource } from '../base/random.ts'
 import { yieldToMessages } from '../base/yield.ts'
@@ -20,10 +19,10 @@ import type { MetricEvent } from './events.ts'
 import { fineTuning } from './fine-tuning.ts'
 import type { Insight } from './insight.ts'
 import { Losses } from './losses.ts'
+import { ModelState } from './model-state.ts'
 import { RecoverableDevice } from './recoverable-device.ts'
 import { Reports } from './reports.ts'
 import { nextEvaluation } from './rounds.ts'
-import { isFrozenAt } from './schedule.ts'
 import type { SharedDevice } from './shared-device.ts'
 import { noTimes, StepContexts } from './step-contexts.ts'
 import { Tally } from './tally.ts'
@@ -45,7 +44,7 @@ export interface TrainerParts {
    * workers restart this way from the last model that they had in common. If they sent again what was already in an unfinished sum, the
    * difference between the two sums would reveal what the lost worker had sent.
    */
-  restartFrom: ((model: Snapshot | null) => Promise<OnDevice>) | null
+  restartFrom: ((model: Partial<Snapshot>) => Promise<OnDevice>) | null
   /** source of the noise on gradients at a step */
   randomness(step: number): Pick<RandomSource, 'uniform'>
   /** The saved state to continue from, whose algorithm part is already on the device. Absent: the worker starts from the beginning. */
@@ -60,8 +59,8 @@ export interface TrainerParts {
   communicator: Communicator
   /** Present if all workers share this one's device, and nothing needs their vectors on the host. */
   shared?: { device: SharedDevice; rounds: DryRounds }
-  /** what all workers do together before the first step */
-  begin?(runner: ModelRunner): Promise<void>
+  /** Present if the run whitens: the second moments of this worker's pixels. */
+  pixelProducts?(): Promise<Float32Array>
   onEvent(event: MetricEvent): void
   onInsight?(insight: Insight): void
   /** called when the trainer pauses at this step because of runUntil */
@@ -90,6 +89,7 @@ export class Trainer {
     },
   })
   private readonly device: RecoverableDevice
+  private readonly state: ModelState
   private readonly tally: Tally
   private readonly contexts: StepContexts
   private readonly reports: Reports
@@ -99,7 +99,8 @@ export class Trainer {
     const { communicator, device, recovery, restartFrom, from, joinsAs = 'stayed' } = parts
     this.device = new RecoverableDevice(device, recovery)
     this.tally = new Tally(communicator, from?.totals)
-    this.contexts = new StepContexts(parts, this.device, this.losses, this.tally)
+    this.state = new ModelState(parts, this.device)
+    this.contexts = new StepContexts(parts, this.device, this.state, this.losses, this.tally)
     this.reports = new Reports(parts, this.tally)
     this.clients = parts.clients
       ? new ClientRounds(parts, parts.clients, this.device, this.contexts, this.losses, this.tally, () => this.stopped)
@@ -130,8 +131,7 @@ export class Trainer {
         continue
       }
       const done = await this.surviving(async () => {
-        if (this.step === 0) await this.parts.begin?.(this.device.now.runner)
-        await this.calibrateBeforeFreezing()
+        await this.state.beforeStep(this.step, this.contexts.endMix)
         await this.trainStep()
         if (nextEvaluation(config, this.step - 1) === this.step)
           await this.evaluate(config.evaluateAveraged === 'always' ? null : this.tally.sent())
@@ -223,15 +223,6 @@ export class Trainer {
     this.tally.otherMs += performance.now() - start
   }
 
-  /** Frozen statistics are part of the model from then on, so they must be right, and the same for all. */
-  private async calibrateBeforeFreezing(): Promise<void> {
-    const { algorithm, calibrate } = this.device.now
-    const { config } = this.parts
-    if (!calibrate || !isFrozenAt(config, this.step) || isFrozenAt(config, this.step - 1)) return
-    await this.contexts.endMix()
-    await calibrate(algorithm.model)
-  }
-
   private async trainStep(): Promise<void> {
     const { device, losses, step, contexts } = this
     const startedMs = performance.now()
@@ -241,6 +232,7 @@ export class Trainer {
     try {
       if (this.clients) ({ loss } = await this.clients.play(step))
       else await device.now.algorithm.step(context)
+      await this.state.afterStep(context)
     } catch (error) {
       // The worker has updated its model, and only the exchange is missing. So the step counts, and all continue from the same one. Clients play again.
       if (error instanceof RosterChanged && !this.clients) this.step++
@@ -269,16 +261,15 @@ export class Trainer {
 
   /** @param sent as in Evaluator.evaluate */
   private async evaluate(sent: SentBytes | null): Promise<JointEvaluation> {
-    const { algorithm, evaluator, calibrate } = this.device.now
+    const { algorithm, evaluator } = this.device.now
     const { config, communicator } = this.parts
-    const isCalibrated = (config.calibrateEvaluations || this.step >= config.steps) && !isFrozenAt(config, this.step - 1)
     await this.losses.report()
     await this.contexts.endMix()
     const start = performance.now()
     await this.beginCopy(this.step)()
     const batches = this.step >= config.steps ? this.parts.fineTuningBatches?.() : undefined
     const fineTune = batches && fineTuning(this.device.now, config, batches, () => this.stopped)
-    const evaluation = await evaluator.evaluate(algorithm, communicator, sent, isCalibrated ? calibrate : undefined, fineTune)
+    const evaluation = await evaluator.evaluate(algorithm, communicator, sent, this.state.calibrationAt(this.step), fineTune)
     this.reports.evaluation(this.step, evaluation)
     this.tally.otherMs += performance.now() - start
     return evaluation
@@ -291,10 +282,8 @@ export class Trainer {
       const settled = await this.surviving(async () => {
         await this.parts.communicator.settle(this.step)
         const context = await this.settlingContext()
-        const { algorithm, calibrate, runner } = this.device.now
-        await algorithm.onRosterChange(context)
-        // Whoever has missed the calibration would keep wrong statistics for good.
-        if (calibrate && runner.state && isFrozenAt(this.parts.config, this.step)) await context.makeCommon({ state: runner.state })
+        await this.device.now.algorithm.onRosterChange(context)
+        await this.state.onRosterChange(context)
         this.standing = 'stayed'
         return true
       })
@@ -304,15 +293,9 @@ export class Trainer {
 
   /** With masks, nothing may be sent again that was in an unfinished sum, so the worker restarts from a common model. */
   private async forgetOwn(): Promise<void> {
-    const { restartFrom, config } = this.parts
+    const { restartFrom } = this.parts
     if (!restartFrom || this.standing === 'new') return
-    let model = this.contexts.averaged
-    if (findAlgorithm(config.algorithm)?.commonModel) {
-      const { parameters, state } = await this.device.copy()
-      // Frozen statistics would never be learned again.
-      model = { parameters, state: isFrozenAt(config, this.step - 1) ? state : (model?.state ?? null) }
-    }
-    this.device.moveTo(await restartFrom(model))
+    this.device.moveTo(await restartFrom(await this.state.lastCommon(this.step, this.contexts.averaged)))
     this.losses.forget()
   }
 

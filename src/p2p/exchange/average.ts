@@ -85,7 +85,8 @@ async function serverAverage(round: Round, arrays: FrameArray[], guard: Guard, h
   const arrived = await round.exchange({ send: new Map(), from: [0], expect: expectLike(arrays, form ?? 'float32') })
   // Without a usable answer, the worker continues with its own arrays.
   const answer = guard.admitNeighbors(arrived, arrays).get(0) ?? arrays
-  return answer.map(({ message }) => copyOf(message))
+  // Other workers of this process may read a received message too.
+  return answer.map(({ message }) => structuredClone(message))
 }
 
 /** Returns the means over all workers in rank order. This worker's own arrays are rounded as the others read them. */
@@ -111,23 +112,4 @@ function partFrom(arrived: ReadonlyMap<number, FrameArray[]>, rank: number): Fra
   const part = arrived.get(rank)
   if (!part) throw new RangeError(`no arrays from rank ${rank}`)
   return part
-}
-
-/** Copies a message, because other workers of this process may read a received one too. */
-function copyOf(message: Message): Message {
-  switch (message.kind) {
-    case 'sparse':
-      return { ...message, indices: message.indices.slice(), values: message.values.slice() }
-    case 'blocks':
-      return { ...message, edges: message.edges.slice(), values: message.values.slice() }
-    case 'dense':
-      return { ...message, values: message.values.slice() }
-    case 'byte':
-      return { ...message, codes: message.codes.slice() }
-    case 'sign':
-      return { ...message, bits: message.bits.slice() }
-    default:
-      message satisfies never
-      return message
-  }
 }

@@ -1,6 +1,7 @@
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'
+import { timesSign } from '../wire/values.ts'
 
 /** What an array must be for its frame to be used. */
 export interface ExpectedArray {
@@ -63,8 +64,13 @@ export function multiplied({ message, ...array }: FrameArray, factor: number): F
   switch (message.kind) {
     case 'dense':
     case 'sparse':
-    case 'blocks':
-      return { ...array, message: { ...message, values: message.values.map((value) => factor * value) } }
+    case 'blocks': {
+      const { values, bits } = message
+      // Other multiples of a level are no level, and are sent as floats.
+      const codes =
+        bits && message.codes && (factor === -1 || factor === 0) ? timesSign(message.codes, values.length, bits, factor) : undefined
+      return { ...array, message: { ...message, values: values.map((value) => factor * value), codes } }
+    }
     case 'byte':
     case 'sign':
       return { ...array, message: { ...message, scale: factor * message.scale } }

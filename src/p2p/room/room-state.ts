@@ -1,4 +1,5 @@
 import type { PeerId } from '../wire/types.ts'
+import type { Membership } from './membership.ts'
 
 /** One tab as this page sees it. */
 export interface TabInRoom {
@@ -39,4 +40,32 @@ export interface RoomState {
   signaling: 'connecting' | 'connected' | 'lost'
   /** Whole sentences for the user. They disappear when they are no longer true. */
   errors: string[]
+}
+
+/** The part of the state that follows from the room's document. */
+export function stateOf(membership: Membership, selfId: PeerId, errors: ReadonlyMap<string, string>): Omit<RoomState, 'signaling'> {
+  const { phase, document } = membership
+  const { host, formerHost, tabs, locked, plan } = document
+  const joined = phase === 'joined'
+  return {
+    phase,
+    dismissed: errors.has('dismissed'),
+    selfId,
+    tabs: Object.entries(tabs).map(([id, { name, hidden, about, away }], rank) => ({
+      id,
+      name,
+      rank,
+      self: id === selfId,
+      host: joined && id === host,
+      link: away ? 'connecting' : 'open',
+      hidden,
+      about,
+    })),
+    hostId: joined ? host : null,
+    formerHostId: joined ? formerHost : null,
+    locked,
+    standsIn: membership.host?.standsIn ?? false,
+    plan,
+    errors: [...errors.values()],
+  }
 }

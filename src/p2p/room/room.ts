@@ -20,6 +20,7 @@
 import type { DataKind } from '../wire/chunks.ts'
 import { type LinkCounts, zeroLinkCounts } from '../wire/ledger.ts'
 import type { PeerId } from '../wire/types.ts'
+import { Dialer } from './dialer.ts'
 import { legible, MAX_NAME_LENGTH, MAX_TABS, type RoomDocument, type RoomTab } from './document.ts'
 import type { Host } from './host.ts'
 import { newIdentity, type TabStorage } from './identity.ts'
@@ -28,9 +29,9 @@ import { HostClaim, type KeepPlan } from './lock.ts'
 import { Membership } from './membership.ts'
 import { encodeMessage } from './messages.ts'
 import { type Admit, type Channel, NamedChannels, type Schema } from './named-channels.ts'
-import { Failures, reasons, SIGNALING_LOST, STRANGERS, type Unreached } from './reach.ts'
+import { SIGNALING_LOST, type Unreached } from './reach.ts'
 import { Recall } from './recall.ts'
-import type { RoomState } from './room-state.ts'
+import { type RoomState, stateOf } from './room-state.ts'
 import { type PeerSession, type RoomKey, roomKey } from './session.ts'
 import type { Measurement, Signaling, SignalingState } from './signaling.ts'
 import { Signpost } from './signpost.ts'
@@ -76,13 +77,9 @@ export class Room {
   readonly selfId: PeerId
   private readonly channels: Links
   private readonly membership: Membership
-  /** Tabs with which this page exchanges data in a run. */
-  private partners: readonly PeerId[] = []
-  /** True if channels to all tabs are wanted, not only to the partners. */
-  private reachesOut = false
   private rendezvous: PeerId
   private readonly signpost: Signpost
-  private readonly failures = new Failures()
+  private readonly dialer: Dialer
   private signaling: RoomState['signaling'] = 'connecting'
   private readonly errors = new Map<string, string>()
   private tickedAtMs = Number.NEGATIVE_INFINITY
@@ -117,12 +114,13 @@ export class Room {
       maxDialing,
       onSignaling: (state) => this.onSignaling(state),
       onUp: (session) => {
-        this.errors.delete(session.peer)
-        this.failures.delete(session.peer)
-        this.membership.onUp(session)
+        this.dialer.onUp(session)
         this.changed()
       },
-      onDown: (session, reason) => this.onDown(session, reason),
+      onDown: (session, reason) => {
+        this.dialer.onDown(session, reason)
+        this.changed()
+      },
       onMessage: (session, message) => this.membership.onMessage(session, message),
       onData: ({ peer }, kind, message) => {
         if (this.document.tabs[peer]) this.listeners[kind].forEach((listener) => listener(peer, message))
@@ -148,6 +146,7 @@ export class Room {
       onLoss: (id, reason) => this.listeners.loss.forEach((listener) => listener(id, reason)),
       onMessage: (from, body) => this.listeners.message.forEach((listener) => listener(from, body)),
     })
+    this.dialer = new Dialer(id, this.channels, this.membership, this.errors)
     this.signpost = new Signpost({
       signaling,
       room,
@@ -168,7 +167,7 @@ export class Room {
   }
 
   getState = (): RoomState => {
-    this.state ??= this.snapshot()
+    this.state ??= { ...stateOf(this.membership, this.selfId, this.errors), signaling: this.signaling }
     return this.state
   }
 
@@ -214,8 +213,8 @@ export class Room {
     this.channels.tick()
     this.membership.tick()
     this.signpost.tick()
-    this.noticeStrangers()
-    this.connect()
+    if (this.dialer.noticeStrangers(this.rendezvous)) this.changed()
+    this.dialer.connect()
   }
 
   /** Says goodbye, so that the others need not wait. The room cannot be used afterwards. */
@@ -235,10 +234,8 @@ export class Room {
 
   /** Opens channels to these tabs and keeps them open. */
   meet(partners: readonly PeerId[]): void {
-    // Also for tabs that have left the room meanwhile.
-    for (const id of this.partners) if (!partners.includes(id) && this.errors.delete(id)) this.state = null
-    this.partners = partners
-    this.connect()
+    if (this.dialer.meet(partners)) this.state = null
+    this.dialer.connect()
   }
 
   /** Returns whether there is a channel to each of these tabs. This page itself is ignored. */
@@ -276,23 +273,12 @@ export class Room {
 
   /** Tries to open channels to all tabs, to find out which can be reached. With false, closes those that nothing else needs. */
   reachOut(on: boolean): void {
-    this.reachesOut = on
-    const { host, hosts } = this.membership
-    const needed = [...hosts, ...this.partners]
-    if (!on && !host) for (const { peer } of this.channels.open) if (!needed.includes(peer)) this.channels.close(peer)
-    this.connect()
+    this.dialer.reachOut(on)
   }
 
   /** Returns who could not be reached in the last minute, and why: tabs of this room, some that want to join, and whoever would let this page in. */
   unreached(): Unreached[] {
-    const joined = this.membership.phase === 'joined'
-    return this.failures.recent().flatMap(({ peer, reason, times }): Unreached[] => {
-      if (!joined) return [{ peer: null, reason }]
-      if (this.document.tabs[peer]) return this.channels.has(peer) ? [] : [{ peer, reason }]
-      // A single failure may come from a page that was closed while it was joining.
-      const isShut = reason === reasons.noWay ? times > 1 : reason in STRANGERS
-      return peer !== this.rendezvous && isShut ? [{ peer, reason }] : []
-    })
+    return this.dialer.unreached(this.rendezvous)
   }
 
   // --- what only the host may do; each of these throws RoomError on other pages ---
@@ -349,36 +335,6 @@ export class Room {
 
   // --- channels ---
 
-  /** Opens missing channels. Tabs dial their host. Of two partners, the one with the smaller id dials. */
-  private connect(): void {
-    const { phase, host, hosts } = this.membership
-    if (phase !== 'joined') return
-    const { tabs } = this.document
-    const partners = this.reachesOut ? Object.keys(tabs) : host ? [] : this.partners.filter((id) => tabs[id] && this.selfId < id)
-    this.channels.want([...hosts, ...partners].filter((id) => id !== this.selfId))
-  }
-
-  /** Tabs that cannot join appear in no list, so nobody would notice them without this sentence. */
-  private noticeStrangers(): void {
-    const { phase } = this.membership
-    const stranger = phase === 'joined' ? this.unreached().find(({ peer }) => peer !== null && !this.document.tabs[peer]) : undefined
-    const sentence = stranger && STRANGERS[stranger.reason]
-    if (sentence === this.errors.get('strangers')) return
-    if (sentence) this.errors.set('strangers', sentence)
-    else this.errors.delete('strangers')
-    this.changed()
-  }
-
-  private onDown(session: PeerSession, reason: string): void {
-    const { peer } = session
-    this.failures.add(peer, reason)
-    this.membership.onDown(session, reason)
-    const tab = this.document.tabs[peer]
-    if (tab && this.partners.includes(peer) && !this.channels.has(peer))
-      this.errors.set(peer, `${tab.name} cannot be reached: ${reason}. Trying again.`)
-    this.changed()
-  }
-
   private reportOffense(peer: PeerId, what: string): void {
     const tab = this.document.tabs[peer]
     const name = tab?.name ?? 'Somebody outside of the room'
@@ -403,7 +359,7 @@ export class Room {
     this.state = null
     this.keepName()
     this.listeners.state.forEach((listener) => listener(this.getState()))
-    this.connect()
+    this.dialer.connect()
   }
 
   private keepName(): void {
@@ -411,34 +367,6 @@ export class Room {
     const { phase, document } = this.membership
     const { name } = document.tabs[this.selfId]
     if (phase === 'joined' && storage && storage.getItem(key) !== name) storage.setItem(key, name)
-  }
-
-  private snapshot(): RoomState {
-    const { phase, document } = this.membership
-    const { host, formerHost, tabs, locked, plan } = document
-    const joined = phase === 'joined'
-    return {
-      phase,
-      dismissed: this.errors.has('dismissed'),
-      selfId: this.selfId,
-      tabs: Object.entries(tabs).map(([id, { name, hidden, about, away }], rank) => ({
-        id,
-        name,
-        rank,
-        self: id === this.selfId,
-        host: joined && id === host,
-        link: away ? 'connecting' : 'open',
-        hidden,
-        about,
-      })),
-      hostId: joined ? host : null,
-      formerHostId: joined ? formerHost : null,
-      locked,
-      standsIn: this.membership.host?.standsIn ?? false,
-      plan,
-      signaling: this.signaling,
-      errors: [...this.errors.values()],
-    }
   }
 }
 

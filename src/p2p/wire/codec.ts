@@ -5,7 +5,7 @@ import { fromFloat16, toFloat16 } from './float16.ts'
 import type { Codec } from './frame-layout.ts'
 import { FrameError } from './frame-layout.ts'
 import { type PositionCoding, positionCodingOf, readPositions, writePositions } from './positions.ts'
-import { packValues, readValues, valuesLength } from './values.ts'
+import { readValues, valuesLength } from './values.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 
 /** How an array is encoded in its frame. This is its table entry without the kind and length of the vector. */
@@ -28,9 +28,10 @@ const SCALE_BYTES = 4
 /** Chooses the codec: for sparse messages, the shortest one. Throws FrameError `message` if the message contradicts itself. */
 export function codingOf(message: Message, float16 = false): ArrayCoding {
   const plain = plainCodingOf(message, float16)
-  if (float16 || !('values' in message) || !message.bits) return plain
-  const packed = packValues(message.values, message.bits)
-  return packed ? { ...plain, bits: message.bits, packed, bytes: plain.bytes - message.values.byteLength + packed.length } : plain
+  if (float16 || !('values' in message) || !message.bits || !message.codes) return plain
+  const { values, bits, codes } = message
+  check(codes.length === valuesLength(values.length, bits), message, `${codes.length} bytes of codes for ${values.length} values`)
+  return { ...plain, bits, packed: codes, bytes: plain.bytes - values.byteLength + codes.length }
 }
 
 function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
@@ -110,7 +111,10 @@ export function readMessage(
 ): Message | null {
   if (codec !== 'rice' && shift !== 0) return null
   if (bits && (codec === 'float16' || codec === 'byte' || codec === 'sign')) return null
-  const valuesOf = (count: number) => ({ values: readValues(buffer, start, count, bits), ...(bits && { bits }) })
+  const valuesOf = (count: number) => ({
+    values: readValues(buffer, start, count, bits),
+    ...(bits && { bits, codes: new Uint8Array(buffer, start, valuesLength(count, bits)) }),
+  })
   switch (codec) {
     case 'float32':
       if (argument !== 0 || bytes !== valuesLength(size, bits)) return null

@@ -1,6 +1,5 @@
 /*
- * The values of a message, with 32, 16, 8, 2 or 1 bit each. Nothing is rounded here: the quantizer (engine/compression/quantizer.ts) has done that, and
- * values that it cannot have made are written as float32.
+ * The values of a message, with 32, 16, 8, 2 or 1 bit each. The quantizer (engine/compression/quantizer.ts) writes their codes.
  *
  * With fewer than 32 bits, each group of 64 values has a header. All headers come first, then all codes, the lowest bits of a byte first.
  *
@@ -26,49 +25,15 @@ export const valuesLength = (count: number, bits?: FewerBits): number =>
 const float = new Float32Array(1)
 const word = new Uint32Array(float.buffer)
 
-function toBfloat16(value: number): number {
-  float[0] = value
-  return word[0] >>> 16
-}
-
 function fromBfloat16(half: number): number {
   word[0] = half << 16
   return float[0]
 }
 
-/** Returns the bytes of quantized values, or null if reading them would give other values. */
-export function packValues(values: Float32Array, bits: FewerBits): Uint8Array | null {
-  const bytes = new Uint8Array(valuesLength(values.length, bits))
-  const view = new DataView(bytes.buffer)
-  const codes = codesStart(values.length, bits)
-  for (let first = 0, header = 0; first < values.length; first += GROUP, header += headerBytes(bits)) {
-    const end = Math.min(first + GROUP, values.length)
-    let low = Number.POSITIVE_INFINITY
-    let high = 0
-    for (let k = first; k < end; k++) {
-      low = Math.min(low, Math.abs(values[k]))
-      high = Math.max(high, Math.abs(values[k]))
-    }
-    if (bits === 1 || bits === 2) {
-      view.setUint16(header, toBfloat16(low), true)
-      if (bits === 2) view.setUint16(header + 2, toBfloat16(high), true)
-      if (fromBfloat16(toBfloat16(low)) !== low || fromBfloat16(toBfloat16(high)) !== high || (bits === 1 && low !== high)) return null
-      for (let k = first; k < end; k++) {
-        const magnitude = Math.abs(values[k])
-        if (Number(magnitude !== low) & Number(magnitude !== high)) return null
-        bytes[codes + ((k * bits) >>> 3)] |= (Number(values[k] < 0) | (Number(magnitude > low) << 1)) << ((k * bits) & 7)
-      }
-      continue
-    }
-    view.setFloat32(header, high, true)
-    for (let k = first; k < end; k++) {
-      const code = high === 0 ? 0 : Math.round((values[k] / high) * largestCode(bits))
-      if (Math.fround((high * code) / largestCode(bits)) !== values[k]) return null
-      if (bits === 8) view.setInt8(codes + k, code)
-      else view.setInt16(codes + 2 * k, code, true)
-    }
-  }
-  return bytes
+/** Returns the codes of the negated values, or of zeros. Both only change the headers. */
+export function timesSign(codes: Uint8Array, count: number, bits: FewerBits, sign: -1 | 0): Uint8Array {
+  const [end, each] = [codesStart(count, bits), bits > 2 ? 4 : 2]
+  return codes.map((byte, at) => (sign === 0 ? 0 : at < end && at % each === each - 1 ? byte ^ 0x80 : byte))
 }
 
 /** Reads `valuesLength` bytes from `start`, a multiple of four. Any bytes stand for some values; float32 ones are a view of the buffer. */

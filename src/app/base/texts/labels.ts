@@ -1,4 +1,14 @@
-import { countedIn, datasetFormats, type RunConfig, type StepOrRound, settings, speeches, standardName } from '../../../engine/index.ts'
+import {
+  countedIn,
+  datasetFormats,
+  namedRecipes,
+  type RecipeName,
+  type RunConfig,
+  type StepOrRound,
+  settings,
+  speeches,
+  standardName,
+} from '../../../engine/index.ts'
 import { formatCount } from '../format.ts'
 
 /** Names of parts of settings where splitting the schema's name into words is not good enough. Settings have their own in `engine/settings`. */
@@ -118,6 +128,7 @@ const optionLabels: Record<string, string> = {
 
 /** @param path the setting that has this value; only needed for numbers, whose unit it decides */
 export const optionLabel = (option: string, path?: string): string => {
+  if (path === 'recipe') return namedRecipes[option as RecipeName]?.title ?? option
   if (path === 'pictureSize') return `${option} x ${option} pixels`
   return Object.hasOwn(optionLabels, option) ? optionLabels[option] : option
 }

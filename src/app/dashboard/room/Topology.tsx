@@ -1,4 +1,5 @@
 import { Box } from '@mantine/core'
+import { plannedIn } from '../../../form/index.ts'
 import './topology.css'
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { exchangeGraph, isChanging, partnersOf, type RunConfig } from '../../../engine/index.ts'
@@ -13,15 +14,7 @@ import { swarmTexts } from '../../lab/room/texts.ts'
 import { simulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import {
-  type ExchangeGraph,
-  edgesOf,
-  isNextRunDifferent,
-  type Participant,
-  plannedExchange,
-  roundAfter,
-  workersOf,
-} from '../../record/cluster-view.ts'
+import { type ExchangeGraph, edgesOf, isNextRunDifferent, type Participant, roundAfter, workersOf } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { stepTimes } from '../../record/metrics/step-times.ts'
 import { type GraphPoint, nameLength, nodePositions } from './topology-layout.ts'
@@ -40,7 +33,7 @@ export function Topology() {
   const ownLinks = useLab((state) => state.links)
   const run = useLab((state) => state.run)
   const draft = useLab((state) => state.draft)
-  const next = useMemo(() => plannedExchange(draft), [draft])
+  const next = plannedIn(draft)
   const planned = useLab(simulatedWorkers)
   const different = isNextRunDifferent(room, run, next, planned)
   const shownRun = different ? null : run

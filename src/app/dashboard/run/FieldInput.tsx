@@ -8,6 +8,7 @@ import {
   TextInput,
 } from '@mantine/core'
 import { setField } from '../../lab/page-actions.ts'
+import { FieldOrigin } from './Origins.tsx'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
@@ -40,6 +41,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   const counts = fieldUnit(path, counted) ?? ''
   const unit = counts === modalities.images.nouns.examples ? nounsOf(dataset).examples : counts
   const mark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
+  const origin = <FieldOrigin field={field} />
   const choice = {
     name: path,
     label,
@@ -60,6 +62,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             onChange={(event) => setField(path, event.currentTarget.checked)}
           />
           {mark}
+          {origin}
         </div>
       )
     case 'choice':
@@ -76,6 +79,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
               data={field.options.map((option) => ({ value: option, label: optionLabel(option, field.path) }))}
             />
           )}
+          {origin}
         </div>
       )
     case 'lines':
@@ -122,6 +126,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
               {note}
             </Box>
           )}
+          {origin}
         </div>
       )
     default:

@@ -1,21 +1,13 @@
 import { Button, Group, Progress, Stack } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon } from 'lucide-react'
 import { useEffect, useMemo } from 'react'
+import { isSameConfig } from '../../../engine/index.ts'
+import { fieldAt, plannedIn, recipeField } from '../../../form/index.ts'
 import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
+import { SettingsNotes } from './Origins.tsx'
 import './form.css'
 import { datasetFormats, findAlgorithm, groupNames, isFormatName, publishedFilesOf, settings } from '../../../engine/index.ts'
-import {
-  activeFields,
-  allFields,
-  changedFields,
-  type Draft,
-  type FieldSpec,
-  fieldAdvice,
-  fieldValue,
-  isAsked,
-  issueText,
-  runFields,
-} from '../../../form/index.ts'
+import { activeFields, type Draft, type FieldSpec, fieldAdvice, fieldValue, isAsked, issueText } from '../../../form/index.ts'
 import { isActive } from '../../base/state.ts'
 import { fieldLabel } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -30,7 +22,6 @@ import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { updateRuleTexts } from '../update-rule/texts.ts'
 import { FieldInput } from './FieldInput.tsx'
-import { RecipeChoice } from './RecipeChoice.tsx'
 import { RunLength } from './RunLength.tsx'
 
 /** The form for the next run, generated from the run schema: a few settings, or those of the lesson, and all others on demand. */
@@ -40,7 +31,7 @@ export function RunForm() {
   const tabs = useLab(tabWorkers)
   const controls = useLab(({ lesson }) => lesson?.lesson.controls)
   const { issues } = useMemo(() => checkRun(draft, tabs), [draft, tabs])
-  const unplaced = Object.entries(issues).filter(([path]) => !knownPaths.has(path) || !isAsked(path, draft, simulated))
+  const unplaced = Object.entries(issues).filter(([path]) => !fieldAt.has(path) || !isAsked(path, draft, simulated))
   const fields = activeFields(draft).filter(({ path }) => isAsked(path, draft, simulated))
   const isFirst = ({ path }: FieldSpec) =>
     controls?.includes(settingNameOf(path)) ?? (settings[settingNameOf(path)].isBasic && /^\w+(\.id|\.rule)?$/.test(path))
@@ -51,7 +42,7 @@ export function RunForm() {
   const isOpen = useLab((state) => state.allControls) || isWrong
   // They stay open, so that a field does not vanish while somebody corrects it.
   useEffect(() => void (isWrong && showAllControls(true)), [isWrong])
-  const changed = changedFields(draft).filter((field) => others.includes(field)).length
+  const changed = others.filter(({ path }) => path in draft).length
   const { allControls, fewControls } = lessonTexts.lessons
   return (
     <form className="run-form" aria-label={pageTexts.regions.form} onSubmit={(event) => event.preventDefault()}>
@@ -64,9 +55,11 @@ export function RunForm() {
       ))}
       <div className="fields">
         {asksWhere && <WhereToRun />}
+        {!controls && entry(recipeField)}
         {fields.filter(isFirst).map(entry)}
         <RunLength />
       </div>
+      <SettingsNotes />
       <Datasets />
       <Button
         variant="default"
@@ -84,7 +77,7 @@ export function RunForm() {
             <div className="fields">
               {group === 'Workers' && !asksWhere && <WhereToRun />}
               {group === 'Workers' && <Cores />}
-              {group === 'Training' && <RecipeChoice />}
+              {group === 'Training' && controls && entry(recipeField)}
               {others.filter(({ path }) => settings[settingNameOf(path)].group === group).map(entry)}
             </div>
           </fieldset>
@@ -94,8 +87,6 @@ export function RunForm() {
 }
 
 const settingNameOf = (path: string) => path.split('.')[0] as ControlName
-
-const knownPaths = new Set(allFields(runFields).map(({ path }) => path))
 
 function UrlProblems() {
   const problems = useLab((state) => state.urlProblems)
@@ -111,7 +102,7 @@ function ForLater() {
   const later = useMemo(() => {
     if (!isActive(run)) return false
     const { config } = checkRun(draft, simulated ? null : run.config.workers)
-    return !config || JSON.stringify(config) !== JSON.stringify(run.config) || simulated !== (run.simulation !== null)
+    return !config || !isSameConfig(config, run.config) || simulated !== (run.simulation !== null)
   }, [run, draft, simulated])
   return (
     <p className="note" role="status">
@@ -129,7 +120,7 @@ function Field({ field, draft, issue }: { field: FieldSpec; draft: Draft; issue?
       {algorithm && (
         <p className="wide small">
           <strong>{updateRuleTexts.sent}</strong> {Number(draft.clients) > 0 ? updateRuleTexts.sentByClients : algorithm.whatIsSent}
-          {algorithm.compressible && String(draft.compressUpdates) === 'true' && updateRuleTexts.sentCompressed}{' '}
+          {algorithm.compressible && plannedIn(draft).compressUpdates && updateRuleTexts.sentCompressed}{' '}
           <span className="dim">{algorithm.source}</span>
         </p>
       )}
@@ -177,7 +168,7 @@ function Cores() {
 /** Data sets that are being prepared, and the chosen one if it is missing. */
 function Datasets() {
   const datasets = useLab((state) => state.datasets)
-  const chosen = useLab((state) => state.draft.dataset)
+  const chosen = useLab((state) => plannedIn(state.draft).dataset)
   const shown = Object.entries(datasets).filter(
     ([name, { state }]) => state === 'preparing' || (state === 'unavailable' && name === chosen),
   )

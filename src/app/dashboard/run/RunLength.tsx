@@ -1,9 +1,9 @@
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useMemo, useState } from 'react'
-import { computingSeconds } from '../../../cluster/index.ts'
-import { hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
+import { computingSeconds, embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../../../cluster/index.ts'
+import { asSentence, hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
 import { speedKeyOf } from '../../../engine/speed/index.ts'
-import { FULL_EPOCHS, lengthIn, withLength } from '../../../form/index.ts'
+import { lengthIn, lengthsOf, withLength } from '../../../form/index.ts'
 import { isActive } from '../../base/state.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -27,6 +27,10 @@ export function RunLength() {
   const tabs = useLab(tabWorkers)
   const hasLesson = useLab(({ lesson }) => lesson !== null)
   const { config } = checkRun(draft, tabs)
+  const cores = useLab((state) => Math.min(state.cores, MAX_EMBEDDING_THREADS))
+  // Own images have their embeddings already.
+  if (config && modalityOf(config).needsBackbone && !userDataOf(config))
+    return <p className="wide small dim">{asSentence(embeddingLine(imagesToEmbed(config), cores))}</p>
   if (!config || hasLesson || !modalityOf(config).isSlow) return null
   const hasLengths = !userDataOf(config) && modalityOf(config).countsEpochs && !hasClients(config)
   return (
@@ -35,11 +39,11 @@ export function RunLength() {
         <div className="field wide row">
           <Choice
             label={words.label}
-            options={{ short: words.short, full: words.full(FULL_EPOCHS) }}
+            options={{ short: words.short, full: words.full(lengthsOf(draft).fullEpochs) }}
             value={lengthIn(draft)}
             onChange={(length) => setDraft(withLength(useLab.getState().draft, length))}
           />
-          <HelpMark label={words.label} help={words.help(FULL_EPOCHS)} />
+          <HelpMark label={words.label} help={words.help(lengthsOf(draft).fullEpochs)} />
         </div>
       )}
       <Duration config={config} isSimulated={tabs === null} />

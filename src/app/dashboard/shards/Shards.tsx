@@ -1,4 +1,5 @@
 import { hasClients, isText, taskOf } from '../../../engine/index.ts'
+import { plannedIn } from '../../../form/index.ts'
 import './shards.css'
 import { Slider } from '@mantine/core'
 import { useEffect, useState } from 'react'
@@ -38,7 +39,7 @@ export function Shards() {
   const [wish, setWish] = useState<'has' | 'names'>('names')
   const { shards, run, config, problem, deals } = deal
   const plannedText = useLab(showsText)
-  const drafted = useLab(({ draft }) => draft.dataset)
+  const drafted = useLab(({ draft }) => plannedIn(draft).dataset)
   if ((config?.dataset ?? drafted) === 'own-texts') return <OwnTextsCard deal={deal} />
   const hasText = config ? isText(config.dataset) : plannedText
   const { title, help, perWorker, wholeOwners, empty, emptyOver, namedUnit } = shardTextsOf(config ?? { dataset: drafted })

@@ -8,6 +8,7 @@ import {
   type TopologyName,
   topologyNames,
 } from '../../../engine/index.ts'
+import { plannedIn } from '../../../form/index.ts'
 import { formatNumber } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -34,7 +35,7 @@ export function OwnRule({ text }: { text: string }) {
 /** Distance to the optimum on a problem that takes milliseconds, against the algorithm from which the rule was made. */
 function TrialCard({ text }: { text: string }) {
   const changedFrom = useLab((state) => state.changedFrom)
-  const chosen = useLab((state) => state.draft.topology)
+  const chosen = useLab((state) => plannedIn(state.draft).topology)
   const topology: TopologyName = topologyNames.find((name) => name === chosen) ?? 'ring'
   const other = useMemo(() => changedFrom ?? parseRunConfig({}).algorithm, [changedFrom])
   const [own, before] = [

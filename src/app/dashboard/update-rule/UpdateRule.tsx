@@ -1,3 +1,4 @@
+import { optimizers } from '../../../engine/index.ts'
 import { changeMethod } from '../../lab/page-actions.ts'
 import './update-rule.css'
 import 'katex/dist/katex.min.css'
@@ -7,7 +8,6 @@ import { ArrowLeftRightIcon, PencilIcon } from 'lucide-react'
 import { useEffect, useMemo, useState } from 'react'
 import { flushSync } from 'react-dom'
 import {
-  decaysModel,
   type Equation,
   equationsOf,
   findAlgorithm,
@@ -83,29 +83,10 @@ const ruleField = allFields(runFields).find(({ path }) => path === 'algorithm.ru
 const ownRuleIn = (draft: Draft) => String(fieldValue(draft, ruleField))
 
 /** What the equations and their letters depend on. */
-const methodIn = ({
-  algorithm,
-  optimizer,
-  compressor,
-  resetCompressor,
-  topology,
-  learningRate,
-  schedule,
-  weightDecay,
-  ...run
-}: RunConfig) =>
+const methodIn = (run: RunConfig) =>
   JSON.stringify([
-    algorithm,
-    optimizer,
-    compressor,
-    resetCompressor,
-    topology,
-    learningRate,
-    schedule,
-    weightDecay,
-    run.compressUpdates,
-    run.valueBits,
-    run.compressDownlink,
+    [run.algorithm, run.optimizer, run.topology, run.learningRate, run.schedule, run.weightDecay],
+    [run.compressor, run.resetCompressor, run.compressUpdates, run.valueBits, run.compressDownlink],
   ])
 
 function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boolean; isEdited: boolean }) {
@@ -124,7 +105,7 @@ function MethodOf({ config, isNext, isEdited }: { config: RunConfig; isNext: boo
   // Typed rules cannot have clients.
   const rule = isEdited || hasClients(config) ? null : ruleFrom(algorithm, pullOf(config))
   const decay = String.raw` + \weightDecay\, ${point.includes('-') ? `(${point})` : point}`
-  const gradient: Equation = { tex: String.raw`g_i = \nabla F_i(${point})${decaysModel(optimizerOf(config)) ? '' : decay}` }
+  const gradient: Equation = { tex: String.raw`g_i = \nabla F_i(${point})${optimizers[optimizerOf(config).id].decaysModel ? '' : decay}` }
   return (
     <>
       <Card
@@ -233,7 +214,7 @@ function Symbols({ config, values, rateOfRun }: SymbolsProps) {
   ].slice(0, config.compressUpdates ? 1 : (definition?.compressors ?? 0))
   const ownMeanings: Record<string, string> = {
     learningRate: rateOfRun ? updateRuleTexts.rateNow(config.schedule) : updateRuleTexts.rate(config.schedule),
-    weightDecay: decaysModel(optimizerOf(config)) ? updateRuleTexts.decoupledDecay : updateRuleTexts.weightDecay,
+    weightDecay: optimizers[optimizerOf(config).id].decaysModel ? updateRuleTexts.decoupledDecay : updateRuleTexts.weightDecay,
     matrixBeta: ofAdam.get('optimizer.matrixBeta') ?? '',
     matrixRate: ofAdam.get('optimizer.matrixRate') ?? '',
     firstBeta: ofAdam.get('optimizer.beta1') ?? '',

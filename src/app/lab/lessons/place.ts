@@ -1,6 +1,5 @@
 import type { ShownLesson } from '../../../cluster/index.ts'
-import { parseRunConfig } from '../../../engine/index.ts'
-import { type Draft, draftOf } from '../../../form/index.ts'
+import { type Draft, draftFor } from '../../../form/index.ts'
 import { isHost, isSteered } from '../../base/state.ts'
 import type { LabState } from '../store.ts'
 import { decodeLesson } from './code.ts'
@@ -20,7 +19,7 @@ export const stepAt = ({ lesson, step }: LessonPlace): LessonStep => lesson.step
 
 /** The form's contents for each trial of the step. The step begins with the first. */
 export function draftsAt(place: LessonPlace): Draft[] {
-  return configsOf(place.lesson, stepAt(place)).map((config) => draftOf(parseRunConfig(config)))
+  return configsOf(place.lesson, stepAt(place)).map((config) => draftFor(config))
 }
 
 /** Whether the whole room sees this lesson. Then its runs train the room's tabs, and the host leads. */

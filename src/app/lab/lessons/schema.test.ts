@@ -61,11 +61,10 @@ it('makes a configuration of lesson, step and trial, the last word being the tri
       { ...lesson.steps[0], config: { alpha: 2, steps: 20 }, trials: [{ label: 'Try', config: { alpha: 3, algorithm: { id: 'd-sum' } } }] },
     ],
   })
-  expect(configsOf({ version: 2, config }, steps[0])).toEqual([{ alpha: 3, steps: 20, seed: 1, algorithm: { id: 'd-sum' } }])
-  expect(draftsAt({ lesson: { ...parseLesson(lesson), config, steps }, step: 0, code: null })[0]).toMatchObject({
-    alpha: '3',
-    'algorithm.localSteps': '4',
-  })
+  expect(configsOf({ version: 2, config }, steps[0])).toEqual([
+    parseRunConfig({ alpha: 3, steps: 20, seed: 1, algorithm: { id: 'd-sum' } }),
+  ])
+  expect(draftsAt({ lesson: { ...parseLesson(lesson), config, steps }, step: 0, code: null })[0]).toMatchObject({ alpha: '3', steps: '20' })
 })
 
 it('finds a step without trials runnable by itself', () => {

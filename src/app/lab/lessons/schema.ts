@@ -4,15 +4,14 @@ import {
   CONFIG_VERSION,
   ConfigError,
   type ConfigIssue,
+  configFields,
   isText,
   isVersion,
-  parseRunConfig,
   type RunConfig,
-  runConfigSchema,
+  resolveStored,
   shortened,
   shown,
   sum,
-  upToDate,
 } from '../../../engine/index.ts'
 import { issueText, withNumbers } from '../../../form/index.ts'
 import { xAxes } from '../../record/charts/rows.ts'
@@ -45,7 +44,7 @@ function lengthOf(config: unknown): number {
   }
 }
 
-const fieldNames = Object.keys(runConfigSchema.shape) as (keyof RunConfig)[]
+const fieldNames = Object.keys(configFields.shape) as (keyof RunConfig)[]
 
 /** Controls of the form that a lesson can show: the fields of a run, and the choice of where to run. */
 export const controlNames = ['where', ...fieldNames] as const
@@ -124,7 +123,7 @@ export const lessonSchema = z
       }
     for (const { path, config } of allConfigs(lesson)) {
       try {
-        parseRunConfig(config)
+        resolveStored(config)
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error
         for (const { field, message } of error.issues)
@@ -149,7 +148,7 @@ export const isAssignment = (lesson: Pick<Lesson, 'steps'>): boolean => lesson.s
 
 /** About how long a lesson takes, in fives of minutes: reading 120 words a minute, a minute for each run or three with text, and three for each question. */
 export function minutesOf(lesson: Lesson): number {
-  const runs = lesson.steps.flatMap((step) => configsOf(lesson, step)) as Partial<RunConfig>[]
+  const runs = lesson.steps.flatMap((step) => configsOf(lesson, step))
   const words = lesson.steps.flatMap(({ text, watch = '', seen = '' }) => [...text, watch, seen].join(' ').split(' ')).length
   const minutes = words / 120 + sum(runs.map(({ dataset }) => (isText(dataset) ? 3 : 1))) + 3 * questionsOf(lesson).length
   return 5 * Math.ceil(minutes / 5)
@@ -173,16 +172,19 @@ export function parseLesson(input: unknown): Lesson {
   throw new LessonError(result.error.issues.slice(0, MAX_ISSUES).map(describeIssue))
 }
 
-/** The configurations of a step's trials, for `parseRunConfig`. The step begins with the first. */
-export function configsOf({ version, config }: Pick<Lesson, 'version' | 'config'>, step: LessonStep): unknown[] {
+/** The configurations of a step's trials. The step begins with the first. */
+export const configsOf = (...of: Parameters<typeof writtenIn>): RunConfig[] =>
+  writtenIn(...of).map((written) => resolveStored(written).config)
+
+function writtenIn({ version, config }: Pick<Lesson, 'version' | 'config'>, step: LessonStep): unknown[] {
   const common = { version, ...config, ...step.config }
   const all = step.trials.length === 0 ? [common] : step.trials.map((trial) => ({ ...common, ...trial.config }))
-  return all.map((config) => withNumbers(upToDate(config)))
+  return all.map((config) => withNumbers(config))
 }
 
 function* allConfigs(lesson: Pick<Lesson, 'version' | 'config' | 'steps'>) {
   for (const [i, step] of lesson.steps.entries())
-    for (const [j, config] of configsOf(lesson, step).entries())
+    for (const [j, config] of writtenIn(lesson, step).entries())
       yield { path: ['steps', i, ...(step.trials.length === 0 ? [] : ['trials', j]), 'config'], config }
 }
 

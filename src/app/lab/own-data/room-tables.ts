@@ -114,7 +114,7 @@ export async function configureTables(
     // The notes of the source are on the screen already.
     const { config, notes } = await (here && choice
       ? prepare({ ...tableSource(here, choice, { areOwned: true }), notes: [] }, given)
-      : tables.configure(() => given))
+      : tables.configure(given))
     useNextTables.setState({ notes })
     return config
   } finally {

@@ -4,7 +4,6 @@ import { buildModel, parseRunConfig } from '../../../engine/index.ts'
 import { memberOf, roomWith, runWith } from '../../base/state.fixture.ts'
 import { takeWriter } from '../../own-data/write/writing-store.ts'
 import { takeInsight, useInsight } from '../predictions/insight-store.ts'
-import { ownTextSettings } from '../run/first-settings.ts'
 import { useLab } from '../store.ts'
 import { removeTexts, setTyped } from './own-texts.ts'
 import { keepOwnTexts } from './share-own-texts.ts'
@@ -26,7 +25,7 @@ it('the room hears how much text a tab has, while that brings texts', async () =
   setTyped('ship '.repeat(2_000))
   await vi.advanceTimersByTimeAsync(1_000)
   expect(told).not.toHaveBeenCalled()
-  useLab.setState({ draft: ownTextSettings })
+  useLab.setState({ draft: { dataset: 'own-texts' } })
   await vi.advanceTimersByTimeAsync(1_000)
   expect(told.mock.calls).toEqual([[{ passages: expect.any(Number) }]])
   expect(told.mock.lastCall?.[0].passages).toBeGreaterThan(10)
@@ -43,7 +42,7 @@ it('a tab brings texts when another one begins, unless it is busy, and the user 
 
   useLab.setState({ run: null, room: withOther(null) })
   useLab.setState({ room: withOther(0) })
-  expect(useLab.getState()).toMatchObject({ draft: ownTextSettings, view: 'predictions' })
+  expect(useLab.getState()).toMatchObject({ draft: { dataset: 'own-texts' }, view: 'predictions' })
   useLab.getState().notice?.way?.go()
   useLab.setState({ room: withOther(5) })
   expect(useLab.getState()).toMatchObject({ draft: { dataset: 'mnist' }, view: 'charts' })
@@ -58,12 +57,12 @@ it('in a locked room, only the host makes the others bring texts', async () => {
   const led = (passages: number | null) => locked(roomWith([memberOf('a', 0, { self: false, passages }), memberOf('b', 1, { self: true })]))
   useLab.setState({ room: led(null), screen: 'teach' })
   useLab.setState({ room: led(3) })
-  expect(useLab.getState(), 'wherever this tab is').toMatchObject({ draft: ownTextSettings, screen: 'dashboard' })
+  expect(useLab.getState(), 'wherever this tab is').toMatchObject({ draft: { dataset: 'own-texts' }, screen: 'dashboard' })
 })
 
 it('whoever was alone trains with the tabs that come', async () => {
   keepOwnTexts(tab)
-  useLab.setState({ draft: ownTextSettings, simulated: true })
+  useLab.setState({ draft: { dataset: 'own-texts' }, simulated: true })
   useLab.setState({ room: withOther(null) })
   expect(useLab.getState().simulated).toBe(false)
 })

@@ -5,7 +5,6 @@ import { changeWithUndo, setSimulated } from '../page-actions.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { useInsight } from '../predictions/insight-store.ts'
 import { mayBeTakenAlong } from '../room/home.ts'
-import { ownTextSettings } from '../run/first-settings.ts'
 import { type LabState, useLab } from '../store.ts'
 import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
 import { TabStore } from './tab-store.ts'
@@ -56,7 +55,7 @@ export function keepOwnTexts({ coordinator, models }: Tab): void {
 }
 
 /** Whether this tab's form asks for people's own texts. */
-const collects = ({ draft }: LabState) => draft.dataset === ownTextSettings.dataset
+const collects = ({ draft }: LabState) => draft.dataset === 'own-texts'
 
 /** Does what the other tabs in the room call for. */
 function follow(state: LabState, before: ShownRoom | null): void {
@@ -73,5 +72,9 @@ const collectorIn = ({ tabs }: ShownRoom, locked: boolean) =>
 
 function joinIn(name: string): void {
   leaveReplay()
-  changeWithUndo(useLab, { draft: ownTextSettings, simulated: false, view: 'predictions', screen: 'dashboard' }, ownTextTexts.joined(name))
+  changeWithUndo(
+    useLab,
+    { draft: { dataset: 'own-texts' }, simulated: false, view: 'predictions', screen: 'dashboard' },
+    ownTextTexts.joined(name),
+  )
 }

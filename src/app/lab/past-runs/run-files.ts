@@ -6,8 +6,8 @@ import {
   type SimulatedWorkerState,
   writeCheckpoint,
 } from '../../../cluster/index.ts'
-import { countedIn, messageOf, readPastConfig } from '../../../engine/index.ts'
-import { draftOf } from '../../../form/index.ts'
+import { chosenOf, countedIn, isComplete, messageOf, readPastConfig, resolveStored, textsOf } from '../../../engine/index.ts'
+import { draftFor } from '../../../form/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { headerOf, importedRun, keptRunOf, runTitle } from '../../record/past-runs/kept-run.ts'
@@ -93,12 +93,18 @@ export function openSettings(name: string, json: unknown): boolean {
   if (String(file.schema).startsWith('tabswarm/sweep')) throw new Error(pastRunTexts.keptRuns.isSweep)
   const settings = String(file.schema).startsWith('tabswarm/summary/')
     ? file.config
-    : 'dataset' in file || 'algorithm' in file
+    : ['dataset', 'algorithm', 'recipe'].some((key) => key in file)
       ? file
       : null
   if (!settings) return false
-  const draft = draftOf(readPastConfig(settings))
+  const { config, notes } = isComplete(chosenOf(settings))
+    ? { config: readPastConfig(settings), notes: [] }
+    : resolveStored(settings, { frontEnd: 'file' })
   leaveFront()
-  changeWithUndo(useLab, { draft, simulated: true }, pastRunTexts.keptRuns.tookSettings(name))
+  changeWithUndo(
+    useLab,
+    { draft: draftFor(config), simulated: true, settingsNotes: textsOf(notes) },
+    pastRunTexts.keptRuns.tookSettings(name),
+  )
   return true
 }

@@ -1,5 +1,5 @@
-import { hasClients, imagesPerWorker, nounsOf, parseRunConfig } from '../../../engine/index.ts'
-import { type CheckedDraft, checkDraft, type Draft } from '../../../form/index.ts'
+import { hasClients, imagesPerWorker, nounsOf } from '../../../engine/index.ts'
+import { type CheckedDraft, checkDraft, type Draft, plannedIn } from '../../../form/index.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
 import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'
@@ -31,15 +31,4 @@ export const tabWorkers = ({ room, simulated }: Pick<LabState, 'room' | 'simulat
 
 /** Number of workers of the next simulated run, or the default while the field is invalid. Null for a run in the room. */
 export const simulatedWorkers = ({ draft, simulated }: Pick<LabState, 'draft' | 'simulated'>): number | null =>
-  simulated ? workersIn(draft.workers) : null
-
-/** The last result, because it is needed at every change on the screen. */
-let checked: { field: Draft[string] | undefined; workers: number } | null = null
-
-function workersIn(field: Draft[string] | undefined): number {
-  if (!checked || checked.field !== field) {
-    const { config } = checkDraft(field === undefined ? {} : { workers: field })
-    checked = { field, workers: (config ?? parseRunConfig({})).workers }
-  }
-  return checked.workers
-}
+  simulated ? plannedIn(draft).workers : null

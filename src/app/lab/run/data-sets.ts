@@ -11,6 +11,7 @@ import {
   type OpfsProgress,
 } from '../../../engine/index.ts'
 import type { DatasetStatus } from '../../../form/index.ts'
+import { plannedIn } from '../../../form/index.ts'
 import { followDatasets } from '../../base/datasets.ts'
 import { addToLog, useLab } from '../store.ts'
 import { inThread } from '../threads/job-thread.ts'
@@ -87,7 +88,7 @@ async function prepareIdxFiles(set: string, files: readonly File[]): Promise<voi
 
 async function prepare(files: readonly File[]): Promise<void> {
   let known: OpfsProgress['format'] | null = null
-  const chosen = String(useLab.getState().draft.dataset)
+  const chosen = plannedIn(useLab.getState().draft).dataset
   const show = ({ format, stage, fraction }: OpfsProgress) => {
     known = format
     setOwn(format.name, { title: format.title, state: 'preparing', fraction, message: stages[stage] })

@@ -1,4 +1,4 @@
-import { parseRunConfig, type RunConfig } from '../../../engine/index.ts'
+import { isSameConfig, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
 
 /*
  * The first screen trains the same six workers twice, with the same images: once alone, and once together. This file says what is trained and what the
@@ -42,7 +42,7 @@ export const raceConfig = (alpha: number, isTogether: boolean): RunConfig =>
 
 /** Where the slider is for a run of this screen; null for any other run. */
 export function positionOf(config: RunConfig): number | null {
-  const position = ALPHAS.findIndex((alpha) => JSON.stringify(raceConfig(alpha, true)) === JSON.stringify(config))
+  const position = ALPHAS.findIndex((alpha) => isSameConfig(raceConfig(alpha, true), config))
   return position < 0 ? null : position
 }
 

@@ -1,6 +1,6 @@
 import { keepsOut, type RunCoordinator, type RunState } from '../../../cluster/index.ts'
-import { type MetricEvent, modalityOf, type RefusedEvent, type RunConfig } from '../../../engine/index.ts'
-import { draftOf } from '../../../form/index.ts'
+import { isSameConfig, type MetricEvent, modalityOf, type RefusedEvent, textsOf } from '../../../engine/index.ts'
+import { draftFor, draftOf, resolvedDraft, without } from '../../../form/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { screenOf } from '../own-data/own-images.ts'
@@ -28,12 +28,11 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
       leaveReplay()
     }
     const before = useLab.getState().run
-    const run = keepEqual(before, view)
+    const run = keepEqual(before, view && { ...view, notes: view.id === before?.id ? before.notes : showInForm(view) })
     if (run === before) return
     if (run?.id !== before?.id) {
       if (run && before) compareWithNext(before, useLab.getState().metrics)
       useLab.setState({ metrics: new MetricsStore(), metricsVersion: 0 })
-      if (run) showInForm(run)
       if (isActive(run)) showItsScreen(run)
     }
     useLab.setState({ run })
@@ -98,27 +97,28 @@ function showLater(view: RunState | null): void {
   useLab.setState(({ replay }) => {
     if (!replay) return {}
     const { run, metrics } = replay.before
-    return { replay: { ...replay, before: { run: view, metrics: run?.id === view?.id ? metrics : new MetricsStore() } } }
+    return {
+      replay: {
+        ...replay,
+        before: view && run?.id === view.id ? { run: { ...run, ...view }, metrics } : { run: view, metrics: new MetricsStore() },
+      },
+    }
   })
 }
 
-/** Puts the settings of the current run into the form, whoever started it. What was typed stays if it means the same. */
-function showInForm({ config, simulation }: ShownRun): void {
+/** Puts the settings of the current run into the form, whoever started it. What was typed stays if it means the same. Returns their notes. */
+function showInForm({ config, simulation }: ShownRun): string[] {
   // The first screen and “Teach it together” choose their own settings, which do not belong in the form.
-  if (simulation && isRace(config)) return
-  if (screenOf(config) === 'teach' && (!simulation || useLab.getState().screen === 'teach')) return
-  const { draft } = useLab.getState()
+  if (simulation && isRace(config)) return []
+  if (screenOf(config) === 'teach' && (!simulation || useLab.getState().screen === 'teach')) return []
+  const { draft, settingsNotes } = useLab.getState()
   const simulated = simulation !== null
-  useLab.setState({ simulated })
   const typed = checkRun(draft, simulated ? null : config.workers).config
-  if (typed && sameRun(typed, config)) return
-  const shown = draftOf(config)
-  const workers = simulated ? shown.workers : draft.workers
-  const { workers: _, ...others } = shown
-  useLab.setState({ draft: workers === undefined ? others : { ...others, workers } })
+  const isTyped = typed !== null && isSameConfig(typed, config)
+  const workers = draftOf({ workers: simulated ? config.workers : draft.workers })
+  useLab.setState({ simulated, draft: isTyped ? draft : { ...without(draftFor(config), 'workers'), ...workers } })
+  return [...new Set([...settingsNotes, ...(isTyped ? textsOf(resolvedDraft(draft).notes) : [])])]
 }
-
-const sameRun = (a: RunConfig, b: RunConfig) => JSON.stringify(a) === JSON.stringify(b)
 
 /** Adds metrics to this page's run, even while a recording is on screen in its place. */
 export function takeMetrics(events: readonly MetricEvent[]): void {

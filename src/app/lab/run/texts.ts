@@ -1,4 +1,4 @@
-import type { Nouns } from '../../../engine/index.ts'
+import type { Nouns, Origin } from '../../../engine/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 /** The form of the next run. */
@@ -23,17 +23,25 @@ export const runTexts = {
     },
     none: 'No algorithm found',
   },
-  recipe: {
-    label: 'Recipe',
-    options: { usual: 'Simple', fast: 'Fast CNN', 'slow-network': 'Few bytes', photos: 'Linear probe' },
-    help: 'Sets the network and how it is trained. The fast CNN reaches the most accuracy in little time; the simple one is easier to understand and to compare. “Few bytes” is for slow links: workers train with D-Muon, and send only the signs of their gradients’ largest entries. With a linear probe, a frozen pretrained backbone (DINOv2 by Meta AI, Apache License 2.0) embeds the images, and workers train only a linear head. You can change each of the settings afterwards',
-  },
+  origins: {
+    schema: 'the default',
+    version: 'an earlier default',
+    dataset: 'from the data set',
+    model: 'from the model',
+    algorithm: 'from the algorithm',
+    file: 'from the file',
+    recipe: 'from the recipe',
+    user: 'your choice',
+    implied: 'from another setting',
+  } satisfies Record<Origin, string>,
+  backTo: (value: string) => `Back to ${value || 'nothing'}`,
+  forget: 'Forget it',
   length: {
     label: 'Length of the run',
     short: 'Short',
     full: (epochs: number) => `Full (${epochs} epochs)`,
     help: (epochs: number) =>
-      `A short run shows that the model learns: one epoch of CIFAR for ResNets, ViTs and the fast CNNs, and otherwise 200 steps. A full run goes ${epochs} times through the training images. For any other length, set the epochs under “Advanced”, or the steps`,
+      `A short run shows that the model learns: a tenth of a recipe’s length, one epoch of CIFAR for ResNets, ViTs and the fast CNNs, and otherwise 200 steps. A full run goes ${epochs} times through the training images. For any other length, set the epochs under “Advanced”, or the steps`,
     measuring: 'Measuring how long this run takes here…',
     takes: (seconds: number, isOnGpu: boolean, hasOtherDevices: boolean) =>
       `This run takes ${roughly(seconds)} on this device’s ${isOnGpu ? 'GPU' : 'CPU'}${hasOtherDevices ? ', if the other devices and the network keep up' : ''}.`,

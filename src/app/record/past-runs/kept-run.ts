@@ -53,7 +53,7 @@ export interface RunFigures {
 }
 
 /** A run that has ended: everything but its metrics. */
-export interface KeptRun {
+export interface KeptRun extends Pick<ShownRun, 'notes'> {
   id: string
   name: string
   end: RunEnd
@@ -133,6 +133,7 @@ export function keptRunOf(run: ShownRun, metrics: MetricsStore, room: Pick<Shown
     endedAtMs: nowMs,
     simulated: simulation !== null,
     config,
+    notes: run.notes,
     seats: workers,
     backends: workers.map((worker) => (simulation ? simulation.backend : backendOf(worker))),
     shards,

@@ -14,18 +14,17 @@ import { tokensContract } from './tokens.fixture.ts'
 import { vectorContract } from './vector.fixture.ts'
 
 /**
- * Tests everything that a device of the compiled engine must be able to do.
+ * Tests whole networks and vectors on a device of the compiled engine.
  * @param networks `few` for all devices but one, because a network becomes the same operations on each
  */
 export function contract(target: Target, networks: 'all' | 'few'): void {
-  operationsContract(target)
   pytorchContract(target.name, networks === 'all' ? [...textModelNames, 'resnet20-evonorm'] : ['gpt-tiny', 'resnet20-evonorm'])
   networksContract(target, networks)
   if (networks === 'all') gradientContract(target)
   vectorContract(target)
 }
 
-/** Tests each operation of a plan, and the pairs of operations that a device can compute at once. */
+/** Tests each operation of a plan, and the pairs of operations that a device can compute at once. It is quick enough for `npm test`. */
 export function operationsContract(target: Target): void {
   attentionContract(target)
   convContract(target)

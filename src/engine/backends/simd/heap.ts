@@ -7,10 +7,10 @@ import type { BackendName } from '../types.ts'
 import { readKernels } from './kernels-file.ts'
 
 /**
- * The functions that the compiled kernels export (`assembly/index.ts`). Addresses are bytes in the linear memory, sizes are numbers of floats,
- * and flags are 0 or 1.
+ * The functions that the compiled kernels export (`assembly/index.ts`). Addresses are bytes in the linear memory, and sizes are numbers of floats.
+ * Set-up generates the declarations.
  */
-export type Kernels = Record<string, (...numbers: number[]) => number>
+export type Kernels = Omit<typeof import('./build/kernels.js'), 'memory'>
 
 const MIB = 2 ** 20
 /** the largest block of AssemblyScript's allocator, without the words that it needs itself */

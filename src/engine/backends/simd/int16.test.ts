@@ -38,7 +38,7 @@ function product(layout: (typeof layouts)[number], [m, k, n]: number[], a: Matri
     return address
   })
   const [atA, atB, added, atC, scratch] = places
-  heap.kernels.int16Multiply(atA, Number(turnsA), atB, Number(turnsB), atC, m, k, n, added, 0, scratch)
+  heap.kernels.int16Multiply(atA, turnsA, atB, turnsB, atC, m, k, n, added, 0, scratch)
   const c = heap.floats(atC, m * n).slice()
   for (const [i, address] of places.entries()) {
     expect(heap.floats(address + 4 * arrays[i].length, GUARD)).toEqual(new Float32Array(GUARD).fill(1e30))
@@ -156,10 +156,10 @@ it('convolves by Winograd’s method within a percent, forward and in both gradi
   fc.assert(
     fc.property(shapes, ([batch, side, from, to, border]) => {
       const [x, w, y] = [batch * (side + 2 - 2 * border) ** 2 * from, 9 * from * to, batch * side * side * to]
-      const shape = [batch, side, side, from, to, border]
+      const shape = [batch, side, side, from, to, border] as const
       const scratch = (k: Kernels) => k.winogradConvScratch(side, from, to)
-      for (const turned of [0, 1])
-        expectAsFloats([x, w], y, scratch, (k, [a, b, c, s]) => k.winogradConv(a, b, turned, 0, 0, c, ...shape, s))
+      for (const turned of [false, true])
+        expectAsFloats([x, w], y, scratch, (k, [a, b, c, s]) => k.winogradConv(a, b, turned, 0, false, c, ...shape, s))
       expectAsFloats(
         [x, y],
         w,
@@ -180,11 +180,11 @@ it('convolves with any kernel, stride and border within a percent, forward and i
     fc.property(shapes, ([batch, side, from, to, kernel, stride, border]) => {
       const out = Math.floor((side + 2 * border - kernel) / stride) + 1
       const [x, w, y] = [batch * side * side * from, kernel * kernel * from * to, batch * out * out * to]
-      const shape = [batch, side, side, from, out, out, to, kernel, stride, border]
+      const shape = [batch, side, side, from, out, out, to, kernel, stride, border] as const
       const scratch = (k: Kernels) => k.convScratch(side, side, from, to, kernel, border)
-      expectAsFloats([x, w, to], y, scratch, (k, at) => k.conv(...at.slice(0, -1), ...shape, at[4]))
-      expectAsFloats([y, w, x], x, scratch, (k, at) => k.convInputGradient(...at.slice(0, -1), ...shape, at[4]))
-      expectAsFloats([x, y], w, scratch, (k, at) => k.convFilterGradient(...at.slice(0, -1), ...shape, at[3]))
+      expectAsFloats([x, w, to], y, scratch, (k, at) => k.conv(at[0], at[1], at[2], at[3], ...shape, at[4]))
+      expectAsFloats([y, w, x], x, scratch, (k, at) => k.convInputGradient(at[0], at[1], at[2], at[3], ...shape, at[4]))
+      expectAsFloats([x, y], w, scratch, (k, at) => k.convFilterGradient(at[0], at[1], at[2], ...shape, at[3]))
     }),
     few,
   )
@@ -194,7 +194,7 @@ it('attends within a percent, with any number of tokens', () => {
   fc.assert(
     fc.property(between(32, 140), between(1, 4, 16), between(0, 1), (tokens, size, mask) => {
       const y = tokens * 2 * size
-      const shape = [1, tokens, 2 * size, 2]
+      const shape = [1, tokens, 2 * size, 2] as const
       const scratch = (k: Kernels) => k.attentionScratch(tokens, size)
       expectAsFloats([3 * y, 2 * tokens], y, scratch, (k, [x, sums, to, s]) => k.attention(x, 0, mask, to, sums, ...shape, s))
       expectAsFloats([3 * y, 2 * tokens, y], 3 * y, scratch, (k, [x, sums, dy, dx, s]) =>

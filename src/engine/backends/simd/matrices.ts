@@ -1,4 +1,4 @@
-/* What the kernels do for Muon's orthogonalization (algorithms/orthogonal.ts). */
+/* What the kernels do for Muon's orthogonalization (optimizers/orthogonal.ts). */
 
 import type { NewtonSchulz, Products } from '../../base/vector.ts'
 import type { Heap } from './heap.ts'
@@ -11,7 +11,7 @@ export const productsIn =
     const result = ofB + 8 * b.length
     heap.doubles(ofA, a.length).set(a)
     heap.doubles(ofB, b.length).set(b)
-    heap.kernels.products(ofA, ofB, result, n, m, length, Number(isSymmetric), result + 8 * n * m)
+    heap.kernels.products(ofA, ofB, result, n, m, length, isSymmetric, result + 8 * n * m)
     const found = heap.doubles(result, n * m).slice()
     heap.release(ofA)
     return found
@@ -35,11 +35,11 @@ export const int16NewtonSchulz =
     // In two steps, because the inverse of a tiny norm is beyond float32.
     for (let half = 0; half < 2; half++) scale(x, Math.sqrt(before), size)
     for (let i = 1; i <= iterations; i++) {
-      int16Multiply(x, Number(!byRows), x, Number(byRows), square, n, long, n, 0, 0, scratch)
-      int16Multiply(square, 1, square, 0, factor, n, n, n, 0, 0, scratch)
+      int16Multiply(x, !byRows, x, byRows, square, n, long, n, 0, 0, scratch)
+      int16Multiply(square, true, square, false, factor, n, n, n, 0, 0, scratch)
       scale(factor, c / a, n * n)
       addScaled(factor, b / a, square, n * n)
-      int16Multiply(byRows ? factor : x, 0, byRows ? x : factor, 0, next, rows, n, columns, x, columns, scratch)
+      int16Multiply(byRows ? factor : x, false, byRows ? x : factor, false, next, rows, n, columns, x, columns, scratch)
       scale(next, i === iterations ? a * after : a, size)
       ;[x, next] = [next, x]
     }

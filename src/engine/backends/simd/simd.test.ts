@@ -4,48 +4,20 @@ import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel, initialParameters, type ModelName } from '../../models/index.ts'
 import { batchOf as storedBatchOf } from '../../speed/index.ts'
 import { hasFusedMultiplyAdd } from '../choose.ts'
-import { contract } from '../contract/index.fixture.ts'
-import type { Contents, Target } from '../contract/target.fixture.ts'
+import { contract, operationsContract } from '../contract/index.fixture.ts'
 import { openParts, openSimd } from './backend.ts'
-import { compileForCpu } from './compiled.ts'
 import { helpWithBatches } from './helpers.ts'
 import { profileStep } from './profile.ts'
 import { simdRunner } from './runner.ts'
-
-function targetOf(name: 'simd' | 'fma'): Target {
-  const parts = openParts(name)
-  return {
-    name,
-    async run(plan, { regions, parameters, gradient, state, labels }) {
-      const { heap } = await parts
-      const compiled = compileForCpu(plan, heap)
-      const { layout, scratch, steps } = compiled
-      const vectors = [parameters, gradient, state].map((values) => ({ values, address: heap.allocate(values.length) }))
-      const [atParameters, atGradient, atState] = vectors.map(({ address }) => address)
-      for (let time = 0; time < 2; time++) {
-        for (const { values, address } of vectors) heap.floats(address, values.length).set(values)
-        for (const [region, values] of regions) heap.floats(layout.of(region), values.length).set(values)
-        heap.bytes(layout.labels, labels.length).set(labels)
-        for (const step of steps) step.run({ parameters: atParameters, gradient: atGradient, state: atState, scratch })
-      }
-      const read = (address: number, size: number) => heap.floats(address, size).slice()
-      const found: Contents = {
-        regions: new Map([...regions].map(([region, values]) => [region, read(layout.of(region), values.length)])),
-        parameters,
-        gradient: read(atGradient, gradient.length),
-        state: read(atState, state.length),
-        labels,
-      }
-      for (const { address } of vectors) heap.release(address)
-      compiled.destroy()
-      return found
-    },
-  }
-}
+import { targetOf } from './target.fixture.ts'
 
 describe('simd', () => contract(targetOf('simd'), 'all'))
 // Calling this enables relaxed SIMD in versions of Node that have it behind a flag.
-if (hasFusedMultiplyAdd()) describe('fma', () => contract(targetOf('fma'), 'few'))
+if (hasFusedMultiplyAdd())
+  describe('fma', () => {
+    operationsContract(targetOf('fma'))
+    contract(targetOf('fma'), 'few')
+  })
 
 const batchOf = (count: number) => ({
   images: Float32Array.from({ length: count * 3_072 }, (_, i) => Math.sin(i)),

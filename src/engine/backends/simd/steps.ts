@@ -50,8 +50,8 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
         scratch: k.winogradConvScratch(outWidth, channels, outChannels),
         run({ parameters, scratch }) {
           const [weights, added] = [parameters + 4 * weight.offset, bias ? parameters + 4 * bias.offset : 0]
-          const extent = [batch, outHeight, outWidth, channels, outChannels, pad]
-          k.winogradConv(of(x), weights, 0, added, Number(bias !== null), of(y), ...extent, scratch)
+          const extent = [batch, outHeight, outWidth, channels, outChannels, pad] as const
+          k.winogradConv(of(x), weights, false, added, bias !== null, of(y), ...extent, scratch)
         },
       }
     return {
@@ -73,7 +73,7 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
         run({ parameters, scratch }) {
           const weights = parameters + 4 * weight.offset
           if (pad === 0) k.winogradInputGradient(of(dy), weights, added, of(dx), batch, outHeight, outWidth, channels, outChannels, scratch)
-          else k.winogradConv(of(dy), weights, 1, added, 0, of(dx), batch, height, width, outChannels, channels, pad, scratch)
+          else k.winogradConv(of(dy), weights, true, added, false, of(dx), batch, height, width, outChannels, channels, pad, scratch)
         },
       }
     return {
@@ -145,8 +145,10 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   'layer-norm-gradient': ({ rows, columns, scale, bias, x, statistics, dy, addend, dx }, k, { of }) => ({
     scratch: 2 * columns,
     run({ parameters, gradient, scratch }) {
-      const into = scale.isBase ? [scratch, scratch + 4 * columns] : [gradient + 4 * scale.offset, gradient + 4 * bias.offset]
-      const given = [of(x), of(dy), of(statistics), parameters + 4 * scale.offset, addend ? of(addend) : 0]
+      const into: [number, number] = scale.isBase
+        ? [scratch, scratch + 4 * columns]
+        : [gradient + 4 * scale.offset, gradient + 4 * bias.offset]
+      const given = [of(x), of(dy), of(statistics), parameters + 4 * scale.offset, addend ? of(addend) : 0] as const
       k.layerNormGradient(...given, of(dx), ...into, rows, columns)
     },
   }),
@@ -225,7 +227,7 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
       scratch: k.attentionScratch(tokens, width / heads),
       run({ parameters, gradient, scratch }) {
         const [factors, into] = temperature ? [parameters + 4 * temperature.offset, gradient + 4 * temperature.offset] : [0, 0]
-        const given = [of(x), factors, masks.indexOf(mask), of(logSums), of(dy), of(dx), into]
+        const given = [of(x), factors, masks.indexOf(mask), of(logSums), of(dy), of(dx), into] as const
         k.attentionGradient(...given, batch, tokens, width, heads, scratch)
       },
     }
@@ -251,8 +253,8 @@ function isWinograd({ outHeight, outWidth, channels, outChannels, kernel, stride
 }
 
 /** Returns the sizes in the order in which the kernels take them. */
-function sizes({ batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad }: ConvShape): number[] {
-  return [batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad]
+function sizes({ batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad }: ConvShape) {
+  return [batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad] as const
 }
 
 /** @param extent batch, positions and groups as the kernels should see them */
@@ -265,7 +267,7 @@ function normalization(norm: Norm, extent: number[], k: Kernels, { of }: Layout,
     run({ parameters, scratch }) {
       if (measured) k.normStatistics(of(x), of(statistics), batch, positions, channels, groups, epsilon, scratch)
       const [factors, added] = [parameters + 4 * scale.offset, parameters + 4 * bias.offset]
-      const to = [residual ? of(residual) : 0, Number(relu), Number(evo), of(y)]
+      const to = [residual ? of(residual) : 0, relu, evo, of(y)] as const
       k.normApply(of(x), of(statistics), factors, added, ...to, batch, positions, channels, groups, scratch)
     },
   }
@@ -284,9 +286,9 @@ function normalizationGradient(
   return {
     scratch: k.normScratch(channels),
     run({ parameters, gradient, scratch }) {
-      const given = [of(x), of(y), of(dy), of(statistics), parameters + 4 * scale.offset, Number(relu), Number(evo), of(dz), of(dx)]
-      const into = [gradient + 4 * scale.offset, gradient + 4 * bias.offset]
-      k.normGradient(...given, ...into, batch, positions, channels, groups, scratch, Number(isFrozen))
+      const given = [of(x), of(y), of(dy), of(statistics), parameters + 4 * scale.offset, relu, evo, of(dz), of(dx)] as const
+      const into = [gradient + 4 * scale.offset, gradient + 4 * bias.offset] as const
+      k.normGradient(...given, ...into, batch, positions, channels, groups, scratch, isFrozen)
     },
   }
 }

@@ -40,10 +40,7 @@ const storedIn = (names: Names, standard: string) => (Object.hasOwn(names, stand
 const standardIn = (names: Names, stored: string) => Object.keys(names).find((name) => names[name] === stored)
 
 const values = new Map<string, Names>(Object.entries(aliases.values))
-const valuesOf = (path: string) => values.get(path.replace(/\.id$/, '')) ?? {}
-
-/** `noiseMultiplier` -> `privacy.noise`; other names stay as they are. */
-export const storedPath = (name: string): string => storedIn(aliases.settings, name)
+const valuesOf = (path: string) => values.get(path === 'privacy.id' ? 'privacy' : path) ?? {}
 
 /** `privacy.noise` -> `noiseMultiplier`; undefined for a setting or flag with a single name. */
 export const standardName = (path: string): string | undefined => standardIn(aliases.settings, path) ?? standardIn(aliases.flags, path)
@@ -64,12 +61,8 @@ export type PrivacySwitch = keyof typeof privacySwitches
 
 export const isPrivacySwitch = (name: string): name is PrivacySwitch => Object.hasOwn(privacySwitches, name)
 
-/**
- * Returns `privacy.id` with one half switched on or off, and the other as it is. An unknown id stays, for the schema to refuse. So does a missing one
- * if only differential privacy is switched off, because the default for tables is secure aggregation.
- */
+/** Returns `privacy.id` with one half switched on or off, and the other as it is. An unknown id stays, for the schema to refuse. */
 export function switchedPrivacy<Id>(id: Id, name: PrivacySwitch, isOn: boolean): Id | string {
-  if (id === undefined && name === 'differentialPrivacy' && !isOn) return id
   const ids = ['none', 'masks', 'noise', 'masks-and-noise']
   const [halves, half] = [ids.indexOf(String(id ?? 'none')), name === 'secureAggregation' ? 1 : 2]
   return halves < 0 ? id : ids[isOn ? halves | half : halves & ~half]

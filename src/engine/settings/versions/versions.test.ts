@@ -2,7 +2,9 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { ConfigError, parseRunConfig } from '../index.ts'
-import { CONFIG_VERSION, readPastConfig, storedConfig, upToDate } from './versions.ts'
+import { resolve } from '../resolve.ts'
+import { readPastConfig, resolveStored, storedConfig } from './stored.ts'
+import { CONFIG_VERSION } from './versions.ts'
 
 /** A field of the form as it was in the release. */
 interface Field {
@@ -23,7 +25,7 @@ const fieldAt = (path: string) => fields.find((field) => field.path === path) as
 const anyMethod = { workers: 1, topology: 'chain' }
 
 it('what settings of 41407ff leave out means what it meant', () => {
-  const config: Record<string, unknown> = parseRunConfig(upToDate({}))
+  const config: Record<string, unknown> = resolveStored({}).config
   for (const { path, kind, initial } of fields)
     if (kind !== 'variant' && kind !== 'names') expect([path, config[path]]).toEqual([path, path === 'startFrom' ? 'scratch' : initial])
   for (const part of ['algorithm', 'compressor', 'resetCompressor', 'privacy'])
@@ -31,12 +33,12 @@ it('what settings of 41407ff leave out means what it meant', () => {
 })
 
 it.each(Object.entries(fieldAt('algorithm.id').variants ?? {}))('%s of 41407ff has the hyperparameters that it had', (id, own) => {
-  const { algorithm } = parseRunConfig(upToDate({ ...anyMethod, algorithm: { id } }))
+  const { algorithm } = resolveStored({ ...anyMethod, algorithm: { id } }).config
   expect(algorithm).toMatchObject({ id, ...Object.fromEntries(own.map(({ path, initial }) => [path.replace('algorithm.', ''), initial])) })
 })
 
 it.each(Object.entries(fieldAt('compressor.id').variants ?? {}))('so has the compressor %s', (id, own) => {
-  const { compressor } = parseRunConfig(upToDate({ compressor: { id } }))
+  const { compressor } = resolveStored({ compressor: { id } }).config
   expect(compressor).toMatchObject({
     id,
     ...Object.fromEntries(own.map(({ path, initial }) => [path.replace('compressor.', ''), initial])),
@@ -66,7 +68,7 @@ it('a configuration of c548bf4 lacks what came later, and ran without it', () =>
 
 it('the momentum of GT-DSUM changes once a round in new settings, and at each step in those of before', () => {
   const momentum = (settings: Record<string, unknown>) =>
-    parseRunConfig(upToDate({ ...settings, algorithm: { id: 'gt-dsum' } })).algorithm.momentumChanges
+    resolveStored({ ...settings, algorithm: { id: 'gt-dsum' } }).config.algorithm.momentumChanges
   expect([undefined, 1, 2, CONFIG_VERSION].map((version) => momentum(version === undefined ? {} : { version }))).toEqual([
     'each-step',
     'each-step',
@@ -74,29 +76,29 @@ it('the momentum of GT-DSUM changes once a round in new settings, and at each st
     'each-round',
   ])
   const chosen = { version: 2, algorithm: { id: 'gt-dsum', momentumChanges: 'each-round' } }
-  expect(parseRunConfig(upToDate(chosen)).algorithm.momentumChanges).toBe('each-round')
+  expect(resolveStored(chosen).config.algorithm.momentumChanges).toBe('each-round')
   expect(() => parseRunConfig({ algorithm: { id: 'gt-dsum', momentumChanges: 'never' } })).toThrow(/momentumChanges: got "never"/)
 })
 
 it('DiLoCo weighs workers by their images in new settings only', () => {
-  const weighted = (version: number) => parseRunConfig(upToDate({ version, algorithm: { id: 'diloco' } })).algorithm.weighted
+  const weighted = (version: number) => resolveStored({ version, algorithm: { id: 'diloco' } }).config.algorithm.weighted
   expect([1, 3, CONFIG_VERSION].map(weighted)).toEqual([false, false, true])
 })
 
 it('SparseLoCo averages over the senders in new settings only', () => {
-  const configs = [1, 5, CONFIG_VERSION].map((version) => parseRunConfig(upToDate({ version, algorithm: { id: 'sparse-loco' } })))
+  const configs = [1, 5, CONFIG_VERSION].map((version) => resolveStored({ version, algorithm: { id: 'sparse-loco' } }).config)
   expect(configs.map(({ algorithm }) => algorithm.overSenders)).toEqual([false, false, true])
   expect(configs.map((config) => storedConfig(config).version)).toEqual([3, 3, 6])
 })
 
 it('FedAdagrad has no momentum in new settings only', () => {
-  const momentum = (version: number) => parseRunConfig(upToDate({ version, algorithm: { id: 'fedadagrad' } })).algorithm.outerBeta
+  const momentum = (version: number) => resolveStored({ version, algorithm: { id: 'fedadagrad' } }).config.algorithm.outerBeta
   expect([1, 4, CONFIG_VERSION].map(momentum)).toEqual([0.9, 0.9, 0])
 })
 
 it('small shards and candidates are drawn as in the version of the settings', () => {
   const drawn = (settings: object) => {
-    const config = parseRunConfig(upToDate({ algorithm: { id: 'fedavg' }, ...settings }))
+    const config = resolveStored({ algorithm: { id: 'fedavg' }, ...settings }).config
     return [config.drawVersion, storedConfig(config).version]
   }
   // 10,000 images are 10 for each of 1,000 clients.
@@ -118,14 +120,28 @@ it('is stored with its version, and refused where that is newer', () => {
     parseRunConfig,
   )
   expect(newer.map((settings) => storedConfig(settings).version)).toEqual([4, 4, 5])
-  for (const settings of [config, ...newer]) expect(parseRunConfig(upToDate(storedConfig(settings)))).toEqual(settings)
+  for (const settings of [config, ...newer]) expect(resolveStored(storedConfig(settings)).config).toEqual(settings)
   for (const version of [CONFIG_VERSION + 1, -1, '1', null]) {
-    expect(() => upToDate({ version })).toThrow(ConfigError)
-    expect(() => upToDate({ version })).toThrow(/^version: got .*; this Tabswarm reads versions 0 to/)
+    expect(() => resolveStored({ version })).toThrow(ConfigError)
+    expect(() => resolveStored({ version })).toThrow(/^version: got .*; this Tabswarm reads versions 0 to/)
   }
 })
 
-it('leaves what is no configuration to parseRunConfig', () => {
-  for (const value of [null, 3, 'text', ['dataset']]) expect(upToDate(value)).toEqual(value)
-  expect(Object.getPrototypeOf(upToDate(JSON.parse('{"__proto__": {"steps": 3}}')))).toBe(Object.prototype)
+it('refuses what is no configuration', () => {
+  for (const value of [null, 3, 'text', ['dataset']]) expect(() => resolveStored(value)).toThrow(/^configuration: got /)
+  expect(() => resolveStored(JSON.parse('{"__proto__": {"steps": 3}}'))).toThrow('__proto__: unknown field')
+})
+
+it.each([
+  { algorithm: 'gt-muon' },
+  { algorithm: 'dmsgd', optimizer: 'adam' },
+  { algorithm: 'gt-dsgd', valueBits: 2 },
+  { algorithm: 'fedavg', optimizer: 'adam', biasRate: 4 },
+  { startFrom: 'backbone', labelSmoothing: 0.1 },
+])('%j means something else than in version 6, and each meaning is stored as what it is', (chosen) => {
+  const [before, now] = [6, 7].map((version) => resolve(chosen, { version, frontEnd: 'form' }).config)
+  expect(now).not.toEqual(before)
+  expect([before, now].map((config) => storedConfig(config).version)).toEqual([3, 7])
+  for (const config of [before, now])
+    expect(resolveStored(storedConfig(config), { frontEnd: 'file' })).toMatchObject({ config, notes: config.biasRate > 1 ? [{}] : [] })
 })

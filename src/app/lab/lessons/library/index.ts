@@ -1,4 +1,3 @@
-import { CONFIG_VERSION } from '../../../../engine/index.ts'
 import { type Lesson, type LessonInput, parseLesson } from '../schema.ts'
 import { attacker } from './attacker.ts'
 import { clientDrift, clientDriftOnCifar } from './client-drift.ts'
@@ -47,7 +46,8 @@ const library = [
 function parsedLater(lessons: readonly LessonInput[]): () => readonly Lesson[] {
   let parsed: readonly Lesson[] | null = null
   return () => {
-    parsed ??= lessons.map((lesson) => parseLesson({ version: CONFIG_VERSION, ...lesson }))
+    // What they say of their results was seen with the defaults of this version.
+    parsed ??= lessons.map((lesson) => parseLesson({ version: 6, ...lesson }))
     return parsed
   }
 }

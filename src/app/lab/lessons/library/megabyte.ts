@@ -1,4 +1,4 @@
-import { forSlowNetworks } from '../../../../form/index.ts'
+import { forSlowNetworks } from '../../../../engine/index.ts'
 import type { LessonInput } from '../schema.ts'
 
 export const megabyte: LessonInput = {

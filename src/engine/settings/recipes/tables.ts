@@ -1,18 +1,11 @@
 /* How tables are learned unless somebody chooses otherwise. Tabs and the command line take it from here, so both get the same model. */
 
-import { LabError } from '../base/errors.ts'
-import { batchesPerPass } from '../data/batches.ts'
-import type { TableLayout } from '../data/layout.ts'
-import { epochOf, learnedOf } from '../pipeline/epoch.ts'
-import type { RunConfigInput } from '../settings/index.ts'
-import { noiseFor } from '../trainer/dp-sgd.ts'
-import { type ColumnChoice, type Fit, fitTables } from './fit.ts'
-import { outlineOf } from './outline.ts'
-import { addedSums, layoutOf, sumsOf } from './sums.ts'
-import type { Table } from './table.ts'
-
-/** With two workers, each could subtract its own part from the sum. */
-export const MIN_SECURE_AGGREGATION_WORKERS = 3
+import { batchesPerPass } from '../../data/batches.ts'
+import type { TableLayout } from '../../data/layout.ts'
+import { epochOf, learnedOf } from '../../pipeline/epoch.ts'
+import { MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
+import { noiseFor } from '../../trainer/dp-sgd.ts'
+import type { RunConfigInput } from '../index.ts'
 
 /** With many rows, the data say more than a short run with small batches can find out. */
 const MANY_ROWS = 5_000
@@ -25,11 +18,7 @@ const paces = {
  * The settings of a run that learns from the tables of this many workers. It comes close to the logistic or linear regression of all rows in one
  * place, which docs/guides/tabular-data.md measures.
  */
-export function tableRecipe(
-  layout: TableLayout | null,
-  workers: number,
-  masks = workers >= MIN_SECURE_AGGREGATION_WORKERS,
-): RunConfigInput {
+export function tableRecipe(layout: TableLayout | null, workers: number): RunConfigInput {
   const rows = learnedOf(layout?.rows ?? 0)
   const { batchSize, localSteps, outerBeta, ...pace } = rows < MANY_ROWS ? paces.few : paces.many
   const classes = layout?.label.kind === 'category' ? layout.label.categories.length : 0
@@ -42,7 +31,7 @@ export function tableRecipe(
     model: 'logistic',
     // It weighs workers by their rows, so that every row counts the same.
     algorithm: { id: 'fedavgm', localSteps, outerBeta },
-    privacy: { id: masks ? 'masks' : 'none' },
+    privacy: { id: workers >= MIN_SECURE_AGGREGATION_WORKERS ? 'masks' : 'none' },
     workers,
     batchSize,
     trainImages: epochOf(layout?.rows ?? 0, workers, batchSize),
@@ -60,14 +49,14 @@ export function tableRecipe(
 }
 
 /** What `mlp-ple` needs beside `tableRecipe`. docs/guides/tabular-data.md measures it. */
-export function mlpRecipe({ rows, label }: TableLayout, optimizer = 'sgd'): RunConfigInput {
+export function mlpRecipe({ rows, label }: TableLayout, isAdaptive = false): RunConfigInput {
   const learned = Math.max(learnedOf(rows), 10)
   const steps = learned < MANY_ROWS ? 600 : 1_500
   return {
     model: 'mlp-ple',
     steps,
     evaluateEvery: steps / 10,
-    learningRate: ['adam', 'adamw', 'muon'].includes(optimizer) ? 0.003 : label.kind === 'category' ? 0.2 : 0.1,
+    learningRate: isAdaptive ? 0.003 : label.kind === 'category' ? 0.2 : 0.1,
     clipNorm: 3,
     weightDecay: rounded(3 / learned),
   }
@@ -80,23 +69,8 @@ export const DEFAULT_EPSILON = 4
 export function privateRecipe({ rows }: TableLayout, smallest: number, chosen: { steps?: number; batchSize: number }) {
   const { steps = learnedOf(rows) < MANY_ROWS ? 100 : 300, batchSize } = chosen
   const noise = Math.min(1_000, noiseFor(DEFAULT_EPSILON, Math.ceil(steps / batchesPerPass(learnedOf(smallest), batchSize))))
-  return { steps, evaluateEvery: Math.ceil(steps / 10), learningRate: 0.1, clip: 1, noise }
+  return { steps, evaluateEvery: Math.ceil(steps / 10), learningRate: 0.1, privacy: { clip: 1, noise } }
 }
 
 /** Settings are shown to people. */
 const rounded = (value: number) => Number(value.toPrecision(2))
-
-/**
- * Agrees on a layout for tables that are all here, with the same result as tabs that have one each.
- * @throws LabError `dataset` if nothing can be learned from them
- */
-export function agreeHere(tables: readonly Table[], choice: ColumnChoice): { fit: Fit; layout: TableLayout; members: Table[] } {
-  const fit = fitTables(
-    tables.map((table) => ({ name: table.name, outline: outlineOf(table) })),
-    choice,
-  )
-  const { wanted, problem } = fit
-  if (!wanted) throw new LabError('dataset', String(problem))
-  const members = fit.members.map((position) => tables[position])
-  return { fit, members, layout: layoutOf(wanted, addedSums(members.map((table) => sumsOf(table, wanted)))) }
-}

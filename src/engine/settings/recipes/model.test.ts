@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
-import { algorithms } from '../algorithms/index.ts'
-import { modalities } from '../modalities/index.ts'
-import { parseRunConfig, type RunConfig } from './index.ts'
-import { modelsWithRecipe, recipeFields } from './model-recipes.ts'
-import { storedConfig, upToDate } from './versions/versions.ts'
+import { algorithms } from '../../algorithms/index.ts'
+import { modalities } from '../../modalities/index.ts'
+import { parseRunConfig, type RunConfig } from '../index.ts'
+import { resolveStored, storedConfig } from '../versions/stored.ts'
+import { modelsWithRecipe } from './model.ts'
 
-const recipeIn = (config: RunConfig) => Object.fromEntries(recipeFields.map((name) => [name, config[name]]))
+const recipeIn = ({ dataset, model, algorithm, workers, topology, evaluateBetweenRounds, optimizerVersion, ...others }: RunConfig) => others
 const plain = recipeIn(parseRunConfig({}))
 const imageModels = modalities.images.models
 
@@ -59,15 +59,15 @@ it.each(imageModels)('%s has the plain defaults in settings of earlier versions,
   for (const { id } of algorithms)
     for (const version of [undefined, 3, 5]) {
       const settings = { version, dataset: 'cifar10', model, algorithm: { id }, workers: 1, topology: 'chain' }
-      expect(recipeIn(parseRunConfig(upToDate(settings))), `${id} ${version}`).toEqual(plain)
+      expect(recipeIn(resolveStored(settings).config), `${id} ${version}`).toEqual(plain)
     }
 })
 
 it.each(modelsWithRecipe)('a run of %s is stored whole, in a version that earlier releases read', (model) => {
-  const config = parseRunConfig(upToDate({ version: 6, dataset: 'cifar10', model }))
+  const config = resolveStored({ version: 6, dataset: 'cifar10', model }).config
   expect(recipeIn(config)).not.toEqual(plain)
   expect(storedConfig(config).version).toBe(3)
-  expect(parseRunConfig(upToDate(storedConfig(config)))).toEqual(config)
+  expect(resolveStored(storedConfig(config)).config).toEqual(config)
 })
 
 it('QG-GUTm and DPA bring their own rates and schedules, which give way to those of a run', () => {

@@ -1,0 +1,60 @@
+/* What the resolver says about the form: where a value comes from, and which choices have no effect. */
+
+import { type MouseEvent, useMemo } from 'react'
+import { shortened, tryResolve } from '../../../engine/index.ts'
+import { chosenIn, type FieldSpec, fieldValue, resolvedDraft, without } from '../../../form/index.ts'
+import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
+import { draftsAt } from '../../lab/lessons/place.ts'
+import { resetField } from '../../lab/page-actions.ts'
+import { runTexts } from '../../lab/run/texts.ts'
+import { useLab } from '../../lab/store.ts'
+import { methodOf } from '../../record/past-runs/kept-run.ts'
+
+/** Stands below a field, unless that has its plain default. For a choice, it is the way back to the value beneath. */
+export function FieldOrigin({ field }: { field: FieldSpec }) {
+  const { path } = field
+  const draft = useLab((state) => state.draft)
+  const beneath = useMemo(() => (path in draft ? without(draft, path) : draft), [draft, path])
+  const origin = resolvedDraft(beneath).origins[path]
+  if (!origin || (beneath === draft && origin === 'schema')) return null
+  if (beneath === draft) return <p className="origin dim">{runTexts.origins[origin]}</p>
+  const value = fieldValue(beneath, field)
+  const labelOf = path === 'algorithm.id' ? methodOf : optionLabel
+  const text = typeof value === 'boolean' ? (value ? 'on' : 'off') : shortened(labelOf(value, path))
+  const goBack = ({ currentTarget }: MouseEvent) => {
+    // The button vanishes, and must not take the focus with it.
+    currentTarget.closest('.field')?.querySelector<HTMLElement>('input, textarea')?.focus()
+    resetField(path)
+  }
+  return (
+    <button type="button" className="origin plain" title={fieldLabel(path)} onClick={goBack}>
+      {runTexts.backTo(text)}, {runTexts.origins[origin]}
+    </button>
+  )
+}
+
+export function SettingsNotes() {
+  const draft = useLab((state) => state.draft)
+  const isSimulated = useLab((state) => state.simulated)
+  const earlier = useLab((state) => state.settingsNotes)
+  const lesson = useLab((state) => state.lesson)
+  const notes = useMemo(() => {
+    const { notes } = tryResolve(chosenIn(draft), { frontEnd: 'form', isSimulated, nameOf: (path) => `“${fieldLabel(path)}”` })
+    // What a lesson has set is not the pupil's choice.
+    return notes.filter(({ field }) => !lesson || draftsAt(lesson).every((given) => given[field] !== draft[field]))
+  }, [draft, isSimulated, lesson])
+  return (
+    <div className="settings-notes" aria-live="polite">
+      {[...earlier.map((text) => ({ field: '', text })), ...notes].map(({ field, text }) => (
+        <p key={text} className="note">
+          {text}{' '}
+          {field in draft && (
+            <button type="button" className="plain" title={fieldLabel(field)} onClick={() => resetField(field)}>
+              {runTexts.forget}
+            </button>
+          )}
+        </p>
+      ))}
+    </div>
+  )
+}

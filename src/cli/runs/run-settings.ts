@@ -1,0 +1,77 @@
+/* The settings of `lab run` and `lab simulate`, with the user's data if the flags name any, and `--dry-run`. */
+
+import type { Origin } from '../../engine/index.ts'
+import {
+  ConfigError,
+  chosenOf,
+  deal,
+  modalities,
+  type Prepared,
+  prepare,
+  type ResolveOptions,
+  type RunConfig,
+  shortened,
+  standardValue,
+  storedConfig,
+  textsOf,
+  userDataOf,
+} from '../../engine/index.ts'
+import { draftOf, flagOf } from '../../form/index.ts'
+import { refuseChanges, resolveFlags, withFlags } from '../flags/config-flags.ts'
+import type { Earlier } from '../pictures/class-order.ts'
+import type { UserFiles } from '../pictures/run-of-folder.ts'
+import { progressLine } from '../system/progress.ts'
+import { findUserFiles } from './user-data.ts'
+
+type Flags = Record<string, unknown>
+
+export interface RunSettings {
+  config: RunConfig
+  origins: Record<string, Origin>
+  notes: string[]
+  /** the images of --dataset folder:PATH, the texts of texts:PATH or the rows of table:PATH */
+  user?: UserFiles & { prepared: Prepared }
+}
+
+/** Resolves the flags, and shows the notes. A run that continues keeps its settings. @throws ConfigError, LabError */
+export async function settingsOfRun(typed: Flags, options: ResolveOptions = {}, earlier: Earlier = {}): Promise<RunSettings> {
+  const files = await findUserFiles(typed, earlier)
+  const flags = files ? { ...typed, dataset: modalities[files.source.modality].user.dataset } : typed
+  const saved = earlier.run?.saved.config
+  const { tell } = progressLine('run')
+  const run = await (saved ? resumed(flags, saved, files) : begun(flags, options, files)).catch((error) => {
+    // What was left out may be why too little remains.
+    if (!(error instanceof ConfigError)) for (const note of files?.source.notes ?? []) tell(note)
+    throw error
+  })
+  // Only --dataset can say where user data is. Each kind refuses its bare name, and says what it expects.
+  if (!files && userDataOf(run.config)) await findUserFiles({ dataset: run.config.dataset })
+  if (!flags.dryRun || flags.json) for (const note of run.notes) tell(note)
+  return run
+}
+
+async function begun(flags: Flags, options: ResolveOptions, files: UserFiles | null): Promise<RunSettings> {
+  if (!files) {
+    const { config, origins, notes } = await resolveFlags(flags, options)
+    return { config, origins, notes: textsOf(notes) }
+  }
+  const { source, found } = files
+  const prepared = await withFlags(flags, { ...options, data: source, found }, (chosen, options) => prepare(source, chosen, options))
+  return { config: prepared.config, origins: prepared.resolved.origins, notes: prepared.notes, user: { ...files, prepared } }
+}
+
+async function resumed(flags: Flags, config: RunConfig, files: UserFiles | null): Promise<RunSettings> {
+  await refuseChanges(flags, config)
+  const origins = Object.fromEntries(Object.keys(chosenOf(config)).map((path) => [path, 'file' as const]))
+  if (!files) return { config, origins, notes: [] }
+  const prepared = { ...deal(await files.source.load(config), config), config }
+  return { config, origins, notes: [...files.source.notes, ...prepared.notes], user: { ...files, prepared } }
+}
+
+export function printDryRun({ config, origins, notes }: RunSettings, asJson = false): void {
+  const row = (name: string, value: unknown, origin: string) =>
+    `${name.padEnd(32)}${shortened(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
+  const rows = Object.entries(draftOf(config)).map(([path, value]) => row(flagOf({ path }), standardValue(path, value), origins[path]))
+  const table = [row('setting', 'value', 'origin'), ...rows, ...notes.map((note) => `\n${note}`)].join('\n')
+  process.stdout.write(`${asJson ? JSON.stringify({ config: storedConfig(config), origins, notes }) : table}\n`)
+}

@@ -1,0 +1,69 @@
+/* Gradient tracking and all-reduce with the optimizer Muon, under names of their own. Muon steps along an estimate v of the mean gradient. */
+
+import { z } from 'zod'
+import { optimizerSchema } from '../optimizers/index.ts'
+import { dmsgd } from './dmsgd.ts'
+import { gtDsgd } from './gt-dsgd.ts'
+import { beta, coefficient } from './hyperparameters.ts'
+import { exchange, line, meanOf } from './notation.ts'
+import type { AlgorithmDefinition } from './types.ts'
+
+const hyperparameters = z.object({ beta: coefficient(0.8, String(beta.description)) })
+
+const muonWith = ({ beta }: { beta?: unknown }) => optimizerSchema.parse({ id: 'muon', matrixBeta: beta })
+
+const muonBox = `
+      b = beta b + v
+      x = x - eta 0.2 sqrt(max(rows, columns)) orthogonal(v + beta b)   for each inner matrix
+      x = x - eta adam(v)                                               for the other weights`
+
+const muonLines = [
+  line`b_i \leftarrow \beta\, b_i + v_i`,
+  line`x_i \leftarrow x_i - \learningRate\, \tfrac{1}{5} \sqrt{\max(\text{rows}, \text{columns})}\, \text{orthogonal}(v_i + \beta\, b_i) \quad (\text{matrices})`,
+  line`x_i \leftarrow x_i - \learningRate\, \text{Adam}(v_i) \quad (\text{other weights})`,
+]
+
+type Preset = AlgorithmDefinition<typeof hyperparameters.shape>
+
+function withMuon({ arxiv, takesOptimizer, lacksMomentum, ...algorithm }: typeof gtDsgd | typeof dmsgd) {
+  const create: Preset['create'] = (own, parts) => algorithm.create(own as never, { ...parts, optimizer: muonWith(own) })
+  return { ...algorithm, hyperparameters, stepsPerRound: () => 1, ownOptimizer: muonWith, create }
+}
+
+/** The idea is that of DeMuon (He, Ren, Mao, Larsson, arXiv 2510.01377). This form sends model and tracker in one round. */
+export const gtMuon: Preset = {
+  ...withMuon(gtDsgd),
+  id: 'gt-muon',
+  title: 'GT-Muon',
+  goodFor: 'The most accuracy per epoch for ResNets and ViTs, also on non-IID shards',
+  source: 'The lab’s own: gradient tracking (Pu and Nedic 2021) with Muon (Jordan 2024), after DeMuon (He et al. 2025)',
+  box: () => `
+      v = mix(v + g - g_before)
+      x = mix(x) (1 - eta weightDecay)${muonBox}`,
+  equations: () => ({
+    point: 'x_i',
+    step: [
+      exchange`v_i \leftarrow \textstyle\sum_j W_{ij}\, (v_j + g_j - g_j^{\text{before}})`,
+      exchange`x_i \leftarrow (1 - \learningRate\, \weightDecay) \textstyle\sum_j W_{ij}\, x_j`,
+      ...muonLines,
+    ],
+  }),
+  onTimeVaryingTopologies: 'The trackers sum to the gradients for any sequence of matrices.',
+}
+
+/** All workers keep the same model, so non-IID shards cause no drift. Muon gains much from large batches, so a run needs few rounds. */
+export const dMuon: Preset = {
+  ...withMuon(dmsgd),
+  id: 'd-muon',
+  title: 'D-Muon (all-reduce)',
+  goodFor: 'The fewest bytes on non-IID shards, with 1-bit gradients',
+  source: 'The lab’s own name for Muon (Jordan 2024) on the mean gradient',
+  box: () => `
+      v = average(g)
+      x = x (1 - eta weightDecay)${muonBox}`,
+  equations: () => ({
+    point: 'x_i',
+    step: [exchange`v_i \leftarrow ${meanOf`g_j`}`, line`x_i \leftarrow (1 - \learningRate\, \weightDecay)\, x_i`, ...muonLines],
+  }),
+  whenMembersChange: 'The optimizer restarts without momentum.',
+}

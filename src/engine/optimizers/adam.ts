@@ -1,0 +1,65 @@
+import { z } from 'zod'
+import { coefficient, positiveFraction } from '../algorithms/hyperparameters.ts'
+import { line } from '../algorithms/notation.ts'
+import { momentumField } from './sgd.ts'
+import type { Optimizer, OptimizerDefinition } from './types.ts'
+
+export const adamFields = {
+  beta1: momentumField(0.9),
+  beta2: coefficient(0.999, 'How much of the old mean square of the gradients is kept at each step'),
+  epsilon: positiveFraction(1e-8, 'Added to the root mean square, by which steps are divided: larger values adapt less'),
+}
+
+/** With less, which float32 takes for zero, a parameter without gradients would become 0 / 0. */
+const MIN_EPSILON = 1e-30
+
+export const adamSchema = z.strictObject({ id: z.literal('adam'), ...adamFields })
+export const adamwSchema = z.strictObject({ id: z.literal('adamw'), ...adamFields })
+
+/** Adam as the documents show it. */
+export const ADAM_BOX = `x = x - eta weightDecay x                                (AdamW)
+m = beta1 m + (1 - beta1) g,   v = beta2 v + (1 - beta2) g^2
+x = x - eta (m / (1 - beta1^t)) / (sqrt(v / (1 - beta2^t)) + epsilon)`
+
+/** Kingma, Ba: Adam (ICLR 2015), Algorithm 1, in step t = 1, 2, ... of this worker. */
+export const adam: OptimizerDefinition<typeof adamSchema> = {
+  family: 'adam',
+  isAdaptive: true,
+  lines: [
+    line`m_i \leftarrow \firstBeta\, m_i + (1 - \firstBeta)\, g_i`,
+    line`v_i \leftarrow \secondBeta\, v_i + (1 - \secondBeta)\, g_i^2`,
+    line`x_i \leftarrow x_i - \learningRate\, \frac{m_i / (1 - \firstBeta^t)}{\sqrt{v_i / (1 - \secondBeta^t)} + \epsilon} \quad (t \text{ own steps so far})`,
+  ],
+  create({ beta1, beta2, epsilon }, { memory }) {
+    const m = memory.vector('first moment')
+    const v = memory.vector('second moment')
+    /** beta1^t and beta2^t */
+    const powers = memory.value('powers of beta', [1, 1])
+    const step: Optimizer['step'] = (x, g, eta) => {
+      powers.value = [powers.value[0] * beta1, powers.value[1] * beta2]
+      const [first, second] = powers.value.map((power) => 1 - power)
+      m.scale(beta1).add(1 - beta1, g)
+      v.scale(beta2).addSquare(1 - beta2, g)
+      // The same ratio, with both corrections taken out of the vectors.
+      x.addRatio((-eta * Math.sqrt(second)) / first, m, v, Math.max(epsilon * Math.sqrt(second), MIN_EPSILON))
+    }
+    const restart = () => {
+      m.zero()
+      v.zero()
+      powers.value = [1, 1]
+    }
+    return { step, restart }
+  },
+}
+
+/** Loshchilov, Hutter: Decoupled weight decay regularization (ICLR 2019), Algorithm 2, with the decay multiplied by the learning rate, as in PyTorch. */
+export const adamw: OptimizerDefinition<typeof adamwSchema> = {
+  family: 'adamw',
+  isAdaptive: true,
+  decaysModel: true,
+  lines: [line`x_i \leftarrow x_i - \learningRate\, \weightDecay\, x_i`, ...adam.lines],
+  create(config, parts) {
+    const { step, restart } = adam.create(config, parts)
+    return { step: (x, g, eta) => step(x.scale(1 - eta * parts.weightDecay), g, eta), restart }
+  },
+}

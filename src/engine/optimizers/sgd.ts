@@ -1,0 +1,28 @@
+import { z } from 'zod'
+import { coefficient } from '../algorithms/hyperparameters.ts'
+import { gradientStep, line } from '../algorithms/notation.ts'
+import { momentumStep } from '../algorithms/vector-algebra.ts'
+import type { Memory } from '../base/memory.ts'
+import type { Optimizer, OptimizerDefinition } from './types.ts'
+
+export const momentumField = (usual: number, help = 'How much of the old mean gradient is kept at each step') => coefficient(usual, help)
+
+export const sgdSchema = z.strictObject({ id: z.literal('sgd') })
+export const momentumSchema = z.strictObject({ id: z.literal('momentum'), beta1: momentumField(0.9) })
+
+export const sgd: OptimizerDefinition<typeof sgdSchema> = {
+  family: 'sgd',
+  lines: [gradientStep],
+  create: () => ({ step: (x, g, eta) => void x.add(-eta, g), restart() {} }),
+}
+
+export const momentum: OptimizerDefinition<typeof momentumSchema> = {
+  family: 'momentum',
+  lines: [line`m_i \leftarrow \firstBeta\, m_i + g_i`, line`x_i \leftarrow x_i - \learningRate\, m_i`],
+  create: ({ beta1 }, { memory }) => momentumSgd({ beta: beta1 }, memory),
+}
+
+export function momentumSgd({ beta, nesterov = false }: { beta: number; nesterov?: boolean }, memory: Memory): Optimizer {
+  const m = memory.vector('m')
+  return { step: (x, g, eta) => momentumStep(x, m.scale(beta).add(1, g), g, eta, beta, nesterov), restart: () => void m.zero() }
+}

@@ -1,0 +1,116 @@
+/* Recipes that people choose by name. Whatever is given beside one wins, and the rest follows: another algorithm brings its own learning rate. */
+
+import { findAlgorithm } from '../../algorithms/index.ts'
+import { chosenOf, writtenName } from '../chosen.ts'
+import type { RunConfigInput } from '../fields/index.ts'
+import type { Layer, Stage, StageInput } from '../layers.ts'
+
+interface NamedRecipe {
+  title: string
+  help: string
+  /** what it chooses for every run */
+  choices: RunConfigInput
+  /** for algorithms whose updates can be compressed */
+  compression?: RunConfigInput
+  /** what was tuned for its own model and algorithm, and holds only for these */
+  tuned?: RunConfigInput
+  /** Each of these gives way if it does not go with the user's choices. */
+  extras?: RunConfigInput
+}
+
+const signsToAServer = {
+  compressUpdates: true,
+  compressor: { id: 'chunk-top-k', ratio: 0.1, chunkSize: 4_096 },
+  valueBits: 1,
+  aggregation: 'server',
+  compressDownlink: true,
+} as const
+const onSigns = { algorithm: { id: 'd-muon', beta: 0.9 }, learningRate: 0.025 } as const
+
+/** The signs of a gradient's largest entries go to a server, and those of the mean come back. */
+export const forSlowNetworks = { ...onSigns, ...signsToAServer }
+
+const twoBits = { compressUpdates: true, compressor: { id: 'identity' }, valueBits: 2 } as const
+const mainJob = { dataset: 'cifar10', algorithm: { id: 'gt-muon' }, alpha: 0.1, evaluateBetweenRounds: true } as const
+
+export const namedRecipes = {
+  usual: { title: 'None: the model’s own', help: 'only what data set, model and algorithm bring', choices: {} },
+  'cifar10-resnet20': {
+    title: 'CIFAR-10: ResNet20',
+    help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with 2-bit gossip',
+    choices: { ...mainJob, model: 'resnet20-bn', epochs: 10, evaluateEvery: 490, freezeBatchNorm: 0.7, preferInt16: true },
+    compression: twoBits,
+    extras: { calibrationImages: 512 },
+  },
+  'cifar10-vit': {
+    title: 'CIFAR-10: ViT',
+    help: 'a ViT on the same shards',
+    choices: { ...mainJob, model: 'vit', epochs: 2, evaluateEvery: 130 },
+    extras: { topology: 'one-peer-exponential', float16: true },
+  },
+  'cifar10-lora': {
+    title: 'CIFAR-10: LoRA on DINOv2',
+    help: 'LoRA on a pretrained ViT, which is by far the most accurate',
+    choices: { ...mainJob, model: 'dinov2-small', epochs: 0.5, batchSize: 32, evaluateEvery: 65, evaluateAveraged: 'always' },
+    compression: twoBits,
+  },
+  fast: {
+    title: 'Fast CNN',
+    help: 'most accuracy in about a minute, on images',
+    choices: { model: 'fast-bn', trainImages: 50_000, steps: 160, batchSize: 64 },
+    extras: { whitening: true },
+  },
+  // The leaderboard's first entry.
+  'slow-network': {
+    title: 'Few bytes',
+    help: 'most accuracy for few bytes, by D-Muon with sparse 1-bit gradients',
+    choices: {
+      model: 'fast-narrow-bn',
+      algorithm: { id: 'd-muon' },
+      trainImages: 50_000,
+      steps: 384,
+      batchSize: 48,
+      freezeBatchNorm: 0.65,
+    },
+    compression: signsToAServer,
+    tuned: onSigns,
+    extras: { calibrationImages: 512, whitening: true },
+  },
+  // Other sizes would keep the backbone busy for a quarter of an hour.
+  photos: {
+    title: 'Linear probe',
+    help: 'a linear head on a pretrained backbone, which starting from the backbone also chooses',
+    choices: { startFrom: 'photos', model: 'logistic', trainImages: 800, testImages: 200 },
+  },
+} satisfies Record<string, NamedRecipe>
+
+export type RecipeName = keyof typeof namedRecipes
+export const recipeNames = Object.keys(namedRecipes) as RecipeName[]
+
+function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRecipe> {
+  const isProbe = chosen.startFrom === 'photos' && edition.backboneHasRecipe && file?.config.startFrom !== 'photos'
+  const name = recipeNames.find((known) => known === (chosen.recipe ?? (isProbe && 'photos')))
+  return name ? (edition.namedRecipes[name] ?? namedRecipes[name]) : {}
+}
+
+export const namedChoices: Stage = (input) => {
+  const { choices } = recipeIn(input)
+  // The user's own data takes the place of the recipe's.
+  const own = input.data && { dataset: undefined, trainImages: undefined }
+  return [choices && { origin: 'recipe', values: chosenOf({ ...choices, ...own }) }]
+}
+
+export const namedTuning: Stage = (input) => {
+  const { run, chosen } = input
+  const { choices, compression, tuned, extras = {} } = recipeIn(input)
+  const part = (values: object, optional?: string): Layer => ({ origin: 'recipe', values: chosenOf(values), optional })
+  const isDense = chosen.valueBits === 32 && (chosen['compressor.id'] ?? compression?.compressor?.id) === 'identity'
+  return [
+    choices?.dataset === run.dataset && part({ testImages: 10_000 }),
+    tuned && run.model === choices?.model && run.algorithm.id === choices.algorithm?.id && part(tuned),
+    ...Object.entries(extras).map(([name, value]) =>
+      part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
+    ),
+    compression && findAlgorithm(run.algorithm)?.compressible && !isDense && part(compression, 'The recipe’s compression is left out'),
+  ]
+}

@@ -1,0 +1,161 @@
+/*
+ * The one way from what somebody has chosen to the configuration of a run. Front ends only parse their syntax, and show the notes.
+ *
+ *     const { config, origins, notes } = resolve({ recipe: 'cifar10-resnet20', algorithm: 'd-sum' })
+ *     origins.learningRate   // 'model'
+ */
+
+import { findAlgorithm } from '../algorithms/index.ts'
+import type { DataFacts } from '../pipeline/prepare.ts'
+import { chosenOf, type Values, valuesWhere, writtenName } from './chosen.ts'
+import { judge } from './constraints/index.ts'
+import type { Verdict } from './constraints/row.ts'
+import { ConfigError } from './errors.ts'
+import { type RunConfig, settingAt } from './fields/index.ts'
+import { stepsOf } from './fields/training.ts'
+import { derivedFrom, type Layer, type Merged, merge, type Stage, type StageInput, scriptDefaults, withDerived } from './layers.ts'
+import { dataRecipe, textOptimizer } from './recipes/data.ts'
+import { modelRecipe } from './recipes/model.ts'
+import { namedChoices, namedTuning } from './recipes/named.ts'
+import { isPrivacySwitch } from './versions/aliases.ts'
+import { CONFIG_VERSION, editionOf, fixedBy, isComplete } from './versions/versions.ts'
+
+export interface ResolveOptions {
+  /** the version of the settings whose defaults apply; default: today's */
+  version?: number
+  /** the same for recipes, if it is another one */
+  versionOfRecipes?: number
+  /** what is known of the user's own data */
+  data?: DataFacts
+  /** settings that follow from the user's files, and hold even beside `file` or a recipe */
+  found?: Values
+  /** the settings of a file, which the choices change */
+  file?: Resolved
+  /** Decides how strict constraints are (constraints/row.ts). `form` is also for links, and `internal` changes no value that it gets. Default: `program`. */
+  frontEnd?: 'flags' | 'sweep' | 'form' | 'file' | 'program' | 'internal'
+  isSimulated?: boolean
+  /** how notes and errors spell a setting; default: as programs write it */
+  nameOf?(path: string): string
+}
+
+export interface Note {
+  field: string
+  /** a sentence that names the setting */
+  text: string
+}
+
+export interface Resolved extends Omit<Merged, 'given'> {
+  chosen: Values
+  version: number
+  notes: Note[]
+  /** the paths of settings that this run has no use for */
+  unused: ReadonlyMap<string, Verdict>
+}
+
+/** @throws ConfigError, which names each wrong field, its value and what is allowed */
+export function resolve(written: unknown, options?: ResolveOptions): Resolved {
+  const resolved = tryResolve(chosenOf(written), options)
+  if (resolved.issues.length > 0) throw new ConfigError(resolved.issues)
+  return resolved
+}
+
+/** Checks and completes a configuration that the lab has made itself, or another tab. @throws ConfigError */
+export const parseRunConfig = (input: unknown): RunConfig => resolve(input, { frontEnd: 'internal' }).config
+
+export const textsOf = (notes: readonly Note[]): string[] => notes.map(({ text }) => text)
+
+/** Like `resolve`, but it returns the issues. With any, the configuration is only good for display. */
+export function tryResolve(chosen: Values, options: ResolveOptions = {}): Resolved {
+  const { nameOf = writtenName, file } = options
+  let best = attempt(chosen, options, [])
+  const withdrawn: string[] = []
+  const notes: Note[] = []
+  // Protection is in the lowest layer, so it is the last to give way.
+  for (const { optional, values } of best.layers.toReversed()) {
+    if (!optional || best.conflicts.length === 0) continue
+    const other = attempt(chosen, options, [...withdrawn, optional])
+    const solved = best.conflicts.find(({ field }) => !other.conflicts.some((conflict) => conflict.field === field)) ?? best.conflicts[0]
+    if ((other.issues.length - best.issues.length || other.conflicts.length - best.conflicts.length) >= 0) continue
+    withdrawn.push(optional)
+    notes.push({ field: Object.keys(values)[0], text: `${optional} (${nameOf(solved.field)}: ${solved.message}).` })
+    best = other
+  }
+  notes.push(...best.notes)
+  const { layers, conflicts, given, ...resolved } = best
+  if (!file) return { ...resolved, notes }
+  const stillHolds = ({ field }: Note) =>
+    field === 'version' || best.unused.has(field) || (!(field in chosen) && best.values[field] !== file.chosen[field])
+  const ofFile = file.notes.filter((note) => stillHolds(note) && !notes.some(({ field }) => field === note.field))
+  const origins = Object.entries(best.origins).map(([path, origin]) => [path, origin === 'file' ? file.origins[path] : origin])
+  return { ...resolved, origins: Object.fromEntries(origins), notes: [...ofFile, ...notes] }
+}
+
+/** Resolves without some optional layers. */
+function attempt(typed: Values, options: ResolveOptions, withdrawn: readonly string[]) {
+  const { file, version = CONFIG_VERSION } = options
+  const edition = editionOf(options)
+  // A file that leaves settings open is a part of the choices, so that the rest follows both.
+  const isOpen = file && editionOf(file).followsChoices && !isComplete(file.chosen)
+  const isReplaced = (path: string) => (isPrivacySwitch(path) && 'privacy.id' in typed) || (path === 'epochs' && 'steps' in typed)
+  const chosen = isOpen ? { ...valuesWhere(file.chosen, (path) => !isReplaced(path)), ...typed } : typed
+  let layers: Layer[] = []
+  const mergeWithout = (dropped: ReadonlySet<string>) => {
+    layers = [
+      { origin: 'file', values: file && !isOpen ? fixedBy(file) : {} },
+      { origin: 'dataset', above: 'recipe', values: options.found ?? {} },
+      { origin: 'user', values: chosen },
+    ]
+    let merged = merge(layers, dropped)
+    for (const stage of stages) {
+      const added = stage({
+        ...options,
+        ...(isOpen && { file: undefined, frontEnd: 'file' }),
+        run: merged.config,
+        given: merged.given,
+        chosen,
+        edition,
+      })
+      const kept = added.filter((layer): layer is Layer => Boolean(layer) && !withdrawn.includes((layer as Layer).optional ?? ''))
+      layers.push(...kept)
+      if (kept.length > 0) merged = merge(layers, dropped)
+    }
+    return merged
+  }
+  const judged = judge(mergeWithout, { ...options, chosen, typed, edition })
+  const { config, values, origins } = judged
+  const derived = { ...derivedFrom(config), steps: stepsOf(config) }
+  for (const [path, value] of Object.entries(derived)) if (value !== (values[path] ?? 'scratch')) origins[path] = 'implied'
+  if (config.epochs > 0 || config.rounds > 0) origins.steps = 'implied'
+  return { ...judged, config: withDerived(config, derived), values: { ...values, ...derived } as Merged['values'], chosen, version, layers }
+}
+
+/** Each sees what those before it have decided. That is not the order of their layers: the model's recipe depends on a named one, which wins over it. */
+const stages: readonly Stage[] = [
+  namedChoices,
+  dataRecipe,
+  textOptimizer,
+  namedTuning,
+  implied,
+  modelRecipe,
+  ({ edition, run, frontEnd, file }) => [
+    {
+      origin: 'version',
+      values: { ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults), ...edition.defaults(run) },
+    },
+  ],
+]
+
+/** Steps replace the epochs of a recipe or file, and fewer bits ask for compression. */
+function implied({ run, chosen, edition }: StageInput): ReturnType<Stage> {
+  const asksForBits =
+    edition.followsChoices && 'valueBits' in chosen && run.valueBits < 32 && !('compressUpdates' in chosen) && !run.compressUpdates
+  const hasSelector = Object.keys(chosen).some((path) => settingAt.get(path) === 'compressor')
+  const values = { compressUpdates: true, ...(!hasSelector && { 'compressor.id': 'identity' }) }
+  return [
+    'steps' in chosen && !('epochs' in chosen) && run.epochs > 0 && { origin: 'implied', values: { epochs: 0 } },
+    asksForBits && findAlgorithm(run.algorithm)?.compressible && { origin: 'implied', values, optional: 'Updates are not compressed' },
+  ]
+}
+
+/** Whether a run has a setting, and keeps its value. */
+export const isKept = ({ values, unused }: Resolved, path: string): boolean => path in values && (unused.get(path) ?? 'inert') === 'inert'

@@ -1,0 +1,78 @@
+/*
+ * The owner of a model's state: BatchNorm's running statistics and the whitening filters. No gradient changes them, and algorithms never see them. This
+ * file decides when they are measured, sent and frozen.
+ */
+
+import { findAlgorithm, optimizerOf } from '../algorithms/index.ts'
+import type { Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
+import type { Vector } from '../base/vector.ts'
+import { whitenTogether } from '../models/whitening.ts'
+import type { RunConfig } from '../settings/index.ts'
+import type { RecoverableDevice } from './recoverable-device.ts'
+import type { TrainerParts } from './trainer.ts'
+import type { OnDevice, Snapshot } from './worker-state.ts'
+
+/**
+ * Whether BatchNorm is frozen at a step. On a skewed shard, the statistics of a batch tell which classes it has. The network learns to rely on that,
+ * and then fails on test images. Training on with the common running statistics mends it: FixBN (Zhong, Chen, Chao, arXiv 2303.06530).
+ */
+export const isFrozenAt = ({ freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBatchNorm' | 'steps'>, step: number): boolean =>
+  step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
+
+export class ModelState {
+  /** the state at the first step, once it has the whitening filters */
+  private whitened: Float32Array | null = null
+
+  constructor(
+    private readonly parts: Pick<TrainerParts, 'config' | 'communicator' | 'pixelProducts'>,
+    private readonly device: RecoverableDevice,
+  ) {}
+
+  /** Adds the state to a round that exchanges the model. */
+  beside(vectors: Exchanged): Exchanged {
+    const { state } = this.device.now.runner
+    return state && vectors.model ? { ...vectors, state } : vectors
+  }
+
+  /** The state, if it needs a round of its own beside compressed updates. Statistics that will be calibrated are not worth their bytes. */
+  get alone(): Vector | null {
+    return this.parts.config.calibrationImages > 0 ? null : this.device.now.runner.state
+  }
+
+  /** Whitens before the first step. Frozen statistics are part of the model, so they are calibrated just before. */
+  async beforeStep(step: number, endMix: () => Promise<void>): Promise<void> {
+    const { config, communicator, pixelProducts } = this.parts
+    const { algorithm, calibrate, runner } = this.device.now
+    if (step === 0 && pixelProducts) this.whitened = await whitenTogether(runner, communicator, await pixelProducts())
+    if (step === 0 && this.whitened) this.device.keep(await this.device.copy())
+    if (!calibrate || !isFrozenAt(config, step) || isFrozenAt(config, step - 1)) return
+    await endMix()
+    await calibrate(algorithm.model)
+  }
+
+  /** All-reduce sends no model with which the state could travel. DMSGD with its own momentum sends only what its paper counts. */
+  async afterStep(context: StepContext): Promise<void> {
+    const { config } = this.parts
+    if (findAlgorithm(config.algorithm)?.commonModel && optimizerOf(config).id !== 'sgd') await context.averageRest?.()
+  }
+
+  /** The calibration for an evaluation after so many steps, if it has one. */
+  calibrationAt(step: number): OnDevice['calibrate'] {
+    const { config } = this.parts
+    return (config.calibrateEvaluations || step >= config.steps) && !isFrozenAt(config, step - 1) ? this.device.now.calibrate : undefined
+  }
+
+  /** Whoever has missed the calibration would keep wrong statistics for good. */
+  async onRosterChange(context: SettlingContext): Promise<void> {
+    const { calibrate, runner } = this.device.now
+    if (calibrate && runner.state && isFrozenAt(this.parts.config, context.step)) await context.makeCommon({ state: runner.state })
+  }
+
+  /** The model from which a worker restarts under secure aggregation. Frozen statistics stay, because they would never be learned again. */
+  async lastCommon(step: number, averaged: Snapshot | null): Promise<Partial<Snapshot>> {
+    const { config } = this.parts
+    const own = findAlgorithm(config.algorithm)?.commonModel ? await this.device.copy() : null
+    const state = (own && isFrozenAt(config, step - 1) ? own : averaged)?.state ?? this.whitened
+    return { parameters: (own ?? averaged)?.parameters, state }
+  }
+}
