@@ -5,6 +5,7 @@ import { promisify } from 'node:util'
 import { type Browser, chromium, expect, test } from '@playwright/test'
 import { findChromium, gpuFlags } from '../scripts/chromium.mjs'
 import { startServer } from '../src/cli/server/index.ts'
+import { launchChromium } from '../src/cli/system/chromium.ts'
 import { ConfigError, launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
 import { root, runLab } from './command-line.ts'
 
@@ -102,8 +103,10 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
   const server = await chromium.launchServer({ executablePath: findChromium() ?? undefined, args: gpuFlags(), host: '127.0.0.1' })
   try {
     // Only the last of these switches counts, so it must name all that Playwright wants.
-    const enabled = server.process().spawnargs.flatMap((flag) => (flag.startsWith('--enable-features=') ? [flag.split(/[=,]/)] : []))
-    expect(enabled.at(-1)).toEqual(expect.arrayContaining(enabled[0]))
+    for (const name of ['--enable-features=', '--disable-features=']) {
+      const lists = server.process().spawnargs.flatMap((flag) => (flag.startsWith(name) ? [flag.split(/[=,]/)] : []))
+      expect(lists.at(-1)).toEqual(expect.arrayContaining(lists[0]))
+    }
     const cluster = await openCluster(await chromium.connect(server.wsEndpoint()), { tabs: 1 })
     try {
       const { summary } = await cluster.train({ ...tiny, steps: 2, backend: 'wgsl' })
@@ -117,11 +120,33 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
   }
 })
 
+test('a Chromium whose GPU process never answers is replaced by one that draws', async () => {
+  test.skip(process.platform !== 'linux', 'only Linux gets Vulkan')
+  // This makes the GPU process wait for a debugger.
+  const browser = await launchChromium({}, { options: { ...launchOptions(), args: [...gpuFlags(), '--gpu-startup-dialog'] } })
+  try {
+    expect(isPng(await (await browser.newPage()).screenshot())).toBe(true)
+  } finally {
+    await browser.close()
+  }
+})
+
+test('the results of autotuning outlive a cluster', async ({ browser }) => {
+  const tuning = { ofTest: { measuredAtMs: Date.now() } }
+  const first = await openCluster(browser, { tabs: 1 })
+  await first.pages[0].evaluate((found) => window.lab.tunings(found), tuning)
+  await first.train({ ...tiny, steps: 2 }).finally(() => first.close())
+  const second = await openCluster(browser, { tabs: 1 })
+  await second.train({ ...tiny, steps: 2 })
+  expect(await second.pages[0].evaluate(() => window.lab.tunings()).finally(() => second.close())).toMatchObject(tuning)
+})
+
 test('only Linux gets flags for Vulkan, and no system is forced to the software adapter', () => {
   for (const platform of ['linux', 'darwin', 'win32'] as const) {
     const flags = gpuFlags({ platform })
     expect(flags).toContain('--enable-gpu')
     expect(flags.includes('--use-angle=vulkan')).toBe(platform === 'linux')
+    expect(flags.includes('--force-high-performance-gpu')).toBe(platform === 'win32')
     expect(flags.join()).not.toContain('swiftshader')
   }
   expect(gpuFlags({ platform: 'linux', headed: true })).not.toContain('--disable-vulkan-surface')

@@ -11,7 +11,7 @@ test('the commands of the tutorial run as they are printed, and label skew costs
   const [, sweep] = /```yaml\n(.*?)```/s.exec(text) ?? []
   await writeFile(path.join(cwd, 'skew.yaml'), sweep)
 
-  const commands = [...text.matchAll(/^npm run -s lab -- (.*)$/gm)].map(([, line]) => line.split(' '))
+  const commands = [...text.matchAll(/^node scripts\/lab\.mjs (.*)$/gm)].map(([, line]) => line.split(' '))
   expect(commands.map(([name]) => name)).toEqual(['run', 'sweep', 'sweep'])
   const outputs: string[] = []
   for (const args of commands) {

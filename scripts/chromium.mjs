@@ -1,7 +1,7 @@
 // Finds or installs Chromium, and has the flags with which the lab starts it. This file only uses Node's own modules, because set-up runs before
 // packages are installed.
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants, existsSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -10,8 +10,17 @@ const projectFolder = fileURLToPath(new URL('..', import.meta.url))
 const PLAYWRIGHT_LIMIT_MS = 180_000
 const PACKAGE_LIMIT_MS = 300_000
 
+/** Playwright sets these itself. They must be named again, because a second --enable-features or --disable-features replaces the first. */
+const ofPlaywright = {
+  enabled: 'CDPScreenshotNewSurface,SkipListAccountsWithoutGaiaCookies',
+  disabled:
+    'AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable,LensOverlay,' +
+    'MediaRouter,PaintHolding,ThirdPartyStoragePartitioning,AvoidCorsURLLoaderRestartOnRedirect,TcpPortRandomizationWin,OptimizationHints,' +
+    'NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch,msForceBrowserSignIn,msEdgeUpdateLaunchServicesPreferredVersion',
+}
+
 /**
- * Flags for Chromium that trains: WebGPU even without a GPU, no requests of the browser itself, and no throttling of hidden pages. ICE
+ * Flags for Chromium that trains: WebGPU even without a GPU, few requests of the browser itself, and no throttling of hidden pages. ICE
  * candidates contain plain addresses, because test machines cannot resolve mDNS names.
  */
 const commonFlags = [
@@ -25,7 +34,7 @@ const commonFlags = [
   '--disable-component-update',
   '--disable-sync',
   // The last two prevent popups of the address bar, which are two web pages for each window, even if nobody sees them.
-  '--disable-features=WebRtcHideLocalIpsWithMdns,WebUIOmniboxPopup,WebUIOmniboxAimPopup',
+  `--disable-features=${ofPlaywright.disabled},WebRtcHideLocalIpsWithMdns,WebUIOmniboxPopup,WebUIOmniboxAimPopup`,
   '--disable-background-timer-throttling',
   '--disable-backgrounding-occluded-windows',
   '--disable-renderer-backgrounding',
@@ -34,19 +43,18 @@ const commonFlags = [
 /** Flags that force the software adapter, so that WebGPU is the same on every machine. All tests use them. */
 export const chromiumFlags = [...commonFlags, '--use-webgpu-adapter=swiftshader']
 
-/** Playwright enables these itself. They must be named again, because a second --enable-features replaces the first. */
-const playwrightFeatures = ['CDPScreenshotNewSurface', 'SkipListAccountsWithoutGaiaCookies']
-
 /**
- * Flags that give WebGPU the GPU. Where that fails, Chromium falls back to the software adapter. See docs/gpu/using-gpu-hardware-in-headless-chrome.md
+ * Flags that give WebGPU the GPU. Where that fails, Chromium usually falls back to the software adapter. See docs/gpu/using-gpu-hardware-in-headless-chrome.md
  * in Chromium's sources.
  */
 export function gpuFlags({ headed = false, platform = process.platform, env = process.env } = {}) {
   // Without --enable-gpu, headless Chromium may render in software whatever the machine has.
   const flags = [...commonFlags, '--enable-gpu']
+  // On Windows, WebGPU gets the adapter that Chromium draws with, whatever a page prefers.
+  if (platform === 'win32') flags.push('--force-high-performance-gpu')
   if (platform !== 'linux') return flags
   // On Linux, WebGPU only looks for Vulkan adapters if Chromium itself draws with Vulkan. That needs no display, unlike OpenGL.
-  flags.push('--use-angle=vulkan', `--enable-features=${['Vulkan', ...playwrightFeatures].join(',')}`)
+  flags.push('--use-angle=vulkan', `--enable-features=Vulkan,${ofPlaywright.enabled}`)
   if (!headed) flags.push('--disable-vulkan-surface')
   // Chromium's windows work with Vulkan on X11, which includes XWayland.
   else if (env.DISPLAY) flags.push('--ozone-platform=x11')
@@ -55,7 +63,9 @@ export function gpuFlags({ headed = false, platform = process.platform, env = pr
 
 /** False on Linux without the device of a GPU driver. There, Chromium would first fail with Vulkan, and offer no adapter until it has recovered. */
 export function mayHaveGpu() {
-  return process.platform !== 'linux' || ['/dev/dri', '/dev/nvidiactl', '/dev/dxg', '/dev/mali0'].some((device) => existsSync(device))
+  // Virtual displays have a card there, but no render node.
+  if (existsSync('/dev/dri') && readdirSync('/dev/dri').some((name) => name.startsWith('renderD'))) return true
+  return process.platform !== 'linux' || ['/dev/nvidiactl', '/dev/dxg', '/dev/mali0'].some((device) => existsSync(device))
 }
 
 /**

@@ -252,11 +252,10 @@ export function hashOf(files) {
 /** Runs a command. What it prints besides warnings is only shown if it fails. */
 function run(command, args, failure) {
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, {
-      cwd: projectFolder,
-      stdio: ['ignore', 'pipe', 2],
-      shell: process.platform === 'win32' && command === 'npm',
-    })
+    const options = { cwd: projectFolder, stdio: ['ignore', 'pipe', 2] }
+    // On Windows, npm is a script for the shell, and Node warns of separate arguments for a shell (DEP0190).
+    const needsShell = process.platform === 'win32' && command === 'npm'
+    const child = needsShell ? spawn([command, ...args].join(' '), { ...options, shell: true }) : spawn(command, args, options)
     let printed = ''
     child.stdout.on('data', (text) => {
       printed += text

@@ -54,6 +54,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
     resume: actions.resume,
     stepRound: actions.stepRound,
     stop: actions.stop,
+    tunings: async (given = {}) => (await import('../lab/threads/tuning-store.ts')).mergeTunings(given),
     misbehave: actions.misbehave,
     metrics: (from = 0) => useLab.getState().metrics.eventsAfter(from),
     summary(): RunSummary | null {

@@ -52,7 +52,10 @@ export async function prepareBackbone({ root = datasetsFolder, from, ...options 
 async function downloaded({ onProgress, signal }: EnsureDatasetOptions): Promise<string> {
   const file = path.join(downloadsFolder, published.fileName)
   const report = (progress: DownloadProgress) => onProgress?.(describeDownload(progress, published.bytes))
-  await download({ ...published, file }, { onProgress: report, signal }).catch((cause: unknown) => {
+  // Hugging Face's own tools read this variable. The checksum is pinned, so no mirror has to be trusted.
+  const endpoint = process.env.HF_ENDPOINT?.replace(/\/+$/, '')
+  const mirrored = endpoint ? { url: endpoint + new URL(published.url).pathname, mirrors: [published.url] } : {}
+  await download({ ...published, ...mirrored, file }, { onProgress: report, signal }).catch((cause: unknown) => {
     signal?.throwIfAborted()
     const advice = `With a copy of its model.safetensors: ${shownCommand} datasets backbone --from FILE`
     throw new LabError('model', `The pretrained backbone could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`, {

@@ -77,10 +77,10 @@ export async function recordsPage(folder: string): Promise<string> {
 Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/cluster/records/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](reference/communication.md#batchnorm-calibration).
 
 \`\`\`sh
-npm run -s lab -- simulate --recipe slow-network ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
-npm run -s lab -- record results/RUN --by NAME --out records/METHOD.json
-npm run -s lab -- record records/METHOD.json    # runs it again: does it hold?
-npm run -s lab -- record records --markdown > docs/records.md
+node scripts/lab.mjs simulate --recipe slow-network ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
+node scripts/lab.mjs record results/RUN --by NAME --out records/METHOD.json
+node scripts/lab.mjs record records/METHOD.json    # runs it again: does it hold?
+node scripts/lab.mjs record records --markdown > docs/records.md
 \`\`\`
 
 The dashboard exports and opens records too.

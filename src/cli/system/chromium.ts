@@ -1,11 +1,15 @@
 /* Starts Chromium for the commands, and tells other programs how to. scripts/chromium.mjs has the flags. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser } from 'playwright'
 import { chromiumFlags, findChromium, gpuFlags, mayHaveGpu } from '../../../scripts/chromium.mjs'
 import type { BrowserChoice, LaunchOptions } from '../../../scripts/playwright.d.mts'
 import { ConfigError } from '../../engine/index.ts'
 
 export const SOFTWARE_GPU_HELP = "give WebGPU Chromium's software adapter, even if there is a GPU"
+
+/** A blank page takes less than a second. */
+const FIRST_FRAME_MS = 10_000
 
 /** No Chromium could be started. */
 class ChromiumError extends Error {
@@ -32,14 +36,34 @@ export function launchOptionsFor({ headed = false, softwareGpu = false }: Browse
  * @param options.outlivesSignals whether the browser stays open after Ctrl-C, so that the caller can save results before closing it
  * @throws ChromiumError
  */
-export async function launchChromium(choice: BrowserChoice = {}, { outlivesSignals = false } = {}): Promise<Browser> {
+export async function launchChromium(
+  choice: BrowserChoice = {},
+  { outlivesSignals = false, options = launchOptionsFor(choice) } = {},
+): Promise<Browser> {
+  const browser = await launch(options, outlivesSignals)
+  if (!options.args.includes('--use-angle=vulkan') || (await draws(browser))) return browser
+  console.error('Chromium hangs on this machine’s Vulkan driver, so it starts again without the GPU. --software-gpu saves this wait.')
+  await browser.close()
+  return launch({ ...options, args: [...chromiumFlags] }, outlivesSignals)
+}
+
+/** With some drivers, such as Debian 12's lavapipe, Chromium tries to reach its GPU process without end, and never falls back. */
+async function draws(browser: Browser): Promise<boolean> {
+  const drawn = browser.newPage().then(async (page) => {
+    await page.screenshot()
+    await page.close()
+    return true
+  })
+  return Promise.race([drawn.catch(() => false), sleep(FIRST_FRAME_MS, false, { ref: false })])
+}
+
+async function launch(options: LaunchOptions, outlivesSignals: boolean): Promise<Browser> {
   // Playwright is slow to load, and most commands do without it.
   const { chromium } = await import('playwright')
-  const options = launchOptionsFor(choice)
   try {
     return await chromium.launch({ ...options, handleSIGINT: !outlivesSignals, handleSIGTERM: !outlivesSignals })
   } catch (cause) {
-    const advice = choice.headed
+    const advice = !options.headless
       ? 'check that the display can be reached, or leave out --headed'
       : 'install Chromium or Chrome, or set TABSWARM_CHROMIUM to its executable'
     throw new ChromiumError(`${options.executablePath} did not start as a browser; ${advice}`, { cause })

@@ -15,8 +15,9 @@ export async function runInTabs(
   choice: BrowserChoice,
 ): Promise<RecordedRun> {
   const { workers } = config
+  const softwareGpu = choice.softwareGpu || ['simd', 'fma', 'int16', 'wasm', 'cpu'].includes(config.backend)
   // After Ctrl-C the browser stays open, so that the results so far can be read.
-  const browser = await launchChromium(choice, { outlivesSignals: true })
+  const browser = await launchChromium({ ...choice, softwareGpu }, { outlivesSignals: true })
   let cluster: TabCluster | undefined
   try {
     cluster = await TabCluster.open(browser, {

@@ -9,6 +9,7 @@ import type { Browser, BrowserContext, Page } from 'playwright'
 import { RunningSummary, type RunSummary } from '../../cluster/index.ts'
 import { type Examples, hasClients, type LearningClients, type MetricEvent, type RunConfig, storedConfig } from '../../engine/index.ts'
 import { type LabServer, startServer } from '../server/index.ts'
+import { tuningsOfTabs } from '../system/tunings.ts'
 import { DASHBOARD, type Opening, openTabs, reasonOf, stateOf, TabsError, waitForLinks } from './pages.ts'
 
 const POLL_MS = 250
@@ -82,10 +83,14 @@ export class TabCluster {
   train(config: RunConfig, listener: RunListener): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
     return this.inFirstTab(async (page) => {
       await waitForLinks(this.pages, this.pages.length, listener.signal)
+      // Another lab may be of an earlier release.
+      const known = this.server && (await tuningsOfTabs.read())
+      if (known) await page.evaluate((known) => window.lab.tunings(known), known)
       const before = (await stateOf(page))?.run?.id
       // Without its version, the page would take the configuration for an old one.
       await page.evaluate((config) => window.lab.start(config, { simulated: false }), storedConfig(config))
       const summary = await this.follow(page, before, config, listener)
+      if (known) await tuningsOfTabs.addNew(await page.evaluate(() => window.lab.tunings()), known)
       const model = await page.evaluate(() => window.lab.model())
       return { summary, model: model ? Buffer.from(model, 'base64') : null }
     }, listener.signal)

@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os'
 import { workerData } from 'node:worker_threads'
 import { type Platform, TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
 import { chooseBackend } from '../../engine/index.ts'
@@ -24,6 +25,7 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
     chooseBackend: choose,
     keepsSimd,
     hasThreads: true,
+    cores: availableParallelism(),
     memory: null,
     threadsIn: () => startThread,
     ...(hasOwnFiles && { ownFiles: { openDataset: ensureDataset, loadBackbone: ensureBackbone } }),

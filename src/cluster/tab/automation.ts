@@ -64,6 +64,8 @@ export interface LabAutomation {
   start(config?: RunConfigInput, options?: { simulated?: boolean }): Promise<void>
   /** For `lab run`: gives this tab its shard of user data, each array in pieces of base64. Resolves when all tabs of the room have theirs. */
   takeShard(shard: Record<string, string[]>): Promise<void>
+  /** For `lab run`, whose browser keeps nothing: adds results of autotuning by their keys, and resolves with all that are known. */
+  tunings(known?: Record<string, unknown>): Promise<Record<string, unknown>>
   pause(): void
   resume(): void
   stepRound(): void

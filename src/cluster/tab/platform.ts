@@ -20,6 +20,8 @@ export interface Platform {
   threadsIn(datasetsUrl: string): StartThread
   /** Where data sets and the backbone come from, if not from the address that a command names. */
   ownFiles?: { openDataset: OpenDataset; loadBackbone(): Promise<Uint8Array> }
+  /** number of cores of the machine */
+  cores: number
   /** Takes up to `most` cores that no other worker uses, perhaps none. */
   takeCores(most: number): Promise<Cores>
   /** Resolves with the number of cores that each worker training now may have, which is the same for all. */

@@ -244,7 +244,10 @@ export class TrainingWorker {
 
   private async placeWorker(command: JoinCommand, place: Current, shared: SharedOptions, decided?: Backend): Promise<Placed> {
     const { config, onProgress } = shared
-    const backend = decided ?? (await this.backends.open(config.backend, workloadOf(config), { onProgress, signal: place.stopping.signal }))
+    // The tabs of a machine share its GPU, which therefore has to beat the cores of all of them.
+    const rivals = { cores: Math.min(this.platform.cores, this.maxThreads * config.workers), sharers: config.workers }
+    const backend =
+      decided ?? (await this.backends.open(config.backend, workloadOf(config), { ...rivals, onProgress, signal: place.stopping.signal }))
     return { choice: backend.choice, prepare: () => this.prepareWorker(command, place, { ...shared, backend }) }
   }
 

@@ -1,5 +1,6 @@
 import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { gzipSync } from 'node:zlib'
 import { afterEach, expect, it } from 'vitest'
 import { browserDatasets, openFetchDataset } from './fetch-dataset.ts'
 import { type PreparedDataset, prepareImages } from './prepare.ts'
@@ -94,6 +95,16 @@ it('fetches a file only once from a host that ignores ranges, however many reads
   expect(await dataset.trainImages(3, 2)).toEqual(images(3))
   expect(await dataset.trainImages(0, 25)).toEqual(set.files['train.bin'])
   expect(asked).toEqual(['range', 'whole'])
+})
+
+it.each([206, 416])('fetches whole files from a host that cuts ranges from the gzipped file, and answers %i', async (status) => {
+  const { manifest, files } = await prepared()
+  const zipped = gzipSync(files['train.bin'])
+  const url = await serve(({ url, headers: { range } }, response) => {
+    if (url?.endsWith('.json')) response.end(JSON.stringify(manifest))
+    else response.writeHead(range ? status : 200, { 'Content-Encoding': 'gzip' }).end(range ? zipped.subarray(20, 60) : zipped)
+  })
+  expect(await (await openFetchDataset(url, 'cifar10')).trainImages(1, 1)).toEqual(files['train.bin'].slice(IMAGE_BYTES, 2 * IMAGE_BYTES))
 })
 
 it('does not remember a whole file that failed', async () => {

@@ -60,13 +60,13 @@ class RemoteFiles {
     return (await this.sharedFile(url, bytes)).slice(start, start + count)
   }
 
-  /** Resolves with null if the host ignores the range. */
+  /** Resolves with null if the host ignores the range, or cuts it from the gzipped file, as GitHub Pages does for older versions of Firefox. */
   private async requestRange(url: string, start: number, count: number): Promise<Response | null> {
     const response = await request(url, { headers: { Range: `bytes=${start}-${start + count - 1}` } })
-    if (response.status === 206) return response
-    if (response.status !== 200) return refuse(url, response, start, count)
+    if (response.status === 206 && !response.headers.has('Content-Encoding')) return response
+    if (![200, 206, 416].includes(response.status)) return refuse(url, response, start, count)
     this.hasRanges = false
-    await response.body?.cancel()
+    await response.body?.cancel().catch(() => {})
     return null
   }
 

@@ -43,6 +43,8 @@ export interface SelectorOptions {
 export interface SelectOptions {
   /** number of cores that would compute instead of the GPU; default 1 */
   cores?: number
+  /** number of such workloads that may share these cores or the GPU; default 1 */
+  sharers?: number
   signal?: AbortSignal
   onProgress?(stage: 'self-test' | 'autotuning', fraction: number): void
 }
@@ -99,7 +101,7 @@ export class BackendSelector {
   }
 
   private async fastest(request: Request): Promise<SelectedBackend> {
-    const { isAuto, trials, cores = 1 } = request
+    const { isAuto, trials, cores = 1, sharers = 1 } = request
     const { choice, workload } = trials
     if (!isAuto && defaultKernels(choice) === 'plain') return this.firstThatPasses(request, ['plain'])
     const { model, batch, workers } = workload
@@ -117,7 +119,7 @@ export class BackendSelector {
     ])
     let tuning = await this.remembered(key)
     const cpuMs = tuning?.cpuMs ?? (await cpuStepMs(await this.cpu(workload), workload))
-    const onCoresMs = cpuMs / cores
+    const onCoresMs = cpuMs / Math.max(1, cores / sharers)
     if (isAuto && onCoresMs <= QUICK_STEP_MS && onCoresMs * workload.gradients <= QUICK_RUN_MS)
       return this.onCpu(workload, `a step takes only ${onCoresMs.toPrecision(2)} ms there, so compiling for the GPU would not pay`)
     tuning ??= await this.tuned(request, key, cpuMs)

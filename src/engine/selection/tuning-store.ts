@@ -9,6 +9,9 @@ const KEPT_MS = 30 * DAY_MS
 /** A failure may have had a passing cause, such as another program that filled the GPU's memory. */
 const KEPT_WITH_PROBLEM_MS = DAY_MS
 
+/** A tab that the browser has frozen, or a process that was killed, would keep its turn for good. */
+export const TURN_PATIENCE_MS = 60_000
+
 const chosenVariants = z.object(Object.fromEntries(families.map((family) => [family, z.enum(Object.keys(variants[family]))])))
 
 const tuning = z.object({

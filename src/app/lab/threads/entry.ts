@@ -15,6 +15,7 @@ const worker = new TrainingWorker((event: WorkerEvent, transfer = []) => self.po
   hasThreads: typeof Worker === 'function',
   memory: deviceMemory(),
   threadsIn: threadsOf(() => new Worker(new URL('./thread.ts', import.meta.url), { type: 'module' })),
+  cores: navigator.hardwareConcurrency,
   takeCores,
   fairShare,
   openStateStore: browserStateStore,

@@ -1,11 +1,10 @@
 import { openDB } from 'idb'
 import type { TuningStore } from '../../../engine/index.ts'
+import { TURN_PATIENCE_MS } from '../../../engine/index.ts'
 import { answered, reopened } from '../../base/database.ts'
 import { usableLocks } from '../../base/locks.ts'
 
 const TABLE = 'tunings'
-/** A tab that the browser has frozen would keep its turn for good. */
-const TURN_PATIENCE_MS = 60_000
 
 const database = reopened((terminated) =>
   openDB('tabswarm-autotuning', 1, { upgrade: (fresh) => void fresh.createObjectStore(TABLE), terminated }),
@@ -24,4 +23,12 @@ export const browserTunings: TuningStore = {
         .catch(reject)
     })
   },
+}
+
+/** Adds results by their keys, and resolves with all that this browser has. */
+export async function mergeTunings(given: Record<string, unknown>): Promise<Record<string, unknown>> {
+  const opened = await database()
+  for (const [key, tuning] of Object.entries(given)) await opened.put(TABLE, tuning, key)
+  const [keys, tunings] = await Promise.all([opened.getAllKeys(TABLE), opened.getAll(TABLE)])
+  return Object.fromEntries(keys.map((key, at) => [key, tunings[at]]))
 }

@@ -15,6 +15,7 @@ else {
     hasThreads: typeof Worker === 'function',
     memory: null,
     threadsIn: threadsOf(() => new Worker(location.href, { name: THREAD + self.name })),
+    cores: navigator.hardwareConcurrency,
     takeCores,
     fairShare,
     // The library stores no training state in other people's sites.

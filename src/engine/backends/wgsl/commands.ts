@@ -11,6 +11,8 @@ import { sleep, yieldToMessages } from '../../base/yield.ts'
 const ARENA_BYTES = 8 << 20
 /** Results share a read-back up to this size, which is that of the model and the tracker of a ViT several times over. */
 const RESULTS_BYTES = 16 << 20
+/** The largest amount of work in one submission. Systems reset a GPU that is busy with one for seconds, and slow ones need 0.2 s for this much. */
+const MAX_FLOPS = 20e9
 const MIN_STAGING_BYTES = 4_096
 /** alignment of uniform blocks at changing offsets */
 const ALIGNMENT = 256
@@ -66,6 +68,7 @@ export class Commands {
   readonly uploads: GPUBuffer
   private readonly mirror = new Uint8Array(ARENA_BYTES)
   private used = 0
+  private flops = 0
   /** where results are collected, because their size is not known before the submission */
   private readonly results: GPUBuffer
   private readBack = emptyReadBack()
@@ -116,6 +119,12 @@ export class Commands {
     if (offsets) this.pass.setBindGroup(0, group, offsets)
     else this.pass.setBindGroup(0, group)
     this.pass.dispatchWorkgroups(x, y, z)
+  }
+
+  /** Counts the work of the last dispatch, and submits once all users of the device together have recorded enough. */
+  count(flops: number): void {
+    this.flops += flops
+    if (this.flops >= MAX_FLOPS) this.submit()
   }
 
   copy(from: Place, to: Place, bytes: number): void {
@@ -196,6 +205,7 @@ export class Commands {
     this.device.queue.submit([this.encoder.finish()])
     this.encoder = null
     this.used = 0
+    this.flops = 0
     this.submits++
     for (const buffer of this.retired.splice(0)) buffer.destroy()
   }

@@ -32,8 +32,6 @@ interface WaitingStep {
   reject(error: unknown): void
 }
 
-/** The largest amount of work in one submission. Systems reset a GPU that is busy with one for seconds, and slow ones need 0.2 s for this much. */
-const MAX_FLOPS = 20e9
 /** After this many turns of the event loop without another step, all other workers wait for something else, perhaps for those that are here. */
 const QUIET_TURNS = 3
 /** Steps wait for this many results at most, because somebody else could use the device without end. */
@@ -107,13 +105,9 @@ export function recordNetworks(commands: Commands, { plan, placeOf, dispatches }
     commands.write(Int32Array.from(images.crops), placeOf('crops', network))
     commands.write(images.table, placeOf('table', network))
   })
-  let recorded = 0
   const dispatch = ({ pipeline, group, grid, flops }: PlanOnDevice['dispatches'][number]) => {
     commands.dispatch(pipeline, group, grid, undefined, inputs.length)
-    recorded += flops * inputs.length
-    if (recorded < MAX_FLOPS) return
-    commands.submit()
-    recorded = 0
+    commands.count(flops * inputs.length)
   }
   // The first dispatch creates normalized images from stored ones.
   const [normalize, ...rest] = dispatches

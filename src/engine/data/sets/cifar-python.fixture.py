@@ -14,6 +14,9 @@ data = np.array([[(7 * r + 31 * (k // 1024) + k % 1024) % 256 for k in range(307
 for protocol in range(2, pickle.HIGHEST_PROTOCOL + 1):
     for order in 'CF' if protocol == pickle.HIGHEST_PROTOCOL else 'C':
         batch = {'batch_label': 'a batch', 'labels': [9, 0, 4], 'data': data.copy(order), 'filenames': ['a.png'] * 3}
+        # A copy that was loaded with encoding='bytes' has such keys.
+        if protocol == 2:
+            batch = {key.encode(): value for key, value in batch.items()}
         packer = zlib.compressobj(9, zlib.DEFLATED, 31)
         packed = packer.compress(pickle.dumps(batch, protocol)) + packer.flush()
         name = 'Python %d with NumPy %s, protocol %d, order %s' % (sys.version_info[0], np.__version__, protocol, order)

@@ -29,8 +29,11 @@ const STOP = 0x2e
 const utf8 = new TextDecoder()
 
 /** The text of a string of Python 2 or 3; undefined for other values. */
-export const pickledText = (value: Pickled | undefined): string | undefined =>
-  value instanceof Uint8Array ? utf8.decode(value) : typeof value === 'string' ? value : undefined
+export function pickledText(value: Pickled | undefined): string | undefined {
+  // In protocol 2, Python 3 writes `bytes` as a call.
+  const text = value instanceof PickledCall && value.name === '_codecs.encode' ? value.args[0] : value
+  return text instanceof Uint8Array ? utf8.decode(text) : typeof text === 'string' ? text : undefined
+}
 
 /**
  * @param globals the functions and classes that the file may name

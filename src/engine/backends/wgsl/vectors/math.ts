@@ -7,7 +7,7 @@ import type { Place } from '../commands.ts'
 import type { VectorKernels } from './kernels.ts'
 import { DIGIT_BITS, DIGITS, FOLDED, TILE } from './shaders.ts'
 
-/** The most multiply-adds of matrix products in one submission, because systems reset a GPU that is busy with one for seconds. */
+/** The most multiply-adds of matrix products in one dispatch, so that `Commands` can keep submissions short. */
 const MAX_PRODUCTS = 2e9
 /** Each thread counts the digits of this many values, and only then adds to the counts that all share. */
 const COUNTED = 64
@@ -146,8 +146,9 @@ export class BufferMath implements GpuMath {
     const given = { a, b, words, values: products.map(({ factor = 1 }) => factor), count: products.length }
     const atOnce = Math.ceil(MAX_PRODUCTS / TILE / TILE / Math.max(...products.map(({ sizes }) => sizes[2])))
     for (let first = 0; first < threads; first += atOnce) {
-      if (first > 0) commands.submit()
-      this.kernels.run('products', [...buffers, commands.uploads], Math.min(atOnce, threads - first), { ...given, first })
+      const now = Math.min(atOnce, threads - first)
+      this.kernels.run('products', [...buffers, commands.uploads], now, { ...given, first })
+      commands.count((2 * MAX_PRODUCTS * now) / atOnce)
     }
   }
 }
