@@ -1,5 +1,6 @@
 /** Four floors, arrows only downwards: `app` and `cli`, then `cluster`, then `p2p`, then `engine`. `form` lies beside the middle ones, and `export` and `library` below the upper two. */
 const tests = '[.]test[.]tsx?$'
+const codes = '^src/engine/compression/codes[.]ts$'
 
 /** The folders of `app`, each of which needs only those before it. `main.tsx` and `pages` put them together. */
 const appFloors = ['base', 'record', 'lab', 'dashboard', 'lessons', 'own-data', 'front', 'session', 'shell', 'pages']
@@ -36,7 +37,8 @@ module.exports = {
       name: 'p2p-takes-only-types-of-engine',
       severity: 'error',
       from: { path: '^src/p2p/', pathNot: tests },
-      to: { path: '^src/engine/', dependencyTypesNot: ['type-only'] },
+      comment: 'Only the format of quantized values belongs to both, because kernels write what the wire carries.',
+      to: { path: '^src/engine/', pathNot: codes, dependencyTypesNot: ['type-only'] },
     },
     {
       name: 'wire-carries-the-rest',
@@ -74,7 +76,7 @@ module.exports = {
       severity: 'error',
       comment: 'A floor is entered through its index.ts, or that of one of its folders.',
       from: { path: '^src/([^/]+)/' },
-      to: { path: '^src/[^/]+/', pathNot: ['^src/$1/', '/index[.]ts$', '[.]fixture[.]ts$'] },
+      to: { path: '^src/[^/]+/', pathNot: ['^src/$1/', '/index[.]ts$', '[.]fixture[.]ts$', codes] },
     },
     {
       name: 'no-cycles',

@@ -1,4 +1,4 @@
-import type { Message } from '../compression/message.ts'
+import type { FewerBits, Message } from '../compression/message.ts'
 
 /**
  * A contiguous float32 vector that lives where its backend computes: a tfjs tensor, a GPU buffer, or a part of WebAssembly memory. Weights,
@@ -38,6 +38,8 @@ export interface Vector {
   sample(start: number, stride: number, count: number): Promise<Float32Array>
   /** Resolves with the nonzero entries whose magnitude reaches the threshold, positions ascending, or with null if there are more than `most`. */
   reaching(threshold: number, most: number): Promise<Entries | null>
+  /** Present if the backend has kernels for the quantizer: resolves with the codes of all values (compression/codes.ts). */
+  codes?(bits: FewerBits): Promise<Uint8Array>
   /** Replaces all values. Throws when the length differs. */
   write(values: Float32Array): void
   dispose(): void
@@ -86,6 +88,8 @@ export interface Entries {
 export interface VectorSpace {
   readonly size: number
   zeros(): Vector
+  /** Present if this backend has float32 kernels for `GpuMath.orthogonalize`. Since version 7, they take the place of the next two. */
+  orthogonalize?(v: Vector, ...how: Parameters<GpuMath['orthogonalize']>): void
   /** Present if this backend computes them faster than JavaScript. The bits are the same. */
   products?: Products
   /** Present if this backend has a faster way, which rounds differently. */

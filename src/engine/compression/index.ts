@@ -3,7 +3,7 @@ import { block } from './block.ts'
 import { byte, sign } from './byte-and-sign.ts'
 import { chunkTopK } from './chunk-top-k.ts'
 import { identity } from './identity.ts'
-import { quantizing, type ValueBits } from './quantizer.ts'
+import { quantizer, quantizing, type ValueBits } from './quantizer.ts'
 import { sampledTopK } from './sampled-top-k.ts'
 import { topK } from './top-k.ts'
 import type { Compressor, CompressorDefinition, CompressorPlace } from './types.ts'
@@ -48,7 +48,7 @@ export function resetCompressorOf({ compressor, resetCompressor, algorithm: { re
 export function createCompressor(config: CompressorConfig, place: CompressorPlace, bits: ValueBits = 32): Compressor {
   const definition = compressors.find(({ id }) => id === config.id) as CompressorDefinition | undefined
   if (!definition) throw new RangeError(`no compressor ${config.id}`)
-  return quantizing(definition.create(config, place), bits)
+  return config.id === 'identity' && bits !== 32 ? quantizer(bits) : quantizing(definition.create(config, place), bits)
 }
 
 /** Creates both compressors of a worker. */

@@ -3,8 +3,8 @@
  * vector.
  */
 export type Message =
-  /** all values */
-  | ({ kind: 'dense'; size: number; values: Float32Array } & Quantized)
+  /** all values. A mix of quantized messages has them as `terms`, which kernels add up as p2p/exchange/combine.ts does */
+  | ({ kind: 'dense'; size: number; values: Float32Array; terms?: readonly Term[] } & Quantized)
   /** values at strictly ascending positions */
   | ({ kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array } & Quantized)
   /** neighboring values, from the first edge up to the second, from the third up to the fourth, and so on; edges are strictly ascending */
@@ -14,10 +14,14 @@ export type Message =
   /** each value is `scale` if its bit is set, otherwise -scale; the bit of value i is 1 << (i & 7) in byte i >> 3, and unused bits are zero */
   | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
 
-/** What a quantizer adds: `codes` are the bytes that are sent in place of the rounded values (p2p/wire/values.ts), with so many `bits` for each. */
+/** What a quantizer adds: `codes` are the bytes that are sent in place of the rounded values (codes.ts), with so many `bits` for each. */
 type Quantized = { bits?: FewerBits; codes?: Uint8Array }
 
-export type FewerBits = 16 | 8 | 2 | 1
+export type FewerBits = 16 | 8 | 4 | 2 | 1
+
+/** A whole vector in codes. */
+export type Coded = { kind: 'dense'; size: number; values: Float32Array } & Required<Quantized>
+type Term = { weight: number; message: Coded }
 
 /** How a mean of messages differs from the plain one. */
 export interface Averaging {
@@ -33,7 +37,7 @@ export type MessageKind = Message['kind']
 export function eachValue(message: Message, callback: (index: number, value: number) => void): void {
   switch (message.kind) {
     case 'dense':
-      for (let i = 0; i < message.size; i++) callback(i, message.values[i])
+      for (let i = 0, { values } = message; i < message.size; i++) callback(i, values[i])
       break
     case 'sparse':
       for (let k = 0; k < message.indices.length; k++) callback(message.indices[k], message.values[k])

@@ -1,30 +1,36 @@
 /*
- * The quantizer: rounds the values that a selector has kept, and writes their codes as the wire has them (p2p/wire/values.ts). Each group of 64 values has
+ * The quantizer: rounds the values that a selector has kept, and writes their codes as the wire has them (codes.ts). Each group of 64 values has
  * its own scale, because layers differ widely in magnitude. A group's error is never longer than the group, which error feedback relies on.
+ *
+ * For whole vectors, the SIMD backends have kernels with the same bits, and WebGPU has some that round in float32.
  */
 
+import { codedMessage, codesStart, GROUP, headerBytes, largestCode, valuesLength } from './codes.ts'
 import type { FewerBits, Message } from './message.ts'
 import type { Compressor } from './types.ts'
 
-export const valueBitCounts = [32, 16, 8, 2, 1] as const
+export const valueBitCounts = [32, 16, 8, 4, 2, 1] as const
 export type ValueBits = (typeof valueBitCounts)[number]
 
-const GROUP = 64
-const LLOYD_ITERATIONS = 2
+export const LLOYD_ITERATIONS = 2
 
 /** Puts the quantizer behind a selector. */
 export const quantizing = (selector: Compressor, bits: ValueBits): Compressor =>
   bits === 32 ? selector : { compress: async (v, step) => quantized(await selector.compress(v, step), bits) }
 
+/** The quantizer alone, where the vector is if that can be done. */
+export const quantizer = (bits: FewerBits): Compressor => ({
+  compress: async (v) =>
+    v.codes ? codedMessage(v.size, bits, await v.codes(bits)) : quantized({ kind: 'dense', size: v.size, values: await v.read() }, bits),
+})
+
 function quantized(selected: Message, bits: FewerBits): Message {
   if (!('values' in selected)) return selected
   const message = selected.kind === 'sparse' ? withoutZeros(selected) : selected
   const values = message.values.slice()
-  const headerBytes = bits === 1 ? 2 : 4
-  const start = Math.ceil(values.length / GROUP) * headerBytes
-  const codes = new Uint8Array(start + Math.ceil((values.length * bits) / 8))
-  const [headers, body] = [new DataView(codes.buffer), codes.subarray(start)]
-  for (let first = 0, at = 0; first < values.length; first += GROUP, at += headerBytes) {
+  const codes = new Uint8Array(valuesLength(values.length, bits))
+  const [headers, body] = [new DataView(codes.buffer), codes.subarray(codesStart(values.length, bits))]
+  for (let first = 0, at = 0; first < values.length; first += GROUP, at += headerBytes(bits)) {
     const end = Math.min(first + GROUP, values.length)
     if (bits > 2) headers.setFloat32(at, roundUniformly(values, first, end, bits, body), true)
     else {
@@ -50,13 +56,13 @@ function withoutZeros(message: Extract<Message, { kind: 'sparse' }>): typeof mes
 
 /** Rounds to equal steps up to the largest magnitude, and returns that. */
 function roundUniformly(values: Float32Array, first: number, end: number, bits: number, codes: Uint8Array): number {
-  const steps = (1 << (bits - 1)) - 1
+  const steps = largestCode(bits)
   let scale = 0
   for (let k = first; k < end; k++) scale = Math.max(scale, Math.abs(values[k]))
   for (let k = first; k < end && scale !== 0; k++) {
     const code = Math.round((values[k] / scale) * steps)
     values[k] = (scale * code) / steps
-    codes[(k * bits) >>> 3] = code
+    codes[(k * bits) >>> 3] |= (code & (2 * steps + 1)) << ((k * bits) & 7)
     if (bits === 16) codes[2 * k + 1] = code >> 8
   }
   return scale

@@ -25,7 +25,11 @@ export const decayOfGradients = ({ id }: OptimizerConfig, weightDecay: number): 
 export function tensorsFor(model: Model, run: { optimizerVersion: number }, groups: (Group | undefined)[] = [undefined], start = 0) {
   const moved = <Part extends { offset: number }>(part: Part) => ({ ...part, offset: part.offset - start })
   const constants = model.parameters.filter(({ rate, group }) => rate === 0 && groups.includes(group) && run.optimizerVersion > 6)
-  return { matrices: groups.flatMap((group) => innerMatrices(model, group)).map(moved), constants: constants.map(moved) }
+  return {
+    matrices: groups.flatMap((group) => innerMatrices(model, group)).map(moved),
+    constants: constants.map(moved),
+    inFloat32: run.optimizerVersion > 6,
+  }
 }
 
 export type LocalStepParts = Partial<OptimizerParts> & { memory: Memory; optimizer?: OptimizerConfig }
@@ -35,10 +39,10 @@ export type LocalStepParts = Partial<OptimizerParts> & { memory: Memory; optimiz
  * @param own the momentum of the algorithm's own steps, which other optimizers than `sgd` replace; absent: plain SGD
  */
 export function localStep(
-  { optimizer = { id: 'sgd' }, weightDecay = 0, memory, matrices = [], constants = [] }: LocalStepParts,
+  { optimizer = { id: 'sgd' }, weightDecay = 0, memory, matrices = [], constants = [], inFloat32 }: LocalStepParts,
   own?: { beta: number; nesterov?: boolean },
 ) {
-  const parts = { memory, weightDecay, matrices, constants }
+  const parts = { memory, weightDecay, matrices, constants, inFloat32 }
   const { step, restart } =
     own && optimizer.id === 'sgd' ? momentumSgd(own, memory) : optimizers[optimizer.id].create(optimizer as never, parts)
   // Their gradient is zero, which is enough for SGD.

@@ -38,7 +38,7 @@ interface MuonForm {
 
 function muonOf(
   beta: number,
-  { memory, matrices }: OptimizerParts,
+  { memory, matrices, inFloat32 }: OptimizerParts,
   { others, iterations, decayInGradient, factorOf, move }: MuonForm,
 ): Optimizer {
   const b = memory.vector('momentum of matrices')
@@ -49,6 +49,8 @@ function muonOf(
       if (decayInGradient) ahead.add(-decayInGradient, x)
       ahead.add(beta, b.scale(beta).add(1, ahead))
       if (ahead.gpu) ahead.gpu.orthogonalize(matrices, (matrix) => factorOf(matrix, eta), iterations)
+      else if (inFloat32 && memory.space.orthogonalize)
+        memory.space.orthogonalize(ahead, matrices, (matrix) => factorOf(matrix, eta), iterations)
       else {
         const values = await ahead.read()
         const steps = new Float32Array(values.length)

@@ -1,8 +1,8 @@
 /*
  * The nearest thing to an orthogonal matrix, as Muon needs it (Jordan 2024). With G = U S V' it is about U V': all directions of the gradient count
  * alike, however small they are. Keller Jordan's iteration X = a X + b (X X') X + c (X X')^2 X, begun with G / |G|, brings singular values to between 0.7 and
- * 1.2. It multiplies X by polynomials of X X', so it can be done with that small square matrix alone. Everything is computed in float64, so that
- * every engine on the CPU gets bitwise equal results. WebGPU and int16 have their own kernels for it.
+ * 1.2. It multiplies X by polynomials of X X', so it can be done with that small square matrix alone. This form in float64 is the
+ * reference for the kernels of WebGPU and the SIMD backends, and what settings up to version 6 get on the CPU.
  */
 
 import { lengthOf } from '../algorithms/vector-algebra.ts'

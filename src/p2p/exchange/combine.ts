@@ -15,6 +15,7 @@
  * all-reduce is the one exception (ring-all-reduce.ts): its order of summation differs from chunk to chunk.
  */
 
+import { isCoded, lazyDense } from '../../engine/compression/codes.ts'
 import type { Message } from '../../engine/index.ts'
 
 /**
@@ -34,6 +35,14 @@ export function combine(messages: readonly Message[], size: number, weights: rea
   else addAll(acc, messages, weights)
   divide(acc, divisor)
   return areSameBlocks ? { kind: 'blocks', size, edges: first.edges.slice(), values: acc } : { kind: 'dense', size, values: acc }
+}
+
+/** Returns the result of `combine` for a row of W. Quantized messages are left to the backend's kernels, and stay in use. */
+export function mixOf(messages: readonly Message[], size: number, weights: readonly number[]): Message {
+  if (!messages.every(isCoded)) return combine(messages, size, weights)
+  const mixed = lazyDense(size, () => addAll(new Float32Array(size), messages, weights))
+  // Not enumerable, so that a copy with other values does not inherit them.
+  return Object.defineProperty(mixed, 'terms', { value: messages.map((message, j) => ({ message, weight: weights[j] })) })
 }
 
 /** Returns the mean of all messages, computed by `combine`. */
@@ -93,13 +102,14 @@ export function addMessage(acc: Float32Array, message: Message, weight: number):
 const isEqual = (a: Uint32Array, b: Uint32Array) => a.length === b.length && a.every((value, i) => value === b[i])
 
 /** Adds messages in order. Three dense ones, as on a ring, take one pass. */
-function addAll(acc: Float32Array, messages: readonly Message[], weights: readonly number[]): void {
+function addAll(acc: Float32Array, messages: readonly Message[], weights: readonly number[]): Float32Array {
   for (let j = 0; j < messages.length; ) {
     const dense = messages.slice(j, j + 3).flatMap((message) => (message.kind === 'dense' ? [message.values] : []))
     if (dense.length === 3) addThree(acc, dense, weights.slice(j, j + 3))
     else addMessage(acc, messages[j], weights[j])
     j += dense.length === 3 ? 3 : 1
   }
+  return acc
 }
 
 function addThree(acc: Float32Array, [a, b, c]: Float32Array[], [u, v, w]: number[]): void {

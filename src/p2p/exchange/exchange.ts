@@ -9,7 +9,7 @@ import type { FrameArray } from '../wire/frame.ts'
 import type { PayloadByKind } from '../wire/ledger.ts'
 import type { PeerId, Roster } from '../wire/types.ts'
 import { type Aggregation, averageArrays, type Mean } from './average.ts'
-import { combine } from './combine.ts'
+import { mixOf } from './combine.ts'
 import { dryRound, placeholder, toServerAndBack } from './dry-round.ts'
 import { ExchangeError } from './exchange-errors.ts'
 import { gather } from './gather.ts'
@@ -311,7 +311,7 @@ async function mixArrays(
   return arrays.map((array, a) => {
     const mixed = guard.defence
       ? defended(own[a], admitted, a, weights, guard.defence)
-      : combine(
+      : mixOf(
           ranks.map((j) => (admitted.get(j) ?? own)[a].message),
           array.message.size,
           ranks.map((j) => weights[j]),

@@ -1,5 +1,6 @@
 /* Refuses vectors that cannot be right before they are mixed into a model. */
 
+import { isCoded, squaredNormOfCodes } from '../../engine/compression/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'
@@ -123,6 +124,7 @@ function normsOf(part: Part): Map<VectorKind, number> {
 
 /** Returns the squared norm, which is finite only if all values are: sums of squared float32 values cannot overflow. */
 function squaredNorm(message: Message): number {
+  if (isCoded(message) && message.bits <= 4) return squaredNormOfCodes(message)
   switch (message.kind) {
     case 'dense':
     case 'sparse':

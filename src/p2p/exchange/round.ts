@@ -1,7 +1,7 @@
+import { timesSign } from '../../engine/compression/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'
-import { timesSign } from '../wire/values.ts'
 
 /** What an array must be for its frame to be used. */
 export interface ExpectedArray {

@@ -1,11 +1,11 @@
 /* Writes the numbers of a vector in as few bytes as possible, and reads them again. Each kind of compression has its own form. */
 
+import { codedMessage, isCoded, readValues, valuesLength } from '../../engine/compression/codes.ts'
 import type { FewerBits, Message } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
 import type { Codec } from './frame-layout.ts'
 import { FrameError } from './frame-layout.ts'
 import { type PositionCoding, positionCodingOf, readPositions, writePositions } from './positions.ts'
-import { readValues, valuesLength } from './values.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 
 /** How an array is encoded in its frame. This is its table entry without the kind and length of the vector. */
@@ -17,7 +17,7 @@ export interface ArrayCoding {
   argument: number
   /** Length without the zeros that fill it up to a multiple of four. */
   bytes: number
-  /** Bits of each quantized value (values.ts); absent for others. */
+  /** Bits of each quantized value; absent for others. */
   bits?: FewerBits
   /** The bytes of those values, in a coding for writing. */
   packed?: Uint8Array
@@ -29,16 +29,17 @@ const SCALE_BYTES = 4
 export function codingOf(message: Message, float16 = false): ArrayCoding {
   const plain = plainCodingOf(message, float16)
   if (float16 || !('values' in message) || !message.bits || !message.codes) return plain
-  const { values, bits, codes } = message
-  check(codes.length === valuesLength(values.length, bits), message, `${codes.length} bytes of codes for ${values.length} values`)
-  return { ...plain, bits, packed: codes, bytes: plain.bytes - values.byteLength + codes.length }
+  const { bits, codes } = message
+  const count = message.kind === 'dense' ? message.size : message.values.length
+  check(codes.length === valuesLength(count, bits), message, `${codes.length} bytes of codes for ${count} values`)
+  return { ...plain, bits, packed: codes, bytes: plain.bytes - 4 * count + codes.length }
 }
 
 function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
   const { size } = message
   switch (message.kind) {
     case 'dense':
-      check(message.values.length === size, message, `${message.values.length} values`)
+      if (!isCoded(message)) check(message.values.length === size, message, `${message.values.length} values`)
       return float16 ? coding('float16', 2 * size) : coding('float32', 4 * size)
     case 'sparse': {
       const { indices, values } = message
@@ -68,23 +69,23 @@ function plainCodingOf(message: Message, float16: boolean): ArrayCoding {
 /** Writes a message with its coding. The bytes from `start`, a multiple of four, must be zero. */
 export function writeMessage(message: Message, coding: ArrayCoding, buffer: ArrayBuffer, start: number): void {
   /** @returns the bytes behind the values */
-  const writeValues = (values: Float32Array) => {
+  const writeValues = (of: { values: Float32Array }) => {
     if (coding.packed) new Uint8Array(buffer, start).set(coding.packed)
-    else new Float32Array(buffer, start, values.length).set(values)
-    return new Uint8Array(buffer, start, coding.bytes).subarray(valuesLength(values.length, coding.bits))
+    else new Float32Array(buffer, start, of.values.length).set(of.values)
+    return new Uint8Array(buffer, start, coding.bytes).subarray((coding.packed ?? of.values).byteLength)
   }
   switch (message.kind) {
     case 'dense':
       if (coding.codec === 'float16') new Uint16Array(buffer, start, message.size).set(toFloat16(message.values))
-      else writeValues(message.values)
+      else writeValues(message)
       break
     case 'sparse': {
-      const rest = writeValues(message.values)
+      const rest = writeValues(message)
       writePositions({ name: coding.codec as PositionCoding['name'], shift: coding.shift, bytes: rest.length }, rest, message.indices)
       break
     }
     case 'blocks':
-      writeVarints(writeValues(message.values), message.edges)
+      writeVarints(writeValues(message), message.edges)
       break
     case 'byte':
       new Float32Array(buffer, start, 1)[0] = message.scale
@@ -111,14 +112,15 @@ export function readMessage(
 ): Message | null {
   if (codec !== 'rice' && shift !== 0) return null
   if (bits && (codec === 'float16' || codec === 'byte' || codec === 'sign')) return null
-  const valuesOf = (count: number) => ({
-    values: readValues(buffer, start, count, bits),
-    ...(bits && { bits, codes: new Uint8Array(buffer, start, valuesLength(count, bits)) }),
-  })
+  const codesOf = (count: number) => new Uint8Array(buffer, start, valuesLength(count, bits))
+  const valuesOf = (count: number) =>
+    bits
+      ? { values: readValues(codesOf(count), count, bits), bits, codes: codesOf(count) }
+      : { values: new Float32Array(buffer, start, count) }
   switch (codec) {
     case 'float32':
       if (argument !== 0 || bytes !== valuesLength(size, bits)) return null
-      return { kind: 'dense', size, ...valuesOf(size) }
+      return bits ? codedMessage(size, bits, codesOf(size)) : { kind: 'dense', size, ...valuesOf(size) }
     case 'float16':
       if (argument !== 0 || bytes !== 2 * size) return null
       return { kind: 'dense', size, values: fromFloat16(new Uint16Array(buffer, start, size)) }

@@ -3,6 +3,7 @@
  * must do no harm.
  */
 
+import { isFewerBits } from '../../engine/compression/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import { type ArrayCoding, codingOf, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'
@@ -24,7 +25,6 @@ import {
   TYPE_CODES,
   VERSION,
 } from './frame-layout.ts'
-import { isFewerBits } from './values.ts'
 
 /** One array of a round as it is sent. */
 export interface FrameArray {

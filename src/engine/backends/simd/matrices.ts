@@ -1,7 +1,26 @@
 /* What the kernels do for Muon's orthogonalization (optimizers/orthogonal.ts). */
 
-import type { NewtonSchulz, Products } from '../../base/vector.ts'
+import type { GpuMath, NewtonSchulz, Products } from '../../base/vector.ts'
+import { NEWTON_SCHULZ } from '../../optimizers/orthogonal.ts'
 import type { Heap } from './heap.ts'
+
+/** Does `GpuMath.orthogonalize` with the vector at an address. */
+export function orthogonalizeIn(
+  heap: Heap,
+  v: { address: number; size: number },
+  ...[matrices, factorOf, iterations]: Parameters<GpuMath['orthogonalize']>
+): void {
+  let end = 0
+  for (const matrix of matrices.toSorted((a, b) => a.offset - b.offset)) {
+    const { offset, rows, columns } = matrix
+    const scratch = heap.allocate(heap.kernels.orthogonalScratch(rows, columns))
+    heap.kernels.orthogonalize(v.address + 4 * offset, rows, columns, factorOf(matrix), iterations, ...NEWTON_SCHULZ, scratch)
+    heap.release(scratch)
+    heap.floats(v.address, v.size).fill(0, end, offset)
+    end = offset + rows * columns
+  }
+  heap.floats(v.address, v.size).fill(0, end)
+}
 
 export const productsIn =
   (heap: Heap): Products =>

@@ -1,8 +1,9 @@
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
-import { eachValue, type Message } from '../../compression/message.ts'
+import { codesStart, GROUP, isCoded, valuesLength } from '../../compression/codes.ts'
+import { type Coded, eachValue, type FewerBits, type Message } from '../../compression/message.ts'
 import { sampleOf } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
-import { int16NewtonSchulz, productsIn } from './matrices.ts'
+import { int16NewtonSchulz, orthogonalizeIn, productsIn } from './matrices.ts'
 
 /** A vector in the kernels' memory. */
 export class SimdVector implements Vector {
@@ -44,11 +45,21 @@ export class SimdVector implements Vector {
 
   addMessage(a: number, m: Message): this {
     const values = this.valuesFor(m)
+    if (m.kind === 'dense') return this.addDense(a, m)
     const factor = Math.fround(a)
     eachValue(m, (index, value) => {
       values[index] += Math.fround(factor * value)
     })
     return this
+  }
+
+  async codes(bits: FewerBits): Promise<Uint8Array> {
+    const { heap, address, size } = this
+    const out = heap.allocate(Math.ceil(valuesLength(size + GROUP, bits) / 4))
+    heap.kernels.quantize(address, size, bits, out, out + codesStart(size, bits))
+    const codes = heap.bytes(out, valuesLength(size, bits)).slice()
+    heap.release(out)
+    return codes
   }
 
   zeroAt(m: Message): this {
@@ -105,6 +116,29 @@ export class SimdVector implements Vector {
     this.heap.release(this.address)
   }
 
+  private addDense(a: number, m: Extract<Message, { kind: 'dense' }>): this {
+    const { heap, size } = this
+    const [sum, term] = [heap.allocate(size), heap.allocate(m.terms ? size : 1)]
+    if (m.terms) heap.floats(sum, size).fill(0)
+    else if (isCoded(m)) this.decode(m, sum)
+    else heap.floats(sum, size).set(m.values)
+    for (const { weight, message } of m.terms ?? []) {
+      this.decode(message, term)
+      heap.kernels.addInDoubles(sum, weight, term, size)
+    }
+    heap.kernels.addScaled(this.address, a, sum, size)
+    for (const address of [term, sum]) heap.release(address)
+    return this
+  }
+
+  private decode({ size, bits, codes }: Coded, into: number): void {
+    const { heap } = this
+    const copy = heap.allocate(Math.ceil(codes.length / 4))
+    heap.bytes(copy, codes.length).set(codes)
+    heap.kernels.dequantize(into, size, bits, copy, copy + codesStart(size, bits))
+    heap.release(copy)
+  }
+
   private values(): Float32Array<ArrayBuffer> {
     return this.heap.floats(this.address, this.size)
   }
@@ -124,6 +158,7 @@ export function simdVectors(size: number, heap: Heap): VectorSpace {
   return {
     size,
     zeros: () => new SimdVector(size, heap),
+    orthogonalize: (v, ...how) => orthogonalizeIn(heap, v as SimdVector, ...how),
     products: productsIn(heap),
     ...(heap.usesIntegers && { newtonSchulz: int16NewtonSchulz(heap) }),
   }

@@ -4,6 +4,7 @@ import { relativeError } from '../../../algorithms/vector-algebra.ts'
 import type { Vector, VectorSpace } from '../../../base/vector.ts'
 import { compressorSchema, createCompressor } from '../../../compression/index.ts'
 import { decode } from '../../../compression/message.ts'
+import { quantizer } from '../../../compression/quantizer.ts'
 import { shapes10 } from '../../../data/index.ts'
 import { buildModel, initialParameters, innerMatrices } from '../../../models/index.ts'
 import { orthogonalize } from '../../../optimizers/orthogonal.ts'
@@ -45,6 +46,16 @@ it.each(['byte', 'sign'])('%s quantizes as on the CPU, and does not hide NaN', a
     expect(relativeError(found, expected)).toBeLessThan(1e-3)
   }
   expect((await compressed({ id }, [1, Number.NaN]))[0]).toMatchObject({ scale: Number.NaN })
+})
+
+it.each([16, 8, 4, 2, 1] as const)('writes and reads values of %i bits as the CPU does, and does not hide NaN', async (bits) => {
+  const { compress } = quantizer(bits)
+  for (const values of [[0, 0, 0], [-3], initialParameters(resnet, 1), initialParameters(resnet, 2).subarray(0, 129)]) {
+    const [found, expected] = [await compress(vectorOf(values), 0), await compress(vectorOf(values, plainVectors(values.length)), 0)]
+    expect(relativeError(decode(found), decode(expected))).toBeLessThan(2e-3)
+    expect(relativeError(await vectorOf(values).zero().addMessage(1, expected).read(), decode(expected))).toBeLessThan(1e-6)
+  }
+  expect(decode(await compress(vectorOf([1, Number.NaN]), 0))).toContainEqual(Number.NaN)
 })
 
 it('orthogonalizes the matrices of ResNet20 as float64 does, also one of rank 1 and one of zeros', async () => {

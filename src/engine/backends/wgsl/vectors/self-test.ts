@@ -5,6 +5,7 @@ import { randomStream } from '../../../base/random.ts'
 import type { Matrix, Vector } from '../../../base/vector.ts'
 import { createCompressor } from '../../../compression/index.ts'
 import { decode, type Message } from '../../../compression/message.ts'
+import { quantizer } from '../../../compression/quantizer.ts'
 import { largestEntries } from '../../../compression/select.ts'
 import { orthogonalize } from '../../../optimizers/orthogonal.ts'
 import { plainVectors } from '../../plain/vector.ts'
@@ -36,6 +37,12 @@ const checks: Record<string, Check> = {
   sample: (v) => v.sample(1_500, 7, 200),
   '8-bit quantization': (v) => quantized('byte', v),
   '1-bit quantization': (v) => quantized('sign', v),
+  ...Object.fromEntries(
+    ([16, 8, 4, 2, 1] as const).map((bits): [string, Check] => [
+      `a message with ${bits}-bit values`,
+      async (v, w) => v.addMessage(0.7, await quantizer(bits).compress(w, 0)).read(),
+    ]),
+  ),
   async 'top-k'(v, _, zeros) {
     const entries = v.gpu ? await v.gpu.reachingRank(300, 300) : largestEntries(await v.read(), 300)
     return entries ? decode({ kind: 'sparse', size: SIZE, ...entries }) : zeros.read()

@@ -3,6 +3,8 @@
  * kernels. `i` is the thread, and `g` the uniform block.
  */
 
+import { GROUP } from '../../../compression/codes.ts'
+import { LLOYD_ITERATIONS } from '../../../compression/quantizer.ts'
 import { lines, WORKGROUP } from '../kernel.ts'
 
 /** The uniform block. `first` is the first thread; `words` and `values` say where the dispatch's own data begins in `uploads`. */
@@ -135,6 +137,52 @@ for (var k = 0u; k < ${DIGITS}u; k++) { found[2u + k] = 0u; }`,
     `if (${keyOf('v[i]')} < max(found[0], 1u)) { return; }
 let place = atomicAdd(&out[0], 1u);
 if (place < g.count) { atomicStore(&out[1u + 2u * place], i); atomicStore(&out[2u + 2u * place], v[i]); }`,
+  ),
+
+  /** Quantizes a group to `g.count` bits a value. Each header gets a whole word, and the codes follow from word `g.start` on. */
+  quantize: shader(
+    { out: 'u32', v: 'u32' },
+    `let first = i * ${GROUP}u;
+let end = min(first + ${GROUP}u, g.size);
+let size = f32(end - first);
+var largest = 0u;
+var sum = 0.0;
+for (var k = first; k < end; k++) { largest = max(largest, v[k] & 0x7fffffffu); sum += abs(bitcast<f32>(v[k])); }
+var levels = vec2f(sum / size);
+var threshold = 0.0;
+for (var iteration = 0u; g.count == 2u && iteration < ${LLOYD_ITERATIONS}u; iteration++) {
+  threshold = (levels.x + levels.y) / 2.0;
+  var upper = vec2f();
+  for (var k = first; k < end; k++) {
+    let x = abs(bitcast<f32>(v[k]));
+    upper += select(vec2f(), vec2f(x, 1.0), x > threshold);
+  }
+  if (upper.y == 0.0 || upper.y == size) { break; }
+  levels = vec2f(max(0.0, sum - upper.x) / (size - upper.y), upper.x / upper.y);
+}
+let halves = bitcast<vec2u>(levels) >> vec2u(16u);
+out[i] = select(select(halves.x | (halves.y << 16u), largest, g.count > 2u), 0x7fc07fc0u, largest >= ${INFINITY});
+let each = 32u / g.count;
+for (var k = first; k < end; k += each) {
+  var word = 0u;
+  for (var j = 0u; j < min(each, end - k); j++) {
+    let x = bitcast<f32>(v[k + j]);
+    let rounded = i32(floor(x / max(bitcast<f32>(largest), 1e-37) * g.b + 0.5));
+    let code = select(u32(x < 0.0) | (u32(abs(x) > threshold) << 1u), bitcast<u32>(rounded), g.count > 2u);
+    word |= (code & ((1u << g.count) - 1u)) << (j * g.count);
+  }
+  out[g.start + k / each] = word;
+}`,
+  ),
+  /** Adds the values of a message with `g.count` bits each, whose codes begin at bit `g.start`. */
+  addCodes: shader(
+    { v: 'f32', codes: 'u32' },
+    `let at = g.start + i * g.count;
+let code = bitcast<i32>(codes[at / 32u] << (32u - g.count - at % 32u)) >> (32u - g.count);
+let level = select(i / ${GROUP}u * 2u + u32(code < 0), i / ${GROUP}u, g.count == 1u);
+let header = codes[level / 2u];
+let withSign = ((header >> (level % 2u * 16u)) << 16u) ^ (bitcast<u32>(code) << 31u);
+v[i] = v[i] + g.a * select(bitcast<f32>(withSign), bitcast<f32>(header) * f32(code) / max(g.b, 1.0), g.count > 2u);`,
   ),
 
   byte: shader({ out: 'u32', v: 'vec4f', totals: 'vec4f' }, 'out[i] = select(0u, pack4x8snorm(v[i] / totals[0].z), totals[0].z > 0.0);'),

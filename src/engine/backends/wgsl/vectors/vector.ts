@@ -1,7 +1,8 @@
 /* Flat vectors that stay on the GPU, such as all weights of a model, and the arithmetic that algorithms do with them. */
 
 import type { Entries, Vector } from '../../../base/vector.ts'
-import { decode, type Message, positionsIn } from '../../../compression/message.ts'
+import { codesStart, GROUP, isCoded, largestCode } from '../../../compression/codes.ts'
+import { type Coded, decode, type FewerBits, type Message, positionsIn } from '../../../compression/message.ts'
 import { MAX_UPLOADED, type VectorKernels } from './kernels.ts'
 import { BufferMath } from './math.ts'
 import type { VectorShader } from './shaders.ts'
@@ -42,8 +43,24 @@ export class GpuVector implements Vector {
 
   addMessage(a: number, m: Message): this {
     const words = this.positionsOf(m)
+    if (isCoded(m)) return this.addCodes(a, m)
+    if (m.kind === 'dense' && m.terms) return m.terms.reduce((v, { weight, message }) => v.addCodes(a * weight, message), this)
     const values = 'values' in m ? m.values : decode(m)
     return this.withUploads(words ? 'scatterUploaded' : 'addUploaded', values.length, { a, words, values })
+  }
+
+  async codes(bits: FewerBits): Promise<Uint8Array> {
+    const { kernels, size } = this
+    const groups = Math.ceil(size / GROUP)
+    const bytes = 4 * groups + Math.ceil((size * bits) / 8)
+    const out = kernels.scratch('result', Math.ceil(bytes / 4))
+    kernels.run('quantize', [out, this.buffer], groups, { size, count: bits, start: groups, b: largestCode(bits) })
+    const read = await kernels.commands.read({ buffer: out }, bytes)
+    if (bits > 1) return new Uint8Array(read)
+    // These headers have half a word. They move up to the codes.
+    const halves = new Uint16Array(read, 0, 2 * groups)
+    for (let group = groups - 1; group >= 0; group--) halves[groups + group] = halves[2 * group]
+    return new Uint8Array(read, 2 * groups)
   }
 
   zeroAt(m: Message): this {
@@ -90,6 +107,13 @@ export class GpuVector implements Vector {
 
   dispose(): void {
     this.kernels.commands.destroy(this.buffer)
+  }
+
+  private addCodes(a: number, { size, bits, codes }: Coded): this {
+    const buffer = this.kernels.scratch('codes', Math.ceil(codes.length / 4))
+    this.kernels.commands.write(codes, { buffer })
+    this.kernels.run('addCodes', [this.buffer, buffer], size, { a, b: largestCode(bits), count: bits, start: 8 * codesStart(size, bits) })
+    return this
   }
 
   private pointwise(shader: VectorShader, others: Vector[], a: number, b?: number): this {

@@ -1,0 +1,84 @@
+// Muon's orthogonalization in float32, in the form of optimizers/orthogonal.ts that iterates with the small square matrix alone.
+
+import { firstLanes } from './lanes'
+import { multiply, multiplyTransposed, pack, packedSize, packTransposed } from './matmul'
+import { addScaled, scale } from './vector'
+
+/** Returns the number of floats that `orthogonalize` needs beside its matrix. */
+export function orthogonalScratch(rows: i32, columns: i32): i32 {
+  const n = min(rows, columns)
+  return 4 * packedSize(n, n) + 2 * packedSize((rows + 15) & ~15, columns)
+}
+
+/** Copies the upper triangle of c [n, n] to the lower one. */
+function mirror(c: usize, n: i32): void {
+  for (let i = 1; i < n; i++) for (let j = 0; j < i; j++) store<f32>(c + 4 * (i * n + j), load<f32>(c + 4 * (j * n + i)))
+}
+
+/** Computes c [n, n] = a [n, k] b, where b is packed and the result is known to be symmetric. */
+function symmetric(a: usize, packed: usize, c: usize, n: i32, k: i32): void {
+  for (let j = 0; j < n; j += 16) multiply(a, k, packed + 4 * j * k, c + 4 * j, n, min(n, j + 16), k, min(16, n - j))
+  mirror(c, n)
+}
+
+/** Scales x to a Frobenius norm of 1. Returns false if it is zero. */
+function normalize(x: usize, size: i32): bool {
+  let sums = f64x2.splat(0)
+  for (let i = 0; i < size; i += 4) {
+    const four = firstLanes(v128.load(x + 4 * i), size - i)
+    const lower = f64x2.promote_low_f32x4(four)
+    const upper = f64x2.promote_low_f32x4(v128.shuffle<f64>(four, four, 1, 1))
+    sums = f64x2.add(sums, f64x2.add(f64x2.mul(lower, lower), f64x2.mul(upper, upper)))
+  }
+  const norm = sqrt(f64x2.extract_lane(sums, 0) + f64x2.extract_lane(sums, 1))
+  // In two steps, because the inverse of a tiny norm is beyond float32.
+  for (let half = 0; half < 2 && norm !== 0; half++) scale(x, <f32>sqrt(1 / norm), size)
+  return norm !== 0
+}
+
+/** Replaces x [rows, columns] by `length` times its orthogonal form, with the coefficients a, b and c. */
+export function orthogonalize(
+  x: usize,
+  rows: i32,
+  columns: i32,
+  length: f32,
+  iterations: i32,
+  a: f32,
+  b: f32,
+  c: f32,
+  scratch: usize,
+): void {
+  if (!normalize(x, rows * columns)) return
+  const n = min(rows, columns)
+  const each = 4 * packedSize(n, n)
+  const square = scratch
+  const factor = square + each
+  const total = factor + each
+  const product = total + each
+  const packed = product + each
+  if (rows === n) {
+    packTransposed(x, columns, columns, n, packed)
+    symmetric(x, packed, square, n, columns)
+  } else {
+    for (let j = 0; j < n; j += 16) multiplyTransposed(x, n, x + 4 * j, n, square + 4 * j, n, min(n, j + 16), rows, min(16, n - j), false)
+    mirror(square, n)
+  }
+  for (let i = 0; i < iterations; i++) {
+    pack(square, n, n, n, packed)
+    symmetric(square, packed, factor, n, n)
+    scale(factor, c, n * n)
+    addScaled(factor, b, square, n * n)
+    for (let k = 0; k < n * n; k += n + 1) store<f32>(factor + 4 * k, load<f32>(factor + 4 * k) + a)
+    pack(factor, n, n, n, packed)
+    if (i > 0) symmetric(total, packed, product, n, n)
+    memory.copy(total, i > 0 ? product : factor, 4 * n * n)
+    if (i === iterations - 1) break
+    symmetric(square, packed, product, n, n)
+    symmetric(product, packed, square, n, n)
+  }
+  scale(total, length, n * n)
+  pack(rows === n ? x : total, columns, n, columns, packed)
+  const result = packed + 4 * packedSize(n, columns)
+  multiply(rows === n ? total : x, n, packed, result, columns, rows, n, columns)
+  memory.copy(x, result, 4 * rows * columns)
+}
