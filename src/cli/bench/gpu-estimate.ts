@@ -47,7 +47,7 @@ interface Gpu {
 }
 
 /** A large GPU, and a small one that is part of a CPU. */
-const gpus: Gpu[] = [
+export const gpus: Gpu[] = [
   { name: 'RX 7900 XTX', units: 96, ghz: 2.4, memory: 960, cache: 2500, cacheMiB: 64 },
   { name: 'Radeon 780M', units: 12, ghz: 2.6, memory: 90, cache: 300, cacheMiB: 1.5 },
 ]
@@ -71,6 +71,9 @@ export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
   const work = workOfStep({ ...step, model: buildModel(step.model, shapes10.manifest) })
   return gpus.map((gpu) => ({ ...step, gpu: gpu.name, ...estimateOn(gpu, work, shaders) }))
 }
+
+/** The milliseconds of a kernel that reads two vectors of this size, and writes one. */
+export const estimateVectorKernel = (gpu: Gpu, size: number): number => START_US / 1e3 + (12 * size) / gpu.memory / 1e6
 
 /** @param shaders statistics of each shader, by its number in `work` */
 export function estimateOn(

@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
+import { exchangeSecondsPerStep, wantsCompression, wireCost } from '../../cluster/index.ts'
 import { usesBackbone } from '../../engine/index.ts'
 import { ensureDataset } from '../datasets/index.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
@@ -33,8 +34,10 @@ export function runCommand(): Command {
     .addOption(new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('headlessWorkers'))
   return addConfigFlags(addUserDataFlags(command)).action(async (flags: Record<string, unknown> & RunFlags) => {
     const settings = await settingsOfRun(flags)
-    if (flags.dryRun) return printDryRun(settings, flags.json)
     const { config, notes, user } = settings
+    const cost = !flags.headlessWorkers && wantsCompression(config) && wireCost(config, await exchangeSecondsPerStep(config))
+    if (cost) console.error(`${cost} --value-bits 2 saves most of it.`)
+    if (flags.dryRun) return printDryRun(settings, flags.json)
     if (flags.headed) checkDisplay('--headed')
     await makeResultsFolder(flags.out)
     if (!flags.headlessWorkers) await makeReady({ chromium: true, build: true })

@@ -1,6 +1,7 @@
 /* Estimates how long a run will take, from its work and from a short measurement of its model on this device (`measureRunSpeed`). */
 
 import {
+  chosenOf,
   evaluationCount,
   hasClients,
   learningAtOnce,
@@ -8,9 +9,10 @@ import {
   readLayout,
   roundsPerEpoch,
   stepsPerRound,
+  tryResolve,
 } from '../../engine/index.ts'
 import type { RunSpeed } from '../../engine/speed/index.ts'
-import { secondsPerStep } from './rehearsal.ts'
+import { parametersOf, secondsPerStep } from './rehearsal.ts'
 
 /** Evaluating a model on an image takes about a third of the time of learning from it. */
 const EVALUATING = 1 / 3
@@ -46,4 +48,23 @@ export async function exchangeSecondsPerStep(config: RunConfig): Promise<number>
   const workers = Math.min(config.workers, MAX_REHEARSED.workers)
   const link = { bitsPerSecond: BROWSER_BITS_PER_SECOND / config.workers }
   return secondsPerStep({ config: { ...config, workers }, gradientSeconds: new Array<number>(workers).fill(0), linksFrom: () => link })
+}
+
+/** As many as ResNet20 has, with a round after every fourth step (docs/benchmarks.md, Real tabs against the simulator). */
+const MANY_VALUES_PER_STEP = 60_000
+
+/** Whether real tabs would send so much that WebRTC sets their pace, and could compress it. */
+export const wantsCompression = (config: RunConfig): boolean =>
+  config.workers > 1 &&
+  config.links === 'webrtc' &&
+  !config.compressUpdates &&
+  parametersOf(config) / stepsPerRound(config) > MANY_VALUES_PER_STEP &&
+  tryResolve(chosenOf({ ...config, compressUpdates: true })).issues.length === 0
+
+/** Says what such a run will spend on the wire; null for others, and for less than a minute. @param secondsPerStep from `exchangeSecondsPerStep` */
+export function wireCost(config: RunConfig, secondsPerStep: number): string | null {
+  const seconds = config.steps * secondsPerStep
+  if (seconds < 60 || !wantsCompression(config)) return null
+  const [gigabytes, minutes] = [(seconds * BROWSER_BITS_PER_SECOND) / 8e9, seconds / 60].map((value) => Number(value.toPrecision(2)))
+  return `Without compression, this run sends about ${gigabytes} GB. Between tabs of one browser, WebRTC needs about ${minutes} minutes for that, however fast they compute.`
 }

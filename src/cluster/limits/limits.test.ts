@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { type Backend, chooseBackend, openBackend, parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { stepEvent } from '../results/events.fixture.ts'
 import { simulate } from '../simulation/simulation.ts'
+import { exchangeSecondsPerStep, wireCost } from './duration.ts'
 import { findLimit, type Limit, limitText, type WorkerPace } from './limits.ts'
 import { PaceMeter } from './pace-meter.ts'
 import { secondsPerStep } from './rehearsal.ts'
@@ -147,4 +148,15 @@ it('says that tabs of one browser could compress what WebRTC is busy with', asyn
   }
   expect(await textOf(false)).toContain('2 bits per value')
   expect(await textOf(true)).toBe('Computing takes 90 % of the time.')
+})
+
+it('says before a run what the wire will cost, unless that is little or cannot be compressed', async () => {
+  const costOf = async (settings: object) => {
+    const config = parseRunConfig({ model: 'resnet20-bn', algorithm: { id: 'gt-muon' }, steps: 1_000, ...settings })
+    return wireCost(config, await exchangeSecondsPerStep(config))
+  }
+  // Four workers send two vectors of 1.1 MB to two neighbors each.
+  expect(await costOf({})).toMatch(/about 17 GB.* 21 minutes/)
+  for (const other of [{ steps: 10 }, { links: 'direct' }, { model: 'cnn-tiny' }, { compressUpdates: true }, { algorithm: { id: 'gmc' } }])
+    expect(await costOf(other)).toBeNull()
 })

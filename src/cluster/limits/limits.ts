@@ -18,11 +18,11 @@ import {
   parseRunConfig,
   type RunConfig,
   type RunConfigInput,
-  stepsPerRound,
   sum,
   type WaitedFor,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
+import { wantsCompression } from './duration.ts'
 import { parametersOf, type Rehearsal, secondsPerStep } from './rehearsal.ts'
 
 /** How a worker spends a gradient step, on average. */
@@ -110,14 +110,8 @@ export async function findLimit(run: RunPace): Promise<Limit | null> {
   return { ...limit, advice: canGain ? await findAdvice(run, limit) : null, ...(isBusyWithWebRtc(run) && { isBusyWithWebRtc: true }) }
 }
 
-/** As many as ResNet20 has, with a round after every fourth step (docs/benchmarks.md, Real tabs against the simulator). */
-const MANY_VALUES_PER_STEP = 60_000
-
 const isBusyWithWebRtc = ({ config, oneBrowser }: RunPace): boolean =>
-  Boolean(oneBrowser && config.workers > 1 && config.workers >= oneBrowser.cores) &&
-  config.links === 'webrtc' &&
-  parametersOf(config) / stepsPerRound(config) > MANY_VALUES_PER_STEP &&
-  configWith(config, { compressUpdates: true }) !== null
+  Boolean(oneBrowser && config.workers >= oneBrowser.cores) && wantsCompression(config)
 
 /** Describes the limit in one or two sentences for everybody. */
 export function limitText({ by, share, rank, stepSeconds, advice, isBusyWithWebRtc }: Limit, nameOf: (rank: number) => string): string {
@@ -128,8 +122,7 @@ export function limitText({ by, share, rank, stepSeconds, advice, isBusyWithWebR
     slowest: `The others wait for ${worker} to finish computing, ${percent} of the time.`,
     links: `Sending takes ${percent} of the time${worker && `, mostly because the connection of ${worker} is slow`}.`,
   }[by]
-  const remedy =
-    'WebRTC needs the same cores. Compressed updates with the compressor “identity” and 2 bits per value would free most of that.'
+  const remedy = 'WebRTC needs the same cores. Compressed updates with 2 bits per value would free most of that.'
   if (!advice) return isBusyWithWebRtc ? `${due} ${remedy}` : due
   return `${due} ${advice.change ?? `Without ${worker}`}, each ${countedIn(advice.config)} would take about ${secondsText(advice.stepSeconds)} instead of ${secondsText(stepSeconds)}.`
 }

@@ -1,9 +1,9 @@
 import { useWindowEvent } from '@mantine/hooks'
-import { useEffect, useMemo, useState } from 'react'
-import { computingSeconds, embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../../../cluster/index.ts'
+import { useEffect, useMemo, useRef, useState } from 'react'
+import { computingSeconds, embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS, wireCost } from '../../../cluster/index.ts'
 import { asSentence, hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
 import { speedKeyOf } from '../../../engine/speed/index.ts'
-import { lengthIn, lengthsOf, withLength } from '../../../form/index.ts'
+import { changed, lengthIn, lengthsOf, withLength, without } from '../../../form/index.ts'
 import { isActive } from '../../base/state.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -64,10 +64,25 @@ function Duration({ config, isSimulated }: { config: RunConfig; isSimulated: boo
     const seconds = (here / config.workers) * (computing + config.steps * exchangeSecondsPerStep)
     return words.takes(seconds, speed.isOnGpu, here < config.workers)
   }, [pace, config, cores, here])
+  const cost = typeof pace === 'object' && wireCost(config, pace.exchangeSecondsPerStep)
+  const line = useRef<HTMLDivElement>(null)
+  const compress = () => {
+    // The button vanishes, and must not take the focus with it.
+    line.current?.focus()
+    setDraft(changed(without(useLab.getState().draft, 'compressUpdates'), 'valueBits', '2'))
+  }
   return (
-    <p className="wide small dim run-duration" aria-live="polite">
-      {text}
-    </p>
+    <div ref={line} tabIndex={-1} className="wide" aria-live="polite">
+      <p className="small dim run-duration">{text}</p>
+      {cost && (
+        <p className="note warn">
+          {cost}{' '}
+          <button type="button" className="plain" onClick={compress}>
+            {words.compress}
+          </button>
+        </p>
+      )}
+    </div>
   )
 }
 

@@ -42,6 +42,7 @@ export const runTexts = {
     full: (epochs: number) => `Full (${epochs} epochs)`,
     help: (epochs: number) =>
       `A short run shows that the model learns: a tenth of a recipe’s length, one epoch of CIFAR for ResNets, ViTs and the fast CNNs, and otherwise 200 steps. A full run goes ${epochs} times through the training images. For any other length, set the epochs under “Advanced”, or the steps`,
+    compress: 'Send 2 bits per value',
     measuring: 'Measuring how long this run takes here…',
     takes: (seconds: number, isOnGpu: boolean, hasOtherDevices: boolean) =>
       `This run takes ${roughly(seconds)} on this device’s ${isOnGpu ? 'GPU' : 'CPU'}${hasOtherDevices ? ', if the other devices and the network keep up' : ''}.`,

@@ -133,7 +133,7 @@ export function keptRunOf(run: ShownRun, metrics: MetricsStore, room: Pick<Shown
     endedAtMs: nowMs,
     simulated: simulation !== null,
     config,
-    notes: run.notes,
+    ...(run.notes && { notes: run.notes }),
     seats: workers,
     backends: workers.map((worker) => (simulation ? simulation.backend : backendOf(worker))),
     shards,
