@@ -295,7 +295,7 @@ export interface SchemaSettings {
   /** Learning rate of matrices, as a multiple of that of the other weights; above 0, at most 100 */
   optimizerMatrixRate?: number
   /** 6: optimizers as in release 0.2.0, to repeat its runs: AdamW and Muon also change tensors that should be constant */
-  optimizerVersion?: 6 | 7
+  trainerVersion?: 6 | 7
   /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
   schedule?: 'constant' | 'cosine' | 'step' | 'triangle' | 'linear'
   /** Epochs at the start over which the learning rate rises linearly; 0 to 1,000 */

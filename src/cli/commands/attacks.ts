@@ -158,7 +158,7 @@ function cellsOf({ algorithms, attacks, defences, attackers }: Flags): Wanted[] 
 
 /** @throws ConfigError where the algorithm has no such defense, or too many attack */
 function configOf(config: RunConfig, { algorithm, defence, attack, attackers }: Wanted, defaults: number): RunConfig {
-  const { defendAgainst, optimizerVersion, ...shared } = config
+  const { defendAgainst, trainerVersion, ...shared } = config
   return resolve({ ...shared, algorithm, defence, attack, attackers: Math.max(1, attackers) }, { version: defaults }).config
 }
 

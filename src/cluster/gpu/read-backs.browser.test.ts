@@ -31,6 +31,13 @@ const compressed = Object.fromEntries(
   ]),
 )
 compressed['GMC+ with sampled top-k'] = { model: 'logistic', algorithm: { id: 'gmc-plus' }, compressor: { id: 'sampled-top-k' } }
+compressed['GT-Muon with 4 bits'] = {
+  model: 'cnn-tiny',
+  algorithm: { id: 'gt-muon' },
+  compressUpdates: true,
+  compressor: { id: 'identity' },
+  valueBits: 4,
+}
 
 const configOf = (settings: RunConfigInput) => smallRun({ ...(!settings.model && withBatchNorm), workers: 6, ...settings })
 
@@ -75,7 +82,7 @@ describe('six simulated workers', () => {
   })
 })
 
-it.each([...Object.keys(dense), 'GMC with top-k'])('a tab reads back once in a round: %s', async (name) => {
+it.each([...Object.keys(dense), 'GMC with top-k', 'GT-Muon with 4 bits'])('a tab reads back once in a round: %s', async (name) => {
   const config = configOf({ ...(dense[name] ?? compressed[name]), workers: 2, steps: STEPS + 3 })
   const members = ['wgsl', 'simd'] as const
   const network = createMemoryNetwork(members)

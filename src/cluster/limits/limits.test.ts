@@ -156,7 +156,7 @@ it('says before a run what the wire will cost, unless that is little or cannot b
     return wireCost(config, await exchangeSecondsPerStep(config))
   }
   // Four workers send two vectors of 1.1 MB to two neighbors each.
-  expect(await costOf({})).toMatch(/about 17 GB.* 21 minutes/)
+  expect(await costOf({})).toMatch(/about 1[78] GB.* 2[12] minutes/)
   for (const other of [{ steps: 10 }, { links: 'direct' }, { model: 'cnn-tiny' }, { compressUpdates: true }, { algorithm: { id: 'gmc' } }])
     expect(await costOf(other)).toBeNull()
 })

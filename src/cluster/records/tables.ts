@@ -41,7 +41,7 @@ const FREE: readonly (keyof RunConfig)[] = [
   ...(['steps', 'epochs', 'batchSize', 'learningRate', 'optimizer', 'schedule', 'warmupEpochs', 'warmupSteps', 'freezeBatchNorm'] as const),
   ...(['labelSmoothing', 'biasRate', 'clipNorm', 'weightDecay', 'augment', 'cropBy', 'cropFill', 'mirroring'] as const),
   ...(['evaluateEvery', 'evaluateBetweenRounds', 'evaluateAveraged', 'ownModelTests'] as const),
-  ...(['backend', 'preferInt16', 'optimizerVersion'] as const),
+  ...(['backend', 'preferInt16', 'trainerVersion'] as const),
 ]
 
 const MAX_NEIGHBORS = 4

@@ -185,7 +185,7 @@ function createWorkers(
         count.averaged(scalars, scalars)
         return exchangeVectors(vectors, (arrays) => withNumbers(arrays, numbers, (all) => exchange.average(all, participation?.ranks)))
       },
-      async averageMessage(message, { kind = 'residual', ...how } = {}) {
+      async averageMessage(message, { kind = 'gradient', ...how } = {}) {
         const mean = await exchange.averageMessage(kind, message, { ...how, of: participation?.ranks })
         count.averaged(scalarCount(message), scalarCount(mean))
         return mean
@@ -194,10 +194,10 @@ function createWorkers(
         if (numbers) await withNumbers([], numbers, (all) => exchange.average(all, participation?.ranks))
         return 1
       },
-      mixMessages(messages) {
+      mixMessages(messages, kinds) {
         const scalars = messages.reduce((sum, message) => sum + scalarCount(message), 0)
         count.mixed(scalars, nextMatrix(), rank)
-        return exchange.mixMessages('residual', messages)
+        return exchange.mixMessages(kinds ?? 'model', messages)
       },
       neighbors: () => exchange.neighbors(),
       trade(messages) {
@@ -205,9 +205,9 @@ function createWorkers(
         return tradeCounted(exchange, messages)
       },
       weights: () => exchange.weights(),
-      tradeMessages(messages) {
+      tradeMessages(messages, kind = 'model') {
         count.traded(messages)
-        return exchange.tradeMessages('residual', messages)
+        return exchange.tradeMessages(kind, messages)
       },
     })
     return {

@@ -157,7 +157,7 @@ const bases = contexts.map((context) =>
 
 it('the changes cover all settings but those that need other data, another backend or real delays', () => {
   const others = Object.keys(settings).filter((name) => !(pathOfName(name) in changes))
-  expect(others).toEqual(['dataset', 'algorithm', 'maxStaleRounds', 'optimizerVersion', 'backend', 'preferInt16'])
+  expect(others).toEqual(['dataset', 'algorithm', 'maxStaleRounds', 'trainerVersion', 'backend', 'preferInt16'])
 })
 
 const known = new Map<Values, ReturnType<typeof trained>>()

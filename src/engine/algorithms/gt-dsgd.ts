@@ -36,6 +36,7 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   lacksMomentum: true,
   compressors: 0,
   compressible: ['model', 'tracker'],
+  hasCloseModels: true,
   hyperparameters,
   stepsPerRound: () => 1,
   create(_hyperparameters, parts) {

@@ -59,7 +59,7 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
           await compressor.compress(scratch.set(v).add(-1, q.own), context.step),
           await compressor.compress(scratch.set(x).add(-1, h.own), context.step),
         ]
-        const [ofTrackers, ofModels] = await context.mixMessages(increments)
+        const [ofTrackers, ofModels] = await context.mixMessages(increments, ['tracker', 'model'])
         q.grow(increments[0], ofTrackers)
         h.grow(increments[1], ofModels)
       },

@@ -59,7 +59,7 @@ export const sparseLoco: AlgorithmDefinition<typeof hyperparameters.shape> = {
         if ((context.step + 1) % localSteps !== 0) return
         e.scale(errorBeta).add(1, start).add(-1, x)
         const sent = await compressor.compress(e, context.step)
-        const mean = await context.averageMessage(sent, { overSenders })
+        const mean = await context.averageMessage(sent, { overSenders, kind: 'model' })
         e.addMessage(-1, sent)
         x.set(start).addMessage(-outerLr, mean)
         start.set(x)

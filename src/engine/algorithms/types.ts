@@ -44,7 +44,7 @@ export interface StepContext {
    * numbers are neither clipped nor hidden by noise, so an algorithm that has some must say `clientsSendMore`.
    */
   average(vectors: Exchanged, numbers?: Float32Array): Promise<void>
-  /** Returns the mean of the messages of all workers that take part. Their bytes are counted by their kind; default `residual`. */
+  /** Returns the mean of the messages of all workers that take part. Their bytes are counted by their kind; default `gradient`. */
   averageMessage(message: Message, how?: Averaging & { kind?: VectorKind }): Promise<Message>
   /**
    * For a model that is not sent as it is: averages what would have traveled with it, its running statistics and these numbers. Resolves with this worker's
@@ -53,8 +53,8 @@ export interface StepContext {
   averageRest?(numbers?: Float32Array): Promise<number>
   /** The same for gossip. */
   mixRest?(): Promise<void>
-  /** Returns sum_j W_ij m_j for each message. All of them travel in one round. */
-  mixMessages(messages: readonly Message[]): Promise<Message[]>
+  /** Returns sum_j W_ij m_j for each message. All of them travel in one round. @param kinds by which their bytes are counted; default `model` */
+  mixMessages(messages: readonly Message[], kinds?: readonly VectorKind[]): Promise<Message[]>
   /** Ranks that this worker sends to, ascending, without its own. */
   neighbors(): number[]
   /** Sends each neighbor the sum meant for it, and resolves with the neighbors' sums, by rank. */
@@ -62,7 +62,7 @@ export interface StepContext {
   /** Weights W_ij of the next round, by the rank j of each worker that this one receives from, without its own. */
   weights(): ReadonlyMap<number, number>
   /** Sends each neighbor the messages meant for it, and resolves with the neighbors' messages, by rank. */
-  tradeMessages(messages: ReadonlyMap<number, readonly Message[]>): Promise<Map<number, Message[]>>
+  tradeMessages(messages: ReadonlyMap<number, readonly Message[]>, kind?: VectorKind): Promise<Map<number, Message[]>>
 }
 
 /** What an algorithm can see and do after the roster has changed, before training continues. */
@@ -191,8 +191,10 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   weighsByImages?: true
   /** number of compressors that it uses: none, `compressor`, or `resetCompressor` too */
   compressors: 0 | 1 | 2
-  /** the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them (compression.ts) */
+  /** the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them (compression/updates.ts) */
   compressible?: readonly VectorKind[]
+  /** whether all workers take nearly the same steps, so that one bit for each change of a model is enough beside a quantized tracker */
+  hasCloseModels?: true
   /** topologies on which it works, and one sentence on why it fails on others; absent: it works on all */
   topologies?: { names: readonly string[]; reason: string }
   /** one sentence: why it allows no defense against attackers; absent: it allows all */

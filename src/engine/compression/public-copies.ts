@@ -6,6 +6,7 @@
 import type { StepContext } from '../algorithms/types.ts'
 import type { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
+import type { VectorKind } from '../trainer/events.ts'
 import { type Message, scalarCount } from './message.ts'
 
 /**
@@ -17,7 +18,7 @@ import { type Message, scalarCount } from './message.ts'
 export interface PublicCopies {
   /** h_i */
   readonly own: Vector
-  gossip(x: Vector, gamma: number, increment: Message, context: StepContext): Promise<void>
+  gossip(x: Vector, gamma: number, increment: Message, context: StepContext, kind?: VectorKind): Promise<void>
   /** Sets the public copies of all workers to this vector, which must be the same on every worker. */
   restart(common: Vector): void
 }
@@ -96,7 +97,7 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
   }
   return {
     own,
-    async gossip(x, gamma, increment, context) {
+    async gossip(x, gamma, increment, context, kind) {
       own.addMessage(1, increment)
       remember(increment)
       const { recent, made, known } = ledger.value
@@ -107,7 +108,7 @@ export function separateCopies(memory: Memory, of = '', start?: Vector): PublicC
         known[rank] = made
       }
       const weights = context.weights()
-      const received = await context.tradeMessages(messages)
+      const received = await context.tradeMessages(messages, kind)
       for (const [rank, increments] of received)
         for (const message of increments) {
           // Without quantization, a dense increment is never shorter than h, so such a message is all of h.

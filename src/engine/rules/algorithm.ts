@@ -53,12 +53,16 @@ export function ruleAlgorithm(program: Program, { model, memory, compressor }: A
         if (model !== null) exchanged.model = vectors[model]
         if (sent.length > 0) await (how === 'mix' ? context.mix(exchanged) : context.average(exchanged))
         if (how === 'mix' && transfers.length > 0) {
-          const mixed = await context.mixMessages(transfers.map(({ of }) => messages[of]))
+          const mixed = await context.mixMessages(
+            transfers.map(({ of }) => messages[of]),
+            transfers.map(() => 'residual'),
+          )
           transfers.forEach(({ into }, i) => {
             messages[into] = mixed[i]
           })
         } else
-          for (const { of, into, overSenders } of transfers) messages[into] = await context.averageMessage(messages[of], { overSenders })
+          for (const { of, into, overSenders } of transfers)
+            messages[into] = await context.averageMessage(messages[of], { overSenders, kind: 'residual' })
         return gradient
       }
     }

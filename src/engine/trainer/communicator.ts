@@ -80,7 +80,7 @@ export interface Communicator {
    * Returns sum_j W_ij m_j for each message, summed in rank order. The result is sparse if all are sparse, a block if all are the same block,
    * and otherwise dense. All of them travel in one round. Rejects like mix.
    */
-  mixMessages(kind: VectorKind, messages: readonly Message[]): Promise<Message[]>
+  mixMessages(kinds: VectorKind | readonly VectorKind[], messages: readonly Message[]): Promise<Message[]>
   /**
    * Sends each neighbor (W_ji != 0) the arrays meant for it, and resolves with what each in-neighbor (W_ij != 0) sent, by rank. Rejects like
    * mix.

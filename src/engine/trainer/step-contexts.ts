@@ -85,7 +85,7 @@ export class StepContexts {
           return this.timed(() => shared.device.average(shared.rounds, vectors, weight, of))
         return this.exchangeWith(step, vectors, numbers, (arrays) => weightedAverage(communicator, arrays, weight, of))
       },
-      averageMessage: async (message, { kind = 'residual', ...how } = {}) => {
+      averageMessage: async (message, { kind = 'gradient', ...how } = {}) => {
         const mean = await communicate(() => communicator.averageMessage(kind, message, { ...how, of: participation?.ranks }))
         this.tally.countAtServer(
           participation?.own === false ? 0 : scalarCount(message),
@@ -105,10 +105,10 @@ export class StepContexts {
         return weight === undefined ? 1 : weight * all[0]
       },
       mixRest: () => this.mixState(step, this.state.alone),
-      mixMessages: (messages) => communicate(() => communicator.mixMessages('residual', messages)),
+      mixMessages: (messages, kinds) => communicate(() => communicator.mixMessages(kinds ?? 'model', messages)),
       neighbors: () => communicator.neighbors(),
       weights: () => communicator.weights(),
-      tradeMessages: (messages) => communicate(() => communicator.tradeMessages('residual', messages)),
+      tradeMessages: (messages, kind = 'model') => communicate(() => communicator.tradeMessages(kind, messages)),
       trade: async (messages) => {
         const received = await communicate(() => tradeCounted(communicator, messages))
         // Relayed sums do not contain the state, so it is gossiped along the same edges.

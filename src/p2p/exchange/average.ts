@@ -84,7 +84,7 @@ async function serverAverage(round: Round, arrays: FrameArray[], guard: Guard, h
   await round.exchange({ send: !of || of.includes(round.rank) ? toEach([0], arrays) : new Map(), from: [], expect: [] })
   const arrived = await round.exchange({ send: new Map(), from: [0], expect: expectLike(arrays, form ?? 'float32') })
   // Without a usable answer, the worker continues with its own arrays.
-  const answer = guard.admitNeighbors(arrived, arrays).get(0) ?? arrays
+  const answer = guard.admitNeighbors(arrived, arrays, form === 'message').get(0) ?? arrays
   // Other workers of this process may read a received message too.
   return answer.map(({ message }) => structuredClone(message))
 }
@@ -95,11 +95,11 @@ function meansOf(
   own: FrameArray[],
   arrived: ReadonlyMap<number, FrameArray[]>,
   guard: Guard,
-  { of, overSenders }: Mean,
+  { of, overSenders, form }: Mean,
 ): Message[] {
   const ownPart = own.map(({ kind, message, float16 }) => ({ kind, message: asReceived(message, float16) }))
   const ranks = of ?? Array.from({ length: size }, (_, j) => j)
-  const admitted = guard.admitAll(new Map(ranks.map((j) => [j, j === rank ? ownPart : partFrom(arrived, j)])))
+  const admitted = guard.admitAll(new Map(ranks.map((j) => [j, j === rank ? ownPart : partFrom(arrived, j)])), form === 'message')
   return own.map(({ message }, a) => {
     const messages = admitted.map((part) => part[a].message)
     if (guard.defence) return averageRobustly(messages, message.size, guard.defence)

@@ -154,8 +154,8 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   }
 
   /** Like `mix`, but for messages. combine.ts decides the form of the results. Never uses float16. */
-  async mixMessages(kind: VectorKind, messages: readonly Message[]): Promise<Message[]> {
-    const own = messages.map((message): FrameArray => ({ kind, message }))
+  async mixMessages(kinds: VectorKind | readonly VectorKind[], messages: readonly Message[]): Promise<Message[]> {
+    const own = messages.map((message, k): FrameArray => ({ kind: typeof kinds === 'string' ? kinds : kinds[k], message }))
     return this.perform('mixMessages', (round) => this.mixed(round, own, 'message'))
   }
 
@@ -179,7 +179,7 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     const send = new Map([...messages].map(([rank, own]) => [rank, own.map((message): FrameArray => ({ kind, message }))]))
     // W's rows and columns sum to 1, so a worker that sends to no neighbor receives from none either.
     const size = [...messages.values()].flat().at(0)?.size
-    const arrived = await this.trade(send, size === undefined ? null : { each: { kind, size, form: 'message' } })
+    const arrived = await this.trade(send, size === undefined ? null : { each: { kind, size, form: 'message' } }, true)
     return new Map([...arrived].map(([rank, got]) => [rank, got.map(({ message }) => message)]))
   }
 
@@ -213,14 +213,14 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
     this.end(new ExchangeError('closed', 'the exchange was closed'))
   }
 
-  private trade(send: ReadonlyMap<number, FrameArray[]>, expect: Phase['expect']): Promise<Map<number, FrameArray[]>> {
+  private trade(send: ReadonlyMap<number, FrameArray[]>, expect: Phase['expect'], areChanges = false): Promise<Map<number, FrameArray[]>> {
     return this.perform('trade', async (round) => {
       const { sources, targets } = this.neighborhood()
       const ranks = [...send.keys()].sort((a, b) => a - b)
       if (ranks.join() !== targets.join())
         throw new ExchangeError('neighbors', `expected arrays for the ranks ${targets.join(', ')}, got them for ${ranks.join(', ')}`)
       const sent = new Map([...send].map(([rank, own]) => [rank, this.disguised(own)]))
-      return this.guard.admitNeighbors(await round.exchange({ send: sent, from: sources, expect }), [...send.values()].at(0))
+      return this.guard.admitNeighbors(await round.exchange({ send: sent, from: sources, expect }), [...send.values()].at(0), areChanges)
     })
   }
 
@@ -306,7 +306,7 @@ async function mixArrays(
 ): Promise<Message[]> {
   const arrived = await round.exchange({ send: toEach(targets, sent), from: sources, expect: expectLike(arrays, form) })
   const own = arrays.map(({ kind, message, float16 }) => ({ kind, message: asReceived(message, float16) }))
-  const admitted = guard.admitNeighbors(arrived, own)
+  const admitted = guard.admitNeighbors(arrived, own, form === 'message')
   const ranks = weights.map((_, j) => j).filter((j) => weights[j] !== 0)
   return arrays.map((array, a) => {
     const mixed = guard.defence

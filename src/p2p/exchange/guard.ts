@@ -47,15 +47,15 @@ export class Guard {
   }
 
   /** Returns the neighbors' parts that may be mixed with this worker's own. */
-  admitNeighbors<P extends Part>(all: ReadonlyMap<number, P>, own: Part = []): Map<number, P> {
+  admitNeighbors<P extends Part>(all: ReadonlyMap<number, P>, own: Part = [], areChanges = false): Map<number, P> {
     const arrived = new Map([...all].filter(([rank]) => !this.isLost(rank)))
-    const refused = this.judge(new Map<number, Part>([[-1, own], ...arrived]), this.ofNeighbors, normsOf(own).get('model'))
+    const refused = this.judge(new Map<number, Part>([[-1, own], ...arrived]), this.ofNeighbors, areChanges, normsOf(own).get('model'))
     return new Map([...arrived].filter(([rank]) => !refused.has(rank)))
   }
 
   /** Returns the parts that may be averaged, in their order. All workers check the same parts, so they accept the same ones. */
-  admitAll<P extends Part>(parts: ReadonlyMap<number, P>): P[] {
-    const refused = this.judge(parts, this.ofAll)
+  admitAll<P extends Part>(parts: ReadonlyMap<number, P>, areChanges = false): P[] {
+    const refused = this.judge(parts, this.ofAll, areChanges)
     return [...parts].flatMap(([rank, part]) => (refused.has(rank) ? [] : [part]))
   }
 
@@ -77,8 +77,16 @@ export class Guard {
     this.ofAll.clear()
   }
 
-  private judge(parts: ReadonlyMap<number, Part>, usual: Map<string, number>, ownModel?: number): Map<number, RefusalReason> {
-    const norms = new Map([...parts].map(([rank, part]) => [rank, normsOf(part)]))
+  /** @param areChanges Compressed messages hold changes, which unlike models are not equally long on all workers. They all count as one kind. */
+  private judge(
+    parts: ReadonlyMap<number, Part>,
+    usual: Map<string, number>,
+    areChanges: boolean,
+    ownModel?: number,
+  ): Map<number, RefusalReason> {
+    const norms = new Map(
+      [...parts].map(([rank, part]) => [rank, normsOf(areChanges ? part.map(({ message }) => ({ kind: 'residual', message })) : part)]),
+    )
     const finite = [...norms.values()].filter(isFinitePart)
     const refused = new Map<number, RefusalReason>()
     // If all workers send such values, training has diverged and no single worker is to blame.

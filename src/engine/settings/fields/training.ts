@@ -69,10 +69,10 @@ export const training = {
     label: 'Local optimizer',
     off: 'sgd',
   },
-  optimizerVersion: {
+  trainerVersion: {
     schema: z.literal([6, 7]).default(7),
-    help: '6: optimizers as in release 0.2.0, to repeat its runs: AdamW and Muon also change tensors that should be constant',
-    label: 'Optimizer as in version',
+    help: '6: train as release 0.2.0 did, to repeat its runs bitwise',
+    label: 'Trainer as in version',
     isForOldRuns: true,
   },
   schedule: {

@@ -5,7 +5,7 @@ import { parseRunConfig, type RunConfig } from '../index.ts'
 import { resolveStored, storedConfig } from '../versions/stored.ts'
 import { modelsWithRecipe } from './model.ts'
 
-const recipeIn = ({ dataset, model, algorithm, workers, topology, evaluateBetweenRounds, optimizerVersion, ...others }: RunConfig) => others
+const recipeIn = ({ dataset, model, algorithm, workers, topology, evaluateBetweenRounds, trainerVersion, ...others }: RunConfig) => others
 const plain = recipeIn(parseRunConfig({}))
 const imageModels = modalities.images.models
 

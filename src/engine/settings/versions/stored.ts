@@ -14,7 +14,7 @@ import { fieldsByName, type RunConfig } from '../fields/index.ts'
 import { type Layer, merge, withDerived } from '../layers.ts'
 import { type Note, type Resolved, type ResolveOptions, resolve, tryResolve } from '../resolve.ts'
 import { isPrivacySwitch } from './aliases.ts'
-import { CONFIG_VERSION, constraintsUpTo6, editionOf, hasOptimizerVersions, isComplete, isVersion } from './versions.ts'
+import { CONFIG_VERSION, constraintsUpTo6, editionOf, hasTrainerVersions, isComplete, isVersion } from './versions.ts'
 
 /** The first version in which files and links can name a recipe. */
 const NAMED_RECIPES_VERSION = 7
@@ -27,8 +27,9 @@ export function versionOfNew(config: RunConfig): number {
   const isSet = (name: string) => values[pathOfName(name)] !== fieldsByName.get(name)?.initial
   if (constraintsUpTo6.some(({ subjects, why }) => subjects.some(isSet) && why(judgedOf({ config, values })))) return 7
   if (
-    (config.optimizerVersion > 6 && hasOptimizerVersions(config)) ||
+    (config.trainerVersion > 6 && hasTrainerVersions(config)) ||
     config.mirroring === 'none' ||
+    config.valueBits === 4 ||
     (config.compressUpdates && hasClients(config))
   )
     return 7
@@ -135,7 +136,7 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
     secretShare: secret === 'none' ? 0 : secretShare,
     defendAgainst: defence === 'none' || defendAgainst === 'fixed-share' ? 0 : defendAgainst,
     pipelineVersion: ofRows && config.pipelineVersion > 5 ? config.pipelineVersion : 0,
-    optimizerVersion: config.optimizerVersion > 6 && hasOptimizerVersions(config) ? config.optimizerVersion : 0,
+    trainerVersion: config.trainerVersion > 6 && hasTrainerVersions(config) ? config.trainerVersion : 0,
     drawVersion: drawVersion === 4 || !isDrawnAnew(config) ? 0 : drawVersion,
   }
   const isOff = (value: unknown) => value === 0 || value === false || value === 'none'

@@ -3,7 +3,7 @@
  * The resolver asks an `Edition` for whatever differs between them, and compares no version itself.
  */
 
-import { optimizerOf } from '../../algorithms/index.ts'
+import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
 import { userDataOf } from '../../modalities/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import type { DataFacts } from '../../pipeline/prepare.ts'
@@ -35,8 +35,8 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
   }),
   // In version 5, user data was prepared in another way, and SparseLoCo averaged over all workers.
   (run) => ({ 'algorithm.overSenders': false, ...(userDataOf(run) && { pipelineVersion: 5 }) }),
-  // In version 6, AdamW and Muon changed constant tensors.
-  (run) => (hasOptimizerVersions(run) ? { optimizerVersion: 6 } : {}),
+  // In version 6, workers trained in another way: docs/reference/files.md has the differences.
+  (run) => (hasTrainerVersions(run) ? { trainerVersion: 6 } : {}),
 ]
 
 export const CONFIG_VERSION = formerDefaults.length
@@ -44,7 +44,11 @@ export const CONFIG_VERSION = formerDefaults.length
 export const isVersion = (version: unknown): version is number =>
   Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
 
-export const hasOptimizerVersions = (run: RunConfig): boolean => ['adamw', 'muon', 'muon-sgd'].includes(optimizerOf(run).id)
+/** Whether `trainerVersion` can make a difference. */
+export function hasTrainerVersions(run: RunConfig): boolean {
+  const { partners } = findAlgorithm(run.algorithm) ?? {}
+  return ['adamw', 'muon', 'muon-sgd'].includes(optimizerOf(run).id) || (run.compressUpdates && partners === 'neighbors')
+}
 
 /** Whether the user's data is read as in release 0.1.0. That must be known before there is a configuration. */
 export const readsAsIn5 = (chosen: { pipelineVersion?: unknown }, version: unknown = CONFIG_VERSION): boolean =>
@@ -53,7 +57,7 @@ export const readsAsIn5 = (chosen: { pipelineVersion?: unknown }, version: unkno
 const ofVersionFields = [
   tolerated('drawVersion', (run) => !isDrawnAnew(run) && 'all versions draw this run’s shards and clients alike'),
   tolerated('pipelineVersion', (run) => !userDataOf(run) && 'only your own data is prepared'),
-  tolerated('optimizerVersion', (run) => !hasOptimizerVersions(run) && 'all versions of this optimizer are alike'),
+  tolerated('trainerVersion', (run) => !hasTrainerVersions(run) && 'all versions train this run alike'),
 ]
 
 export const constraintsUpTo6 = [
@@ -122,4 +126,4 @@ export const isComplete = (chosen: Values): boolean => fieldsOfVersion0.every((n
 
 /** What a file says beneath flags. If only these choose Muon or AdamW, their version decides which one that is. */
 export const fixedBy = ({ values, config }: Resolved): Values =>
-  hasOptimizerVersions(config) ? values : { ...values, optimizerVersion: undefined }
+  hasTrainerVersions(config) ? values : { ...values, trainerVersion: undefined }
