@@ -1,7 +1,9 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, test } from '@playwright/test'
-import { startLab } from './command-line.ts'
+import { root, startLab } from './command-line.ts'
 
 /** Runs the command line, and sends it a signal as soon as it trains. */
 function interrupted(args: string[], signal: NodeJS.Signals) {
@@ -11,17 +13,47 @@ function interrupted(args: string[], signal: NodeJS.Signals) {
   return ended
 }
 
-test('Ctrl-C ends a run in tabs with the results that it has', async () => {
+test('a run in tabs goes on after Ctrl-C and SIGTERM, and ends with the simulator’s model', async () => {
   const out = test.info().outputPath('results')
-  const flags = '--workers 2 --steps 100000 --train-images 200 --test-images 10 --batch-size 4 --evaluate-every 0 --backend simd --json'
-  const { code, output, errors } = await interrupted(['run', ...flags.split(' '), '--out', out], 'SIGINT')
+  const flags = '--workers 2 --algorithm gt-muon --value-bits 4 --steps 600 --train-images 200 --test-images 10 --batch-size 4'
+  const settings = [...`${flags} --evaluate-every 0 --backend simd --json --out`.split(' '), out]
+  const { code, output, errors } = await interrupted(['run', ...settings], 'SIGINT')
   expect(code, errors).toBe(130)
   expect(errors).toContain('Stopping. Press Ctrl-C again to quit now.')
   const summary = JSON.parse(output)
   expect(summary.status).toBe('stopped')
   expect(summary.steps).toBeGreaterThan(0)
-  const [folder] = await readdir(out)
-  expect(await readdir(path.join(out, folder))).toEqual(['config.json', 'dashboard.png', 'metrics.jsonl', 'summary.json'])
+  const folder = path.join(out, (await readdir(out))[0])
+  expect(await readdir(folder)).toEqual(['config.json', 'dashboard.png', 'metrics.jsonl', 'saved-run.npz', 'summary.json'])
+
+  const resume = ['run', '--resume', folder, '--json']
+  expect((await interrupted(resume, 'SIGTERM')).code).toBe(130)
+  const resumed = await startLab(resume).ended
+  expect(resumed.code, resumed.errors).toBe(0)
+  const { parametersSha256, sentBytes } = JSON.parse((await startLab(['simulate', ...settings]).ended).output)
+  expect(JSON.parse(resumed.output)).toMatchObject({ run: summary.run, parametersSha256, sentBytes: { payload: sentBytes.payload } })
+})
+
+const endless = 'simulate --steps 1000000 --train-images 200 --test-images 10 --batch-size 4 --evaluate-every 0 --threads 1 --out'.split(
+  ' ',
+)
+
+test('SIGTERM to npm leaves a checkpoint and no orphan', async () => {
+  test.skip(process.platform === 'win32', 'Windows has no SIGTERM')
+  const out = test.info().outputPath('results')
+  const npm = spawn('npm', ['run', '-s', 'lab', '--', ...endless, out], { cwd: root, stdio: ['ignore', 'ignore', 'pipe'] })
+  npm.stderr.on('data', (text) => !npm.killed && String(text).includes('run: training') && npm.kill())
+  // An orphan would keep the pipe open.
+  await once(npm, 'close')
+  const folder = path.join(out, (await readdir(out))[0])
+  expect(await readdir(folder)).toContain('saved-run.npz')
+  expect(JSON.parse(await readFile(path.join(folder, 'summary.json'), 'utf8')).status).toBe('stopped')
+})
+
+test('a run whose output goes elsewhere outlives its terminal', async () => {
+  test.skip(process.platform === 'win32', 'Windows has no nohup')
+  const { code, errors } = await interrupted([...endless.with(2, '300'), test.info().outputPath('results')], 'SIGHUP')
+  expect(code, errors).toBe(0)
 })
 
 test('a simulation goes on after Ctrl-C and after kill -9, and ends as if nothing had been', async () => {
@@ -45,7 +77,14 @@ test('a simulation goes on after Ctrl-C and after kill -9, and ends as if nothin
   const [, second] = (await readdir(out)).sort()
   const [cut, uncut] = await Promise.all([name, second].map((run) => metricsOf(path.join(out, run))))
   expect(cut).toEqual(uncut)
-  expect(await readdir(folder)).toEqual(['config.json', 'metrics.jsonl', 'model.safetensors', 'summary.json', 'workers.csv'])
+  expect(await readdir(folder)).toEqual([
+    'config.json',
+    'metrics.jsonl',
+    'model.safetensors',
+    'saved-run.npz',
+    'summary.json',
+    'workers.csv',
+  ])
 })
 
 /** The events of all workers without times, sorted, because their order depends on threads. */

@@ -12,6 +12,8 @@ const CLOSED_PIPE = 141
 // A reader such as `| head -1` closes the pipe early, which is no error.
 for (const stream of [process.stdout, process.stderr])
   stream.on('error', (error: NodeJS.ErrnoException) => {
+    // The terminal has hung up, and a run is writing its last checkpoint.
+    if (error.code === 'EIO') return
     if (error.code !== 'EPIPE') throw error
     process.exit(CLOSED_PIPE)
   })

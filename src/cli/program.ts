@@ -5,6 +5,7 @@ import { attacksCommand } from './commands/attacks.ts'
 import { benchCommand } from './commands/bench.ts'
 import { completionCommand } from './commands/completion.ts'
 import { datasetsCommand } from './commands/datasets.ts'
+import { evaluateCommand } from './commands/evaluate.ts'
 import { exportCommand } from './commands/export.ts'
 import { paperCommand } from './commands/paper.ts'
 import { predictCommand } from './commands/predict.ts'
@@ -39,6 +40,7 @@ export function labProgram(): Command {
     .addCommand(recordCommand())
     .addCommand(reportCommand())
     .addCommand(traceCommand())
+    .addCommand(evaluateCommand())
     .addCommand(predictCommand())
     .addCommand(writeCommand())
     .addCommand(exportCommand())

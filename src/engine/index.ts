@@ -10,12 +10,15 @@ export { sleep, yieldToMessages } from './base/yield.ts'
 export * from './compression/index.ts'
 export { type Averaging, decode, eachValue, type FewerBits, type Message, type MessageKind, scalarCount } from './compression/message.ts'
 export { withCompression } from './compression/updates.ts'
+export { fingerprintOf } from './data/fingerprint.ts'
 export * from './data/index.ts'
 export * from './modalities/index.ts'
 export { bitsPerCharacter, isText } from './modalities/text-runs.ts'
 export * from './models/index.ts'
 export * from './optimizers/index.ts'
+export { testExamplesOf } from './pipeline/deal.ts'
 export * from './pipeline/index.ts'
+export { budgetOf, caveatsOf, DELTA, hasPublicNoise, type PrivacyBudget } from './protection/accountant.ts'
 export {
   attackNames,
   DIVERGED,
@@ -58,6 +61,7 @@ export { decodeText, parseJsonText, TextError, textStream } from './text/text-by
 export { describeRange, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './text/typed-number.ts'
 export * from './topology/index.ts'
 export * from './trained/index.ts'
+export { type Provenance, readProvenance, splitOf } from './trained/provenance.ts'
 export type { AsGiven } from './trained/trained-model.ts'
 export { type CalibrationParts, calibrate } from './trainer/calibration.ts'
 export { STEPS_IN_TURN } from './trainer/client-rounds.ts'
@@ -76,7 +80,7 @@ export {
   weightedAverage,
   withNumbers,
 } from './trainer/communicator.ts'
-export { DELTA, epsilonAfter, noisyGradient, passesIn } from './trainer/dp-sgd.ts'
+export { noisyGradient } from './trainer/dp-sgd.ts'
 export { Evaluator } from './trainer/evaluation.ts'
 export {
   type EvaluationEvent,
@@ -108,9 +112,12 @@ export {
   STRIP_IMAGES,
   uniformChoice,
 } from './trainer/insight.ts'
+export { wilsonInterval } from './trainer/metrics.ts'
+export { keepsOwnState } from './trainer/model-state.ts'
 export { OwnTensors } from './trainer/own-tensors.ts'
 export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './trainer/participation.ts'
 export { evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './trainer/rounds.ts'
+export { learningRateAt } from './trainer/schedule.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
 export type { Standing } from './trainer/trainer.ts'
 export { Trainer, type TrainerParts } from './trainer/trainer.ts'

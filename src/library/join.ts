@@ -1,11 +1,13 @@
 /* A program in a room: it finds the room, brings its data, and follows the runs. To the others it is a tab like any other. */
 
-import { isActive, type RunState, settingsIn, type Tab, trainedIn, type WorkerEvent } from '../cluster/index.ts'
+import { isActive, modelOfRun, type RunState, settingsIn, type Tab, type WorkerEvent } from '../cluster/index.ts'
 import {
+  budgetOf,
   columnChoiceSchema,
   configure,
   type EvaluationEvent,
   isPersonalized,
+  type MetricEvent,
   MIN_EXAMPLES,
   type ResolveOptions,
   readsAsIn5,
@@ -80,6 +82,8 @@ class ProgramInRoom implements tabswarm.Room {
   /** Fires when this tab is out of the room for good. */
   private readonly gone = new AbortController()
   private readonly waiting = new Set<() => void>()
+  /** of each worker, for the privacy budget */
+  private readonly lastSteps = new Map<number, MetricEvent>()
   private readonly preparing = new Set<(event: tabswarm.RunEvent) => void>()
   private leaving: Promise<void> | null = null
 
@@ -105,6 +109,9 @@ class ProgramInRoom implements tabswarm.Room {
       onModel: (model) => this.keep(model),
     })
     this.tab = this.headless.tab
+    this.tab.coordinator.onMetrics((events) => {
+      for (const event of events) if (event.type === 'step') this.lastSteps.set(event.rank, event)
+    })
     this.tab.coordinator.subscribe(() => this.follow())
     // Browsers need 20 seconds to notice a page that has gone without a word.
     if (typeof document !== 'undefined') addEventListener('pagehide', () => void this.leave(), { signal: this.gone.signal })
@@ -253,10 +260,12 @@ class ProgramInRoom implements tabswarm.Room {
     const { phase, errors } = room.getState()
     if (phase === 'left') return void this.end(new Error(errors.join(' ') || 'This tab is no longer in the room.'))
     const { run, participates } = coordinator.getState()
+    if (run?.phase === 'preparing') this.lastSteps.clear()
     if (run?.phase === 'finished' && participates && headless.models && this.trained?.run !== run.id) {
-      const model = trainedIn(run.config, headless.models[isPersonalized(run.config) ? 'own' : 'averaged'])
+      const budget = budgetOf(run.config, false, [...this.lastSteps.values()])
+      const model = modelOfRun(run.config, headless.models[isPersonalized(run.config) ? 'own' : 'averaged'], budget)
       this.keep(model)
-      if (run.config.personal === 'none') models.share(trainedIn(run.config, headless.models.averaged))
+      if (run.config.personal === 'none') models.share(modelOfRun(run.config, headless.models.averaged, budget))
     }
     for (const check of [...this.waiting]) check()
   }

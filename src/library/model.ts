@@ -1,4 +1,4 @@
-import { classNotes, readSafetensors, runResult, writeSafetensors } from '../cluster/index.ts'
+import { classNotes, readSafetensors, runResult, testedOn, writeSafetensors } from '../cluster/index.ts'
 import {
   answersFor,
   auditNewRows,
@@ -13,6 +13,7 @@ import {
   imagesOf,
   isTableModel,
   LabError,
+  missingColumns,
   modalityOfModel,
   openBackbone,
   pictureShapeOf,
@@ -40,12 +41,15 @@ export function outcomeOf(
   last: EvaluationEvent | undefined,
   notes: readonly string[],
 ): Pick<Model, 'notes' | 'metrics'> {
-  const { classification, regression } = runResult(last ? [last] : []) ?? {}
+  const { classification, regression, tested } = runResult(last ? [last] : []) ?? {}
   const { classNames } = imagesOf(config)
   const missed = classNotes(classification, config)
   // Short trials on a published data set miss classes all the time.
   if (userDataOf(config)) warnAbout(missed)
+  const ofPersonal =
+    config.personal === 'none' ? [] : [`The metrics are those of the averaged model on ${testedOn(tested, config).averaged}.`]
   const metrics = {
+    ...(tested?.averaged && { examples: tested.averaged }),
     ...(regression && { r2: Number(last?.averagedR2), rmse: Number(last?.averagedRmse), mae: Number(last?.averagedMae) }),
     ...(classification && {
       accuracy: Number(last?.averagedAccuracy),
@@ -53,7 +57,7 @@ export function outcomeOf(
       recall: Object.fromEntries(classNames.map((name, label) => [name, classification.recall[label]])),
     }),
   }
-  return { notes: [...notes, ...missed], metrics }
+  return { notes: [...notes, ...ofPersonal, ...missed], metrics }
 }
 
 export const modelFrom = (trained: TrainedModel, environment: Environment): Model => ({
@@ -88,6 +92,8 @@ function backboneIn({ loadBackbone }: Environment): Promise<Embed> {
   return backbone
 }
 
+const warnings = new WeakMap<TableModel, Set<string>>()
+
 async function predictRow(trained: TableModel, input: unknown): ReturnType<Model['predict']> {
   const length = trained.given?.rowLength
   if (length && isList(input) && input.length !== length)
@@ -107,7 +113,13 @@ async function predictRow(trained: TableModel, input: unknown): ReturnType<Model
   }
   const [answer] = await answersFor(trained, row)
   const said = 'number' in answer ? { value: answer.number, probabilities: {} } : classOf(trained, answer.probabilities)
-  return withNotes(said, [...row.notes, ...auditNewRows(row, trained.layout)])
+  const audit = auditNewRows(row, trained.layout)
+  // A misspelled name turns the answer, and few programs read notes. A loop over many rows hears of it once.
+  const isMisspelled = row.columns.some(({ name }) => !find(name))
+  const warned = warnings.get(trained) ?? new Set()
+  warnings.set(trained, warned)
+  if (isMisspelled) warnAbout(missingColumns(row, trained.layout).filter((note) => !warned.has(note) && warned.add(note)))
+  return withNotes(said, [...row.notes, ...audit])
 }
 
 function classOf({ classNames, given }: TrainedModel, all: Float32Array | number[]) {

@@ -206,7 +206,7 @@ export interface SchemaSettings {
   /** A block in each tensor of the model, as in the code of Xu and Huang, instead of one in the whole vector */
   resetCompressorPerTensor?: boolean
   /** Quantization: bits for each value that is sent; 1 sends only its sign. Fewer than 32 turn on compressed updates, with all values unless a compressor is chosen */
-  valueBits?: 32 | 16 | 8 | 2 | 1
+  valueBits?: 32 | 16 | 8 | 4 | 2 | 1
   /** The server compresses its answer in the same way, with error feedback of its own. It needs the aggregation “server” */
   compressDownlink?: boolean
   /** How far compressed gossip moves a model toward its neighbors’ public copies. The less is sent, the smaller it must be; 0: chosen by the compressor’s ratio; 0 to 1 */
@@ -269,6 +269,10 @@ export interface SchemaSettings {
   noiseMultiplier?: number
   /** The older name of `noiseMultiplier` */
   privacyNoise?: number
+  /** A simulation on your own data derives the noise of differential privacy from the seed, as it does on public data sets. The run can then be repeated, but whoever knows the seed can take the noise out */
+  repeatableNoise?: boolean
+  /** The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file */
+  parent?: string
   /** Gradient steps for each worker, or for the fastest if their speeds differ; 1 to 1,000,000 */
   steps?: number
   /** How many times each worker goes through its training examples; replaces the number of steps unless 0; 0 to 10,000 */
@@ -294,7 +298,7 @@ export interface SchemaSettings {
   optimizerMatrixBeta?: number
   /** Learning rate of matrices, as a multiple of that of the other weights; above 0, at most 100 */
   optimizerMatrixRate?: number
-  /** 6: optimizers as in release 0.2.0, to repeat its runs: AdamW and Muon also change tensors that should be constant */
+  /** 6: train as release 0.2.0 did, to repeat its runs bitwise */
   trainerVersion?: 6 | 7
   /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
   schedule?: 'constant' | 'cosine' | 'step' | 'triangle' | 'linear'

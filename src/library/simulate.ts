@@ -1,8 +1,7 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import { trainedIn, type WorkerEvent } from '../cluster/index.ts'
+import { modelOfRun, RunningSummary, type WorkerEvent } from '../cluster/index.ts'
 import {
   ConfigError,
-  type EvaluationEvent,
   fitTables,
   outlineOf,
   PASSAGE_BYTES,
@@ -40,12 +39,13 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       shards: userExamples,
       notes,
       given,
+      provenance,
     } = await withSettings(settings, (given, options) => planned(given, data, { ...options, isSimulated: true }))
     if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
     const source = lab === undefined ? environment.lab : labAddress(lab)
     const datasetsUrl = source ? new URL('datasets/', source).href : ''
     warnAbout(notes)
-    let last: EvaluationEvent | undefined
+    const running = new RunningSummary({ run: '', simulated: true, config, backends: [] })
     let worker: StartedWorker | undefined
     const averaged = new Promise<Float32Array>((resolve, reject) => {
       let [weights, finished]: [Float32Array, number] = [new Float32Array(), 0]
@@ -56,7 +56,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
         else if (event.type === 'insight' && event.insight.type === 'models' && event.insight.rank === 0) weights = event.insight.averaged
         else if (event.type === 'metrics') {
           event.events.forEach(tell)
-          last = event.events.findLast((one) => one.type === 'evaluation') ?? last
+          for (const one of event.events) running.add(one)
           finished += event.events.filter(({ type }) => type === 'finished').length
           if (finished === config.workers) resolve(weights)
         }
@@ -66,8 +66,18 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, userExamples })
     })
     try {
-      const trained = { ...trainedIn(config, await unlessAborted(averaged, signal)), given }
-      return { ...modelFrom(trained, environment), ...outcomeOf(config, last, notes) }
+      const weights = await unlessAborted(averaged, signal)
+      const { privacy, warnings = [] } = running.now('finished')
+      warnAbout(warnings)
+      const trained = { ...modelOfRun(config, weights, privacy, provenance), given }
+      return {
+        ...modelFrom(trained, environment),
+        ...outcomeOf(
+          config,
+          running.events().findLast((one) => one.type === 'evaluation'),
+          [...notes, ...warnings],
+        ),
+      }
     } finally {
       worker?.close()
     }
@@ -78,7 +88,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
 async function planned(given: Values, data: Options['data'], options: ResolveOptions) {
   if (data === undefined) {
     if (userDataOf(given)) throw wrong('dataset', given.dataset, 'a data set; your own goes into `data`')
-    return { ...withNotes(given, options), shards: undefined, given: undefined }
+    return { ...withNotes(given, options), shards: undefined, given: undefined, provenance: undefined }
   }
   if (given.dataset !== undefined) throw wrong('dataset', given.dataset, 'none beside data of your own')
   const areOwned = Array.isArray(data)

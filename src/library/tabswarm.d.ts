@@ -126,6 +126,8 @@ export interface Model {
   readonly notes?: readonly string[]
   /** from a run: how good it is on the test set, as a classification or as a regression */
   readonly metrics?: {
+    /** on how many it was tested */
+    examples?: number
     accuracy?: number
     balancedAccuracy?: number
     recall?: Record<string, number | null>

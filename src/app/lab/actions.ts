@@ -1,5 +1,5 @@
 import { createContext, useContext } from 'react'
-import { type Faults, type Run, RunRefused, type Tab, workersFrom } from '../../cluster/index.ts'
+import { type Faults, parentOf, type Run, RunRefused, type Tab, workersFrom } from '../../cluster/index.ts'
 import { type ColumnChoice, nounsOf, parseRunConfig, type RunConfigInput, sum, type TrainedModel, userDataOf } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import { takeRun } from '../base/locks.ts'
@@ -82,7 +82,9 @@ export class Actions {
   /** For the host: continues from a trained model in a run with `config.workers` tabs. */
   startFrom = (trained: TrainedModel, input: RunConfigInput): Promise<void> =>
     tellingRefusal(() => {
-      const config = parseRunConfig(input)
+      const config = parseRunConfig({ ...input, parent: parentOf(trained) })
+      if (userDataOf(config))
+        addToLog('info', 'If the model has learned from some of these examples before, its test results are too good: they are split anew.')
       return this.tab.coordinator.start(config, workersFrom(trained, config))
     })
 

@@ -2,13 +2,13 @@ import type { RunResult, WorkerOfRun } from '../../cluster/index.ts'
 import { classNotes } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
-  epsilonAfter,
+  budgetOf,
+  caveatsOf,
   hasClients,
   isAttacker,
   isPersonalized,
   nounsOf,
   partnersOf,
-  passesIn,
   predictsNumber,
   privacyUnitOf,
   type RunConfig,
@@ -31,6 +31,7 @@ import { figuresOf, type KeptRun, type RunEnd, type RunFigures } from './past-ru
 export interface EndedRun {
   id: string
   config: RunConfig
+  simulated?: boolean
   end: RunEnd
   /** why it failed */
   message: string
@@ -239,12 +240,14 @@ function explanation(run: EndedRun, evaluation: RunResult, isCompared: boolean):
 }
 
 /** How much a run with noise can have revealed; null without noise. */
-function privacyLoss({ config, metrics }: EndedRun): string | null {
+function privacyLoss({ config, metrics, simulated = false }: EndedRun): string | null {
   const one = privacyUnitOf(config)
-  const epsilon = epsilonAfter(config.steps, config, passesIn(metrics.lastEvents()))
+  const { epsilon = null, isPublic } = budgetOf(config, simulated, metrics.lastEvents()) ?? {}
   if (epsilon === Number.POSITIVE_INFINITY)
     return `There was too little noise to limit what the run can have revealed about any one ${one}.`
-  return epsilon === null ? null : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}.`
+  return epsilon === null
+    ? null
+    : `The run can have revealed at most ε = ${formatNumber(epsilon)} about any one ${one}${caveatsOf(config, isPublic)}.`
 }
 
 /** How well the common model serves the clients. */

@@ -1,17 +1,17 @@
-import { concatBytes } from '@noble/hashes/utils.js'
 import {
   type AutomationState,
   base64Of,
   type LabAutomation,
+  packWorker,
   type RunSummary,
   summarize,
-  trainedIn,
+  unpackWorker,
   writeSafetensors,
 } from '../../cluster/index.ts'
 import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engine/index.ts'
 import type { ShownRun } from '../base/state.ts'
 import { leaveFront } from '../lab/page-actions.ts'
-import { useInsight } from '../lab/predictions/insight-store.ts'
+import { modelOnScreen, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
 import { endOf } from '../record/past-runs/kept-run.ts'
@@ -22,6 +22,15 @@ declare global {
   interface Window {
     lab: LabAutomation
   }
+}
+
+const PIECE_BYTES = 2 ** 23
+
+function decoded(pieces: string[]): Uint8Array {
+  const text = pieces.map((piece) => atob(piece)).join('')
+  const bytes = new Uint8Array(text.length)
+  for (let at = 0; at < bytes.length; at++) bytes[at] = text.charCodeAt(at)
+  return bytes
 }
 
 /** `window.lab`, through which scripts control the page. */
@@ -42,13 +51,29 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       leaveFront()
     },
     async takeShard(shard) {
-      const decoded = (pieces: string[]) =>
-        concatBytes(...pieces.map((piece) => Uint8Array.from(atob(piece), (byte) => byte.charCodeAt(0))))
       const { images, labels, targets, ...others } = Object.fromEntries(
         Object.entries(shard).map(([name, pieces]) => [name, decoded(pieces)]),
       )
       tab.takeShard({ ...others, images, labels, targets: targets && new Float32Array(targets.buffer) })
       while (!tab.haveShards) await sleep(50)
+    },
+    checkpoints: {
+      restore(config) {
+        tab.coordinator.restore(config, config.workers)
+        leaveFront()
+      },
+      hasWorker: (worker) => tab.coordinator.hasWorker(worker),
+      async saveOwn() {
+        const worker = await tab.coordinator.saveOwn()
+        const bytes = worker && (await packWorker(worker))
+        return (
+          bytes &&
+          Array.from({ length: Math.ceil(bytes.length / PIECE_BYTES) }, (_, k) =>
+            base64Of(bytes.subarray(k * PIECE_BYTES, (k + 1) * PIECE_BYTES)),
+          )
+        )
+      },
+      restoreOwn: async (pieces) => tab.coordinator.restoreOwn(await unpackWorker(decoded(pieces))),
     },
     pause: actions.pause,
     resume: actions.resume,
@@ -70,7 +95,7 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
       const { models, run: insightRun } = useInsight.getState()
       const [last] = models.values()
       if (!run || run.id !== insightRun || !last) return null
-      return base64Of(writeSafetensors(trainedIn(run.config, which === 'own' ? last.own : last.averaged)))
+      return base64Of(writeSafetensors(modelOnScreen(run, which === 'own' ? last.own : last.averaged)))
     },
     async links() {
       const links = await tab.room.measuredLinks()

@@ -18,12 +18,13 @@ import {
 import { ConfigError, messageOf, parseRunConfig } from '../../engine/index.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import { parseWholeFrom1 } from '../flags/flag-values.ts'
+import { carryOut } from '../runs/planned-run.ts'
 import { readRecordFile, recordsPage } from '../runs/records.ts'
 import { makeResultsFolder, ResultsError, summaryIn } from '../runs/results.ts'
 import { Interrupted } from '../system/interrupt.ts'
 import { progressLine } from '../system/progress.ts'
 import { usualPlace } from '../system/user-paths.ts'
-import { carryOut } from './simulate.ts'
+import { simulateHere } from './simulate.ts'
 
 interface Flags {
   by?: string
@@ -104,7 +105,7 @@ async function repeat(
   const dataSha256 = await dataOf(record)
   if (dataSha256 !== record.dataSha256)
     process.stderr.write(`This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`)
-  const { summary } = await carryOut({ config, trained: null }, flags)
+  const { summary } = await carryOut({ config, out: flags.out }, (run) => simulateHere(run, flags))
   if (summary.status !== 'finished') throw new Interrupted()
   return verdictOf(record, { dataSha256, result: outcomeOf(summary), backend: summary.workers[0].backend ?? backend })
 }

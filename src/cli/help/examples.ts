@@ -30,6 +30,7 @@ const examples: readonly Example[] = [
   ['record records/gmc.json', 'repeats an entry of the leaderboard, and says whether it holds'],
   ['report results/paper --out results.md', 'writes a page about all sweeps in a folder'],
   ['trace results/RUN --out trace.json', 'writes the timeline of a run, which Perfetto opens'],
+  [`evaluate ${MODEL}`, 'tests a model on all test images of its data set'],
   [`predict ${MODEL} cat.jpg dog.jpg`, 'prints the predicted class of each image'],
   [`write ${MODEL} Today`, 'continues a text with a language model'],
   [`export ${MODEL} --onnx model.onnx`, 'converts a model to ONNX'],

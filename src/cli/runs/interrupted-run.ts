@@ -2,16 +2,19 @@ import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { CheckpointError, type OpenedRun, openCheckpoint, type RunSummary } from '../../cluster/index.ts'
-import { type RunConfig, userDataOf } from '../../engine/index.ts'
-import { asFlag, datasetFlagOf, numberIn } from '../../form/index.ts'
+import { countedIn, type RunConfig, readPastConfig, userDataOf } from '../../engine/index.ts'
+import { asFlag, datasetFlagOf } from '../../form/index.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
 import { openPieces } from '../system/read-files.ts'
-import { CHECKPOINT_FILE, MODEL_FILE, ResultsError, SAVE_MS, summaryIn } from './results.ts'
+import { withAskedLength } from './longer-run.ts'
+import { CHECKPOINT_FILE, commandFor, MODEL_FILE, ResultsError, SAVE_MS, summaryIn } from './results.ts'
 
 export interface InterruptedRun {
   /** null for a file saved by the dashboard, which contains the metrics too */
   folder: string | null
   saved: OpenedRun
+  /** whether it goes on beyond its length, in a new folder */
+  isLonger?: boolean
 }
 
 /** Flags that were given together with --resume. */
@@ -36,7 +39,6 @@ async function readFolder(folder: string, beside: Beside): Promise<OpenedRun> {
   const ended = await summaryIn(folder)
   if (!ended) throw new ResultsError(`--resume got ${JSON.stringify(folder)}, which is no folder of a run: it has no summary.json`)
   const { status } = ended
-  if (status === 'finished') throw new ResultsError(await finishedText(folder, ended, beside))
   // Two processes must not write to the same folder. If the summary changes while we wait, the run still goes on in another one.
   if (status === 'unfinished') {
     const { mtimeMs } = await stat(summaryFile)
@@ -44,20 +46,22 @@ async function readFolder(folder: string, beside: Beside): Promise<OpenedRun> {
     if ((await stat(summaryFile)).mtimeMs !== mtimeMs) throw new ResultsError(`the run in ${folder} still goes on, in another process`)
   }
   const saved = await savedIn(folder)
+  if (status === 'finished' && !(saved && withAskedLength(beside, saved.config)))
+    throw new ResultsError(await finishedText(folder, ended, beside, saved !== null))
   if (saved) return saved
   throw new ResultsError(`the run in ${folder} ended before it was first saved. To begin anew: ${commandAnew(folder, ended, beside)}`)
 }
 
-/** Says that a finished run cannot be resumed, and which command trains its model further. */
-async function finishedText(folder: string, ended: RunSummary, beside: Beside): Promise<string> {
+/** Says which command trains a finished run further. Those of release 0.2.0 and of sweeps have kept only their model. */
+async function finishedText(folder: string, ended: RunSummary, beside: Beside, isSaved: boolean): Promise<string> {
   const isFinished = `the run in ${folder} is finished: there is nothing left to do.`
+  if (isSaved)
+    return `${isFinished} To make it longer than its ${ended.steps} ${countedIn(ended.config)}s, add --steps, --epochs or --rounds with the new total`
   const model = path.join(folder, MODEL_FILE)
   if (!(await stat(model).catch(() => null))) return `${isFinished} To repeat it: ${commandAnew(folder, ended, beside)}`
-  // Beside --resume, --steps is the length of the whole run, so the new run only needs the steps beyond those already done.
-  const asked = numberIn('steps', String(beside.steps ?? '')) ?? 0
-  const more = asked > ended.steps ? asked - ended.steps : asked
-  const steps = more > 0 ? ` --steps ${more}` : ''
-  return `${isFinished} To train its model further: ${commandAnew(folder, ended, beside)} --from ${shellWord(model)}${steps}`
+  const longer = withAskedLength(beside, readPastConfig(ended.config))
+  const steps = longer ? ` --steps ${longer.steps - ended.steps}` : ''
+  return `${isFinished} It has no checkpoint, so a new run would repeat its batches, without its optimizer state. To train its model further: ${commandAnew(folder, ended, beside)} --from ${shellWord(model)}${steps}`
 }
 
 /** No file says where the user's own pictures, texts or tables are, so a command for the same run repeats these flags. */
@@ -70,8 +74,11 @@ export function flagsOfOwnData({ dataset }: RunConfig, beside: Beside): string[]
 }
 
 /** The command for a new run with the same settings. */
-const commandAnew = (folder: string, { config }: RunSummary, beside: Beside): string =>
-  [`${shownCommand} simulate --config ${shellWord(path.join(folder, 'config.json'))}`, ...flagsOfOwnData(config, beside)].join(' ')
+const commandAnew = (folder: string, { config, simulated }: RunSummary, beside: Beside): string =>
+  [
+    `${shownCommand} ${commandFor({ simulated })} --config ${shellWord(path.join(folder, 'config.json'))}`,
+    ...flagsOfOwnData(config, beside),
+  ].join(' ')
 
 /** Reads the checkpoint in a folder; null if there is none. No process may be writing there. @throws ResultsError or CheckpointError if it is damaged */
 export async function savedIn(folder: string): Promise<OpenedRun | null> {

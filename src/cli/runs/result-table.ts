@@ -1,8 +1,9 @@
 /* What the terminal shows of a run that has ended. */
 
-import { classNotes, type RunSummary, type Scores } from '../../cluster/index.ts'
+import { classNotes, type RunSummary, type Scores, testedOn } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
+  caveatsOf,
   countedIn,
   DELTA,
   imagesOf,
@@ -24,6 +25,7 @@ export function resultTable(summary: RunSummary): string {
   const text = score.field === 'loss' ? modelOf({ ...config, ...imagesOf(config) }) : null
   const percent = (fraction: number | null) => (fraction === null ? '-' : `${(100 * fraction).toFixed(2)} %`)
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(2)} MB`
+  const tested = testedOn(summary.tested, config)
   const hasOwn = personalizedAccuracy && isPersonalized(config)
   const workers = summary.workers.map((worker) => [
     String(worker.rank),
@@ -50,12 +52,11 @@ export function resultTable(summary: RunSummary): string {
     ],
     ...workers,
   ]
-  const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)))
-  const table = rows.map((row) => row.map((cell, column) => cell.padStart(widths[column])).join('  '))
   return [
-    ...table,
+    ...aligned(rows),
     '',
     `${text ? 'characters predicted' : score.name}: averaged model ${percent(accuracy?.averaged ?? null)}${ofWorkers(`, workers' mean ${percent(accuracy?.mean ?? null)}, worst ${percent(accuracy?.worst ?? null)}`)}`,
+    ...(tested.averaged ? [`tested: the averaged model on ${tested.averaged}${ofWorkers(`; workers' own models on ${tested.own}`)}`] : []),
     ...(text
       ? [
           `bits per character: averaged model ${bits(loss?.averaged)}${ofWorkers(`, workers' mean ${bits(loss?.mean)}, worst ${bits(loss?.worst)}`)}`,
@@ -73,10 +74,19 @@ export function resultTable(summary: RunSummary): string {
     ...(summary.relativeCommunicationCost === null ? [] : [`relative communication cost ${percent(summary.relativeCommunicationCost)}`]),
     ...(summary.epsilon === null
       ? []
-      : [`of one ${privacyUnitOf(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA} (docs/guides/privacy.md)`]),
+      : [
+          `of one ${privacyUnitOf(config)}: epsilon ${summary.epsilon.toFixed(1)} with delta ${DELTA}${caveatsOf(config, summary.privacy?.isPublic)} (docs/guides/privacy.md)`,
+        ]),
+    ...(summary.warnings ?? []).map((warning) => `warning: ${warning}`),
     `${summary.status} after ${summary.steps} ${counted}${summary.steps === 1 ? '' : 's'} in ${summary.wallSeconds.toFixed(1)} s`,
     ...(summary.parametersSha256 ? [`sha256 of the averaged parameters: ${summary.parametersSha256}`] : []),
   ].join('\n')
+}
+
+/** The lines of a table, with cells aligned to the right. */
+export function aligned(rows: readonly string[][]): string[] {
+  const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)))
+  return rows.map((row) => row.map((cell, column) => cell.padStart(widths[column])).join('  '))
 }
 
 const bits = (loss: number | null | undefined) => (typeof loss === 'number' ? bitsPerCharacter(loss).toFixed(3) : '-')

@@ -6,6 +6,7 @@ import {
   fstatSync,
   mkdirSync,
   openSync,
+  readSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs'
@@ -19,15 +20,25 @@ import {
   checkpointPieces,
   type MetricHeader,
   metricHeader,
+  modelOfRun,
   type OnSave,
   type RunningSummary,
   type RunSummary,
-  trainedIn,
   type WorkerEvaluation,
   withLast,
   writeSafetensors,
 } from '../../cluster/index.ts'
-import { type EvaluationEvent, type MetricEvent, messageOf, type RunConfig, storedConfig } from '../../engine/index.ts'
+import {
+  type EvaluationEvent,
+  type Insight,
+  isPersonalized,
+  type MetricEvent,
+  messageOf,
+  type Provenance,
+  type RunConfig,
+  readProvenance,
+  storedConfig,
+} from '../../engine/index.ts'
 import { csvOf, workerTable } from '../../export/index.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
 import type { InterruptedRun } from './interrupted-run.ts'
@@ -76,6 +87,8 @@ class ResultsFolder {
   canGoOn: boolean
   private saved: Promise<void> = Promise.resolve()
   private broken = false
+  /** They are written last, so that a checkpoint of the end has none, and a longer run can follow. */
+  private readonly finished: MetricEvent[] = []
 
   /**
    * @param from the run to continue. If it has a folder, that one is used, and metrics written after the run was saved are removed
@@ -88,19 +101,26 @@ class ResultsFolder {
     private readonly onBroken: (error: ResultsError) => void,
   ) {
     const { facts } = summary
-    this.path = from?.folder ?? ('folder' in place ? place.folder : newFolder(path.join(place.root, runName(facts.config))))
+    const own = from?.isLonger ? null : from?.folder
+    this.path = own ?? ('folder' in place ? place.folder : newFolder(path.join(place.root, runName(facts.config))))
     const metricsFile = path.join(this.path, METRICS)
     for (const event of from?.saved.events ?? []) summary.add(event)
     const before = from?.saved.metrics
-    this.canGoOn = typeof before === 'number'
-    if (typeof before === 'number') truncateSync(metricsFile, before)
+    this.canGoOn = Boolean(own)
+    if (own) truncateSync(metricsFile, Number(before))
     else {
       writeFileSync(path.join(this.path, 'config.json'), jsonText(storedConfig(facts.config)), { flush: true })
       for (const [name, content] of Object.entries(place.files ?? {})) writeFileSync(path.join(this.path, name), content)
-      writeFileSync(
-        metricsFile,
-        before ? gunzipSync(before) : jsonLine({ ...metricHeader(facts), ...(place.model && { from: path.basename(place.model) }) }),
-      )
+      const parent = readProvenance(facts.config.parent)?.from?.file
+      const header = jsonLine({ ...metricHeader(facts), ...(parent && { from: parent }) })
+      // The header of the dashboard's file has more facts, and holds unless the length has changed.
+      let isInHeader = !from || Boolean(from.isLonger)
+      writeFileSync(metricsFile, isInHeader ? header : '')
+      for (const piece of from ? metricsOf(from) : []) {
+        const start = isInHeader ? piece.indexOf('\n') + 1 : 0
+        isInHeader &&= start === 0
+        if (!isInHeader) appendFileSync(metricsFile, piece.subarray(start))
+      }
     }
     this.metrics = openSync(metricsFile, 'a')
     this.save()
@@ -108,7 +128,8 @@ class ResultsFolder {
   }
 
   add(event: MetricEvent): void {
-    if (!this.broken) this.append(event)
+    if (event.type === 'finished') this.finished.push(event)
+    else if (!this.broken) this.append(event)
   }
 
   /** Saves the run, so that it can continue from here. Workers are written one at a time, because all of them may not fit into memory. */
@@ -118,7 +139,7 @@ class ResultsFolder {
     const saved = { workers, links, run, simulated, config, events: [] as MetricEvent[], metrics: 0 }
     const onLast = async () => {
       saved.metrics = fstatSync(this.metrics).size
-      saved.events = this.summary.events()
+      saved.events = this.summary.events().filter(({ type }) => type !== 'finished')
       await promisify(fdatasync)(this.metrics)
     }
     /** why the workers could not be read to their end, as when the run is over meanwhile; the simulation itself reports what matters of that */
@@ -146,11 +167,12 @@ class ResultsFolder {
     clearInterval(this.timer)
     await this.saved
     try {
+      appendFileSync(this.metrics, this.finished.splice(0).map(jsonLine).join(''))
       for (const [name, content] of Object.entries(attachments ?? {})) await writeWhole(path.join(this.path, name), content)
       await this.write(summary)
-      // A sweep has tables of its own.
+      // A sweep has tables of its own, and too many runs to keep their last checkpoints.
       if ('root' in this.place) await this.writeWorkers()
-      if (summary.status === 'finished') await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
+      else if (summary.status === 'finished') await rm(path.join(this.path, CHECKPOINT_FILE), { force: true })
     } catch (error) {
       throw this.errorOf(error)
     }
@@ -192,6 +214,19 @@ class ResultsFolder {
     return new ResultsError(
       `results can no longer be written to ${this.path} (${messageOf(error)}); make room there, or name another --out`,
     )
+  }
+}
+
+/** The metrics of a run up to its checkpoint, in pieces. */
+function* metricsOf({ folder, saved: { metrics } }: InterruptedRun): Generator<Buffer> {
+  if (typeof metrics !== 'number') return yield gunzipSync(metrics)
+  const file = openSync(path.join(String(folder), METRICS), 'r')
+  const piece = Buffer.alloc(2 ** 22)
+  try {
+    for (let at = 0; at < metrics; at += piece.length)
+      yield piece.subarray(0, readSync(file, piece, 0, Math.min(piece.length, metrics - at), at))
+  } finally {
+    closeSync(file)
   }
 }
 
@@ -241,9 +276,13 @@ export const jsonText = (value: unknown) => `${JSON.stringify(value, null, 2)}\n
 
 /**
  * Where a run's results go: to a new folder in `root`, or to `folder`, which already exists. `files` are written there, by name, when it begins.
- * `model` is the file of the trained model from which the run began, and `notes` are for its summary.
+ * `notes` are for its summary, and `provenance` for its models.
  */
-export type ResultsPlace = ({ root: string } | { folder: string }) & { files?: Record<string, string>; model?: string; notes?: string[] }
+export type ResultsPlace = ({ root: string } | { folder: string }) & {
+  files?: Record<string, string>
+  provenance?: Provenance
+  notes?: string[]
+}
 
 /** The calls through which a run reports to `recordRun`. */
 export interface RunRecorder {
@@ -251,6 +290,9 @@ export interface RunRecorder {
   onEvent(event: MetricEvent): void
   /** Called with the state of all workers, from which the run can continue. */
   onSave: OnSave
+  savesEnd: boolean
+  /** Takes the models of an evaluation. */
+  onInsight(insight: Insight): void
   /** When it fires, the run should stop and return the results that it has. */
   signal: AbortSignal
 }
@@ -284,13 +326,16 @@ export async function recordRun<Ended extends RecordedRun>(
   },
   run: (recorder: RunRecorder) => Promise<Ended>,
 ): Promise<Ended['summary']> {
-  const earlier = (from?.folder && (await summaryIn(from.folder).catch(() => null))?.notes) || []
+  const earlier = from?.folder ? await summaryIn(from.folder).catch(() => null) : null
+  const models = new Map<string, Float32Array>()
   const broken = new AbortController()
   let results = null as ResultsFolder | null
   try {
     const { summary, attachments } = await run({
       onBegin(summary) {
-        summary.facts.notes = [...new Set([...earlier, ...(place.notes ?? [])])]
+        summary.facts.notes = [...new Set([...(earlier?.notes ?? []), ...(place.notes ?? [])])]
+        summary.facts.wasSimulated = from?.saved.simulated || earlier?.privacy?.isPublic
+        summary.facts.run = (!from?.isLonger && from?.saved.run) || summary.facts.run
         results = new ResultsFolder(place, from, summary, (error) => broken.abort(error))
       },
       onEvent(event) {
@@ -298,13 +343,23 @@ export async function recordRun<Ended extends RecordedRun>(
         progress.event(event)
       },
       onSave: async (workers) => results?.keep(workers, links),
+      savesEnd: 'root' in place,
+      onInsight(insight) {
+        if (insight.type !== 'models' || !results) return
+        if (insight.rank === 0 || !models.has(MODEL_FILE)) models.set(MODEL_FILE, insight.averaged)
+        if (isPersonalized(results.summary.facts.config)) models.set(`model-worker-${insight.rank}.safetensors`, insight.own)
+      },
       signal: AbortSignal.any([signal, broken.signal]),
     })
     broken.signal.throwIfAborted()
-    await results?.end(summary, attachments)
+    const files = [...models].map(([name, weights]) => [
+      name,
+      writeSafetensors(modelOfRun(summary.config, weights, summary.privacy, place.provenance)),
+    ])
+    await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
     progress.done(`results in ${results?.path}`)
     if (results?.canGoOn && summary.status === 'stopped')
-      progress.done([`to go on: ${shownCommand} simulate --resume ${shellWord(results.path)}`, ...dataFlags].join(' '))
+      progress.done([`to go on: ${shownCommand} ${commandFor(summary)} --resume ${shellWord(results.path)}`, ...dataFlags].join(' '))
     return summary
   } catch (error) {
     if (results) {
@@ -318,8 +373,4 @@ export async function recordRun<Ended extends RecordedRun>(
   }
 }
 
-/** The file of a worker's own model, in a run with personalization. */
-export const personalFile = (rank: number): string => `model-worker-${rank}.safetensors`
-
-export const modelFiles = (config: RunConfig, weights: [file: string, Float32Array][]): Record<string, Uint8Array> =>
-  Object.fromEntries(weights.map(([file, values]) => [file, writeSafetensors(trainedIn(config, values))]))
+export const commandFor = ({ simulated }: Pick<RunSummary, 'simulated'>) => (simulated ? 'simulate' : 'run')

@@ -1,4 +1,4 @@
-import { findLimit, limitText, PaceMeter, type RunPace } from '../../cluster/index.ts'
+import { findLimit, limitText, PaceMeter, type RunPace, watchForWarnings } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   countedIn,
@@ -22,7 +22,11 @@ export class RunProgress {
   private loss = ''
   private accuracy = ''
 
-  constructor(private readonly config: RunConfig) {}
+  private readonly warningsAt: ReturnType<typeof watchForWarnings>
+
+  constructor(private readonly config: RunConfig) {
+    this.warningsAt = watchForWarnings(config)
+  }
 
   prepare(stage: string, fraction: number, detail?: string): void {
     this.line.update(`preparing ${stage}`, fraction, detail)
@@ -34,6 +38,7 @@ export class RunProgress {
 
   event(event: MetricEvent): void {
     this.paces.add(event)
+    for (const warning of this.warningsAt(event)) this.line.tell(`warning: ${warning}`)
     if (event.type === 'step') {
       this.steps.set(event.rank, event.step)
       // Workers that add noise to their gradients do not report their loss, which would reveal something about their images.

@@ -1,11 +1,16 @@
 /* The settings of `lab run` and `lab simulate`, with the user's data if the flags name any, and `--dry-run`. */
 
+import type { OpenedRun } from '../../cluster/index.ts'
 import type { Origin } from '../../engine/index.ts'
 import {
   ConfigError,
   chosenOf,
   deal,
+  differentialPrivacyOf,
+  imagesOf,
+  isTextModel,
   modalities,
+  named,
   type Prepared,
   prepare,
   type ResolveOptions,
@@ -13,6 +18,7 @@ import {
   shortened,
   standardValue,
   storedConfig,
+  type TrainedModel,
   textsOf,
   userDataOf,
 } from '../../engine/index.ts'
@@ -21,6 +27,7 @@ import { refuseChanges, resolveFlags, withFlags } from '../flags/config-flags.ts
 import type { Earlier } from '../pictures/class-order.ts'
 import type { UserFiles } from '../pictures/run-of-folder.ts'
 import { progressLine } from '../system/progress.ts'
+import { continued, lengthFlags, withAskedLength } from './longer-run.ts'
 import { findUserFiles } from './user-data.ts'
 
 type Flags = Record<string, unknown>
@@ -37,7 +44,7 @@ export interface RunSettings {
 export async function settingsOfRun(typed: Flags, options: ResolveOptions = {}, earlier: Earlier = {}): Promise<RunSettings> {
   const files = await findUserFiles(typed, earlier)
   const flags = files ? { ...typed, dataset: modalities[files.source.modality].user.dataset } : typed
-  const saved = earlier.run?.saved.config
+  const saved = earlier.run?.saved
   const { tell } = progressLine('run')
   const run = await (saved ? resumed(flags, saved, files) : begun(flags, options, files)).catch((error) => {
     // What was left out may be why too little remains.
@@ -46,8 +53,25 @@ export async function settingsOfRun(typed: Flags, options: ResolveOptions = {}, 
   })
   // Only --dataset can say where user data is. Each kind refuses its bare name, and says what it expects.
   if (!files && userDataOf(run.config)) await findUserFiles({ dataset: run.config.dataset })
+  if (earlier.trained) run.notes.push(...aboutParent(earlier.trained, run.config))
   if (!flags.dryRun || flags.json) for (const note of run.notes) tell(note)
   return run
+}
+
+function aboutParent({ model, classNames, provenance }: TrainedModel, config: RunConfig): string[] {
+  const now = imagesOf(config).classNames
+  const notes = [
+    !isTextModel(model) &&
+      String(now) !== String(classNames) &&
+      `The model knows the classes ${named(classNames)}, and this run has ${named(now)}, so its last layer starts fresh. --dataset chooses the data.`,
+    config.heldOutImages > (provenance?.heldOutImages ?? 0) &&
+      (provenance?.dataset ?? config.dataset) === config.dataset &&
+      'The model may have learned from the examples that this run holds out, so results on them may be too good.',
+    provenance?.privacy !== undefined &&
+      !differentialPrivacyOf(config) &&
+      'The model was trained with differential privacy. This run has no noise, so its model has no epsilon.',
+  ]
+  return notes.filter((note) => note !== false)
 }
 
 async function begun(flags: Flags, options: ResolveOptions, files: UserFiles | null): Promise<RunSettings> {
@@ -55,17 +79,20 @@ async function begun(flags: Flags, options: ResolveOptions, files: UserFiles | n
     const { config, origins, notes } = await resolveFlags(flags, options)
     return { config, origins, notes: textsOf(notes) }
   }
-  const { source, found } = files
+  const { source } = files
+  const found = { ...files.found, ...options.found }
   const prepared = await withFlags(flags, { ...options, data: source, found }, (chosen, options) => prepare(source, chosen, options))
   return { config: prepared.config, origins: prepared.resolved.origins, notes: prepared.notes, user: { ...files, prepared } }
 }
 
-async function resumed(flags: Flags, config: RunConfig, files: UserFiles | null): Promise<RunSettings> {
-  await refuseChanges(flags, config)
+async function resumed(flags: Flags, saved: OpenedRun, files: UserFiles | null): Promise<RunSettings> {
+  await refuseChanges({ ...flags, ...Object.fromEntries(lengthFlags.map((name) => [name, undefined])) }, saved.config)
+  const longer = withAskedLength(flags, saved.config)
+  const { config, notes } = longer ? continued(saved.config, longer, saved.steps) : { config: saved.config, notes: [] }
   const origins = Object.fromEntries(Object.keys(chosenOf(config)).map((path) => [path, 'file' as const]))
-  if (!files) return { config, origins, notes: [] }
+  if (!files) return { config, origins, notes }
   const prepared = { ...deal(await files.source.load(config), config), config }
-  return { config, origins, notes: [...files.source.notes, ...prepared.notes], user: { ...files, prepared } }
+  return { config, origins, notes: [...files.source.notes, ...prepared.notes, ...notes], user: { ...files, prepared } }
 }
 
 export function printDryRun({ config, origins, notes }: RunSettings, asJson = false): void {

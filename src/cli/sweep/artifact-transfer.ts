@@ -3,12 +3,12 @@ import { appendFile, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
-import { CHECKPOINT_FILE } from '../runs/results.ts'
+import { CHECKPOINT_FILE, MODEL_FILE } from '../runs/results.ts'
 import type { Database, Query } from './database.ts'
 
 const METRICS = 'metrics.jsonl'
 /** Only files with these names are written, because others who can write to the database must not choose where files go. */
-const FILES = [METRICS, CHECKPOINT_FILE, 'config.json', 'summary.json']
+const FILES = [MODEL_FILE, METRICS, CHECKPOINT_FILE, 'config.json', 'summary.json']
 const PART_BYTES = 16 * 2 ** 20
 
 /**
@@ -32,7 +32,8 @@ export class ArtifactTransfer {
   /** Sends the results of a run that is over. A run that failed early has no files. */
   async sendResults(key: string, folder: string): Promise<void> {
     const metrics = await stat(path.join(folder, METRICS)).catch(() => null)
-    if (metrics) await this.send(key, folder, metrics.size, ['config.json', 'summary.json'])
+    const model = (await stat(path.join(folder, MODEL_FILE)).catch(() => null)) ? [MODEL_FILE] : []
+    if (metrics) await this.send(key, folder, metrics.size, [...model, 'config.json', 'summary.json'])
   }
 
   /** Writes the files of a run into its folder, the summary last. Resolves with false if there are none. */

@@ -3,8 +3,8 @@
 import { createHash } from 'node:crypto'
 import {
   ConfigError,
+  type Dealt,
   deal,
-  type Examples,
   leavesModelOpen,
   modalities,
   prepare,
@@ -24,7 +24,7 @@ export interface DataOfSweep {
   /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
   keyOf(config: RunConfig): string
   /** @throws LabError */
-  shardsFor(config: RunConfig): Promise<Examples[]>
+  dealtFor(config: RunConfig): Promise<Dealt>
 }
 
 /**
@@ -78,7 +78,7 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
   const data: DataOfSweep = {
     options: { data: source, found: { ...found, ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }) } },
     keyOf: (config) => keyOf(config, ofExamples),
-    shardsFor: async (config) => deal(await source.load(config), config).shards,
+    dealtFor: async (config) => deal(await source.load(config), config),
   }
   return { ...sweep, data, notes: [...sweep.notes, ...notes] }
 }

@@ -13,6 +13,7 @@ import {
   type MetricEvent,
   maxPlayers,
   messageOf,
+  type Provenance,
   type RunConfig,
   userDataOf,
   usesBackbone,
@@ -160,14 +161,17 @@ async function carryOut(
     { backends: new BackendSelector(), maxThreads: threads, startThread, prepareDataset: prepare },
   )
   if (usesBackbone(config)) await prepare(BACKBONE)
-  const shards = () => {
+  const provenance: Provenance = {}
+  const shards = async () => {
     // The queue may still have runs from before a file was changed.
     if (data?.keyOf(job.config) !== key) throw new LabError('dataset', 'this run is for other data than that of the sweep')
-    return data.shardsFor(config)
+    const dealt = await data.dealtFor(config)
+    Object.assign(provenance, dealt.provenance)
+    return dealt.shards
   }
   progress.threads = placement.threads
   const outcome = await outcomeOf(signal, () =>
-    recordRun({ folder, from: saved && { folder, saved }, progress: quiet, signal }, async (recorder) =>
+    recordRun({ folder, provenance, from: saved && { folder, saved }, progress: quiet, signal }, async (recorder) =>
       placement.simulate({
         ...recorder,
         run: saved?.run ?? randomUUID(),

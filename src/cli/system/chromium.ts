@@ -61,7 +61,12 @@ async function launch(options: LaunchOptions, outlivesSignals: boolean): Promise
   // Playwright is slow to load, and most commands do without it.
   const { chromium } = await import('playwright')
   try {
-    return await chromium.launch({ ...options, handleSIGINT: !outlivesSignals, handleSIGTERM: !outlivesSignals })
+    return await chromium.launch({
+      ...options,
+      handleSIGINT: !outlivesSignals,
+      handleSIGTERM: !outlivesSignals,
+      handleSIGHUP: !outlivesSignals,
+    })
   } catch (cause) {
     const advice = !options.headless
       ? 'check that the display can be reached, or leave out --headed'

@@ -105,7 +105,7 @@ describe('a run that is repeated', () => {
 
       const sweep = await withUserData(readSweep('s.yaml', sweepOf({ config }).replace('PATH', 'hospitals')))
       const last = planOfSweep(sweep).rows[0].choices[0].runs[2].config
-      expect([last, await sweep.data?.shardsFor(last)]).toEqual([config, shards])
+      expect([last, (await sweep.data?.dealtFor(last))?.shards]).toEqual([config, shards])
     },
   )
 

@@ -1,19 +1,15 @@
 /* `lab run` in a browser of its own: one run of a cluster, with progress on the terminal and files for the results. */
 
 import type { BrowserChoice } from '../../../scripts/playwright.d.mts'
-import { type BackendChoice, type Examples, isPersonalized, type RunConfig, usesBackbone } from '../../engine/index.ts'
-import { MODEL_FILE, personalFile, type RecordedRun, type RunRecorder } from '../runs/results.ts'
-import type { RunProgress } from '../runs/run-progress.ts'
+import { readSafetensors } from '../../cluster/index.ts'
+import { type BackendChoice, isPersonalized, type RunConfig, usesBackbone } from '../../engine/index.ts'
+import type { RunToTrain } from '../runs/planned-run.ts'
+import type { RecordedRun } from '../runs/results.ts'
 import { launchChromium } from '../system/chromium.ts'
 import { TabCluster } from './tab-cluster.ts'
 
 /** Opens `config.workers` tabs in a new room, and trains. @throws TabsError; the signal's reason if it fires before training */
-export async function runInTabs(
-  { config, shards }: { config: RunConfig; shards?: Examples[] },
-  progress: RunProgress,
-  recorder: RunRecorder,
-  choice: BrowserChoice,
-): Promise<RecordedRun> {
+export async function runInTabs({ config, shards, saved, progress, recorder }: RunToTrain, choice: BrowserChoice): Promise<RecordedRun> {
   const { workers } = config
   const softwareGpu = choice.softwareGpu || ['simd', 'fma', 'int16', 'wasm', 'cpu'].includes(config.backend)
   // After Ctrl-C the browser stays open, so that the results so far can be read.
@@ -28,20 +24,24 @@ export async function runInTabs(
       signal: recorder.signal,
     })
     if (shards) await cluster.handOut(shards, recorder.signal)
-    const { summary, model } = await cluster.train(config, {
-      ...recorder,
-      onBegin(summary) {
-        for (const [rank, backend] of summary.facts.backends.entries())
-          if (backend) progress.tell(`run: worker ${rank}: ${backendText(backend, config)}`)
-        recorder.onBegin(summary)
+    const { summary, model } = await cluster.train(
+      config,
+      {
+        ...recorder,
+        onBegin(summary) {
+          for (const [rank, backend] of summary.facts.backends.entries())
+            if (backend) progress.tell(`run: worker ${rank}: ${backendText(backend, config)}`)
+          recorder.onBegin(summary)
+        },
       },
-      onClients: (clients) => progress.learning(clients),
-    })
-    const own = (isPersonalized(config) ? await cluster.ownModels() : []).map(({ rank, file }) => [personalFile(rank), file])
-    return {
-      summary,
-      attachments: { 'dashboard.png': await cluster.screenshot(), ...(model && { [MODEL_FILE]: model }), ...Object.fromEntries(own) },
+      saved,
+    )
+    if (model) {
+      const averaged = readSafetensors(model).weights
+      for (const { rank, file } of isPersonalized(config) ? await cluster.ownModels() : [{ rank: 0, file: model }])
+        recorder.onInsight({ type: 'models', rank, step: summary.steps, averaged, own: readSafetensors(file).weights })
     }
+    return { summary, attachments: { 'dashboard.png': await cluster.screenshot() } }
   } finally {
     await cluster?.close()
     await browser.close()

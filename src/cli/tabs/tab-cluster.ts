@@ -6,13 +6,13 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, BrowserContext, Page } from 'playwright'
-import { RunningSummary, type RunSummary } from '../../cluster/index.ts'
-import { type Examples, hasClients, type LearningClients, type MetricEvent, type RunConfig, storedConfig } from '../../engine/index.ts'
+import { packWorker, type RunSummary, type SavedWorkers, unpackWorker } from '../../cluster/index.ts'
+import { type Examples, hasClients, type RunConfig, storedConfig } from '../../engine/index.ts'
+import { type OwnMember, type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/index.ts'
 import { tuningsOfTabs } from '../system/tunings.ts'
 import { DASHBOARD, type Opening, openTabs, reasonOf, stateOf, TabsError, waitForLinks } from './pages.ts'
 
-const POLL_MS = 250
 /** After the last metrics, the charts need up to this long to be drawn. */
 const DRAWING_MS = 2_500
 /** A message to the browser has a limited size. */
@@ -24,15 +24,6 @@ interface ClusterOpening extends Omit<Opening, 'beside'> {
   lab?: URL
   /** whether its own lab offers the pretrained backbone */
   photos: boolean
-}
-
-interface RunListener {
-  /** Called when all tabs have their backend, before the first event. */
-  onBegin?(summary: RunningSummary): void
-  onEvent(event: MetricEvent): void
-  onClients?(clients: LearningClients): void
-  /** Stops the run, which then returns what it has. */
-  signal: AbortSignal
 }
 
 export class TabCluster {
@@ -80,16 +71,13 @@ export class TabCluster {
    * @returns also the averaged model as a safetensors file; null if the run was stopped before its first evaluation
    * @throws TabsError; the signal's reason if it fires before the run is started
    */
-  train(config: RunConfig, listener: RunListener): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
+  train(config: RunConfig, listener: RoomListener, saved?: SavedWorkers): Promise<{ summary: RunSummary; model: Uint8Array | null }> {
     return this.inFirstTab(async (page) => {
       await waitForLinks(this.pages, this.pages.length, listener.signal)
       // Another lab may be of an earlier release.
       const known = this.server && (await tuningsOfTabs.read())
       if (known) await page.evaluate((known) => window.lab.tunings(known), known)
-      const before = (await stateOf(page))?.run?.id
-      // Without its version, the page would take the configuration for an old one.
-      await page.evaluate((config) => window.lab.start(config, { simulated: false }), storedConfig(config))
-      const summary = await this.follow(page, before, config, listener)
+      const summary = await runInRoom(await this.roomFor(page, config, listener), config, listener, saved)
       if (known) await tuningsOfTabs.addNew(await page.evaluate(() => window.lab.tunings()), known)
       const model = await page.evaluate(() => window.lab.model())
       return { summary, model: model ? Buffer.from(model, 'base64') : null }
@@ -99,9 +87,12 @@ export class TabCluster {
   /** The file of each tab's own model after a run, with its rank. */
   async ownModels(): Promise<{ rank: number; file: Uint8Array }[]> {
     const ofTab = async (page: Page) => {
-      const rank = (await stateOf(page))?.room.members.findIndex(({ self }) => self) ?? 0
+      // A tab that was reloaded has another place in the room, but the same worker.
+      const rank = await page.evaluate(
+        () => window.lab.state().run?.backends.findIndex((_, worker) => window.lab.checkpoints.hasWorker(worker)) ?? -1,
+      )
       const model = await page.evaluate(() => window.lab.model('own'))
-      return model ? [{ rank, file: Buffer.from(model, 'base64') }] : []
+      return model ? [{ rank: rank < 0 ? this.opened.indexOf(page) : rank, file: Buffer.from(model, 'base64') }] : []
     }
     return (await Promise.all(this.pages.map(ofTab))).flat()
   }
@@ -110,17 +101,7 @@ export class TabCluster {
   handOut(shards: readonly Examples[], signal?: AbortSignal): Promise<void> {
     const give = async (page: Page) => {
       const rank = (await stateOf(page))?.room.members.findIndex(({ self }) => self) ?? 0
-      const arrays = await page.evaluateHandle((): Record<string, string[]> => ({}))
-      for (const [name, { buffer, byteOffset, byteLength }] of Object.entries(shards[rank]))
-        for (let at = 0; at < byteLength; at += PIECE_BYTES) {
-          const piece = Buffer.from(buffer, byteOffset + at, Math.min(PIECE_BYTES, byteLength - at)).toString('base64')
-          await arrays.evaluate(
-            (all, [name, piece]) => {
-              all[name] = [...(all[name] ?? []), piece]
-            },
-            [name, piece],
-          )
-        }
+      const arrays = await handOver(page, { ...shards[rank] })
       await arrays.evaluate((all) => window.lab.takeShard(all))
       await arrays.dispose()
     }
@@ -160,38 +141,65 @@ export class TabCluster {
     }
   }
 
-  /** Reads the metrics of a run until it ends. @param before the id of the run that the page showed until now */
-  private async follow(page: Page, before: string | undefined, config: RunConfig, listener: RunListener): Promise<RunSummary> {
-    let summary: RunningSummary | null = null
+  private async roomFor(page: Page, config: RunConfig, { onInsight }: RoomListener): Promise<OwnRoom> {
+    const before = (await stateOf(page))?.run?.id
     let heard = 0
-    let stopping = false
-    for (; ; await sleep(POLL_MS)) {
-      const run = (await stateOf(page))?.run
-      if (!run || run.id === before) continue
-      if (run.phase !== 'preparing' && !summary) {
-        summary = new RunningSummary({ run: run.id, config, backends: run.backends, simulated: false })
-        listener.onBegin?.(summary)
-      }
-      if (summary) {
+    return {
+      start: (isRestored) =>
+        isRestored
+          ? page.evaluate((config) => window.lab.checkpoints.restore(config), config)
+          : // Without its version, the page would take the configuration for an old one.
+            page.evaluate((config) => window.lab.start(config, { simulated: false }), storedConfig(config)),
+      look: async () => {
+        const run = (await stateOf(page))?.run
+        if (!run || run.id === before) return null
         const events = await page.evaluate((from) => window.lab.metrics(from), heard)
         heard += events.length
-        for (const event of events) {
-          summary.add(event)
-          listener.onEvent(event)
-        }
+        if (run.phase === 'failed' && events.length === 0) throw new TabsError(run.message || 'the run failed')
         // Each page only knows the clients that its own worker plays.
-        if (listener.onClients && hasClients(config))
+        if (onInsight && hasClients(config))
           for (const state of await Promise.all(this.pages.map(stateOf)))
-            for (const clients of state?.run?.clients ?? []) listener.onClients(clients)
-      }
-      if (run.phase === 'failed') throw new TabsError(run.message || 'the run failed')
-      if (summary && (run.phase === 'finished' || run.phase === 'stopped')) return summary.now(run.phase)
-      if (listener.signal.aborted && !stopping) {
-        stopping = true
-        await page.evaluate(() => window.lab.stop())
-      }
+            for (const clients of state?.run?.clients ?? []) onInsight({ ...clients, type: 'clients' })
+        return { ...run, events }
+      },
+      steer: (order) => page.evaluate((order) => window.lab[order](), order),
+      members: () => this.pages.map(memberOf),
     }
   }
+}
+
+const memberOf = (page: Page): OwnMember => ({
+  // A page that is being loaded again has none.
+  hasWorker: (worker) => page.evaluate((worker) => window.lab.checkpoints.hasWorker(worker), worker).catch(() => false),
+  async saveOwn() {
+    const packed = await page.evaluateHandle(() => window.lab.checkpoints.saveOwn())
+    const pieces: Buffer[] = []
+    for (let left = await packed.evaluate((all) => all?.length ?? 0); left > 0; left--)
+      pieces.push(Buffer.from(await packed.evaluate((all) => all?.shift() ?? ''), 'base64'))
+    await packed.dispose()
+    return pieces.length > 0 ? unpackWorker(Buffer.concat(pieces)) : null
+  },
+  async restoreOwn(worker) {
+    const packed = await handOver(page, { worker: await packWorker(worker) })
+    await packed.evaluate(({ worker }) => window.lab.checkpoints.restoreOwn(worker))
+    await packed.dispose()
+  },
+})
+
+/** Brings arrays into a page, each in pieces of base64. */
+async function handOver(page: Page, arrays: Record<string, ArrayBufferView>) {
+  const there = await page.evaluateHandle((): Record<string, string[]> => ({}))
+  for (const [name, { buffer, byteOffset, byteLength }] of Object.entries(arrays))
+    for (let at = 0; at < byteLength; at += PIECE_BYTES) {
+      const piece = Buffer.from(buffer, byteOffset + at, Math.min(PIECE_BYTES, byteLength - at)).toString('base64')
+      await there.evaluate(
+        (all, [name, piece]) => {
+          all[name] = [...(all[name] ?? []), piece]
+        },
+        [name, piece],
+      )
+    }
+  return there
 }
 
 /** Replaces errors of Playwright by a sentence for the user. The lab's own errors stay as they are. */

@@ -1,9 +1,10 @@
 import { availableParallelism } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RunningSummary } from '../../cluster/index.ts'
-import { type Examples, isPersonalized, type MetricEvent, type RunConfig, usesBackbone } from '../../engine/index.ts'
+import { type MetricEvent, usesBackbone } from '../../engine/index.ts'
 import type { HeadlessWorker } from '../../library/index.ts'
-import { MODEL_FILE, modelFiles, personalFile, type RecordedRun, type RunRecorder } from '../runs/results.ts'
+import type { RunToTrain } from '../runs/planned-run.ts'
+import type { RecordedRun } from '../runs/results.ts'
+import { type OwnRoom, runInRoom } from '../runs/room-run.ts'
 import type { RunProgress } from '../runs/run-progress.ts'
 import { startServer } from '../server/index.ts'
 import { readInvitation } from './invitation.ts'
@@ -21,11 +22,7 @@ class HeadlessRunError extends Error {
  * Trains `config.workers` workers without a browser, in a new room, over WebRTC.
  * @throws HeadlessRunError; the signal's reason if it fires before training
  */
-export async function runHeadless(
-  { config, shards }: { config: RunConfig; shards?: Examples[] },
-  progress: RunProgress,
-  recorder: RunRecorder,
-): Promise<RecordedRun> {
+export async function runHeadless({ config, shards, saved, progress, recorder }: RunToTrain): Promise<RecordedRun> {
   const server = await startServer({ photos: usesBackbone(config) })
   const broken = new AbortController()
   const invitation = await readInvitation(server.url, () => {}, recorder.signal)
@@ -45,12 +42,24 @@ export async function runHeadless(
       for (const { tab } of workers) tab.takeShard(shards[ids.indexOf(tab.room.selfId)])
       while (!host.tab.haveShards) await sleep(POLL_MS, undefined, { signal: recorder.signal })
     }
-    const summary = await train(host, config, recorder, broken.signal, () => {
-      for (const { clients } of workers) if (clients) progress.learning(clients)
-    })
-    const all = workers.flatMap(({ models }) => models ?? []).sort((a, b) => a.rank - b.rank)
-    const own = (isPersonalized(config) ? all : []).map(({ rank, own }): [string, Float32Array] => [personalFile(rank), own])
-    return { summary, attachments: all[0] && modelFiles(config, [[MODEL_FILE, all[0].averaged], ...own]) }
+    const { coordinator } = host.tab
+    const unread: MetricEvent[] = []
+    coordinator.onMetrics((events) => unread.push(...events))
+    const room: OwnRoom = {
+      start: (isRestored) => (isRestored ? coordinator.restore(config, config.workers) : coordinator.start(config)),
+      async look() {
+        broken.signal.throwIfAborted()
+        const { run, tabs } = coordinator.getState()
+        if (run?.phase === 'failed') throw new HeadlessRunError(run.message)
+        for (const { clients } of workers) if (clients) progress.learning(clients)
+        return run && { ...run, backends: run.workers.map(({ id }) => tabs.get(id)?.backend ?? null), events: unread.splice(0) }
+      },
+      steer: (order) => coordinator[order](),
+      members: () => workers.map(({ tab }) => tab.coordinator),
+    }
+    const summary = await runInRoom(room, config, recorder, saved)
+    for (const { models } of workers) if (models) recorder.onInsight(models)
+    return { summary }
   } finally {
     await leave(workers)
     await server.close()
@@ -74,46 +83,6 @@ async function meet(workers: HeadlessWorker[], progress: RunProgress, signal: Ab
       throw new HeadlessRunError(
         `only ${here.length} of ${workers.length} workers found each other within ${MEETING_LIMIT_MS / 1000} s; take fewer`,
       )
-    await sleep(POLL_MS)
-  }
-}
-
-/** Starts the run from the host, and records the metrics that arrive there until it ends. Calls `onLook` now and then during training. */
-async function train(
-  { tab }: HeadlessWorker,
-  config: RunConfig,
-  recorder: RunRecorder,
-  broken: AbortSignal,
-  onLook: () => void,
-): Promise<RecordedRun['summary']> {
-  const { coordinator } = tab
-  let unread: MetricEvent[] = []
-  coordinator.onMetrics((events) => unread.push(...events))
-  await coordinator.start(config)
-  let summary: RunningSummary | null = null
-  let stopping = false
-  for (;;) {
-    broken.throwIfAborted()
-    const { run, tabs } = coordinator.getState()
-    if (run?.phase === 'failed') throw new HeadlessRunError(run.message)
-    if (run && run.phase !== 'preparing' && !summary) {
-      const backends = run.workers.map(({ id }) => tabs.get(id)?.backend ?? null)
-      summary = new RunningSummary({ run: run.id, config, backends, simulated: false })
-      recorder.onBegin(summary)
-    }
-    if (summary) {
-      for (const event of unread) {
-        summary.add(event)
-        recorder.onEvent(event)
-      }
-      unread = []
-      onLook()
-    }
-    if (summary && (run?.phase === 'finished' || run?.phase === 'stopped')) return summary.now(run.phase)
-    if (recorder.signal.aborted && !stopping) {
-      stopping = true
-      await coordinator.stop()
-    }
     await sleep(POLL_MS)
   }
 }

@@ -8,6 +8,7 @@ import {
   ConfigError,
   type MetricEvent,
   type PieceReader,
+  parseRunConfig,
   type RunConfig,
   readMetricEvent,
   readPastConfig,
@@ -128,6 +129,25 @@ export async function* checkpointPieces(
   yield* pieces
   yield* zip.end()
 }
+
+/** One worker as a checkpoint of its own, for somebody who knows the run's settings already. */
+export async function packWorker(worker: SimulatedWorkerState, run = 'own'): Promise<Uint8Array<ArrayBuffer>> {
+  const pieces = await writeCheckpoint({
+    run,
+    simulated: false,
+    config: parseRunConfig({ workers: 1 }),
+    workers: [worker],
+    events: [],
+    metrics: 0,
+  })
+  return joinedBytes(
+    pieces,
+    pieces.reduce((bytes, { length }) => bytes + length, 0),
+  )
+}
+
+export const unpackWorker = async (bytes: Uint8Array): Promise<SimulatedWorkerState> =>
+  (await readCheckpoint(new Blob([bytes as Uint8Array<ArrayBuffer>]))).workers[0]
 
 /** Reads a checkpoint with all of its workers. @throws CheckpointError */
 export async function readCheckpoint(file: PieceReader): Promise<Checkpoint> {
@@ -262,6 +282,7 @@ const worker = z.looseObject({
     serverScalars: z.object({ up: amount, down: amount }),
     waitedForMs: amounts,
   }),
+  examples: z.object({ count, fingerprint: z.string() }).optional(),
   heard: z.object({ ofNeighbors: amounts, ofAll: amounts, refusals: amounts }).optional(),
   clock: z
     .object({

@@ -3,9 +3,10 @@
  * each state to the tab that continues it. On its way, a state is a checkpoint with one worker.
  */
 
-import { parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import type { RunConfigInput } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
-import { readCheckpoint, writeCheckpoint } from '../checkpoint/index.ts'
+import { packWorker } from '../checkpoint/checkpoint.ts'
+import { readCheckpoint } from '../checkpoint/index.ts'
 import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import type { RunCoordinator } from './coordinator.ts'
 import { type Run, RunRefused } from './run.ts'
@@ -18,6 +19,7 @@ export class CheckpointRelay {
   private readonly arrived = new Map<PeerId, SimulatedWorkerState>()
   /** Called when a worker arrives; null while the host waits for none. */
   private onArrival: (() => void) | null = null
+  private readonly waitingHere: ((worker: SimulatedWorkerState | null) => void)[] = []
 
   constructor(
     private readonly room: Room,
@@ -34,6 +36,10 @@ export class CheckpointRelay {
     if (!this.room.isHost) throw new RunRefused('Only the host of the room can save its run.')
     if (!run || !roster || (run.phase !== 'running' && run.phase !== 'paused'))
       throw new RunRefused('There is no run under way that could be saved.')
+    if (run.config.privacy.id !== 'none' && run.workers.length > 1)
+      throw new RunRefused(
+        'In a run with secure aggregation or differential privacy, each worker’s state stays on its device. Every tab stores its own, and comes back with it after a reload.',
+      )
     if (roster.members.length !== run.config.workers || run.workers.some(({ lost }) => lost))
       throw new RunRefused('A run can be saved only with the workers that it began with: some have come or gone since.')
     if (until === null) await this.coordinator.pause()
@@ -75,11 +81,19 @@ export class CheckpointRelay {
     }
   }
 
+  /** Resolves with the next state that this page's own worker reports, for a program on this device; null if it has none. */
+  nextOwn(): Promise<SimulatedWorkerState | null> {
+    return new Promise((resolve) => this.waitingHere.push(resolve))
+  }
+
   /** Called with the state of this page's own worker. */
-  async takeOwn([worker]: SimulatedWorkerState[]): Promise<void> {
+  async takeOwn(worker: SimulatedWorkerState | null): Promise<void> {
     const { hostId, selfId } = this.room.getState()
-    if (hostId === selfId) this.take(selfId, worker)
-    else if (hostId) await this.send(hostId, worker)
+    const here = this.waitingHere.shift()
+    if (here || !worker) here?.(worker)
+    else if (hostId === selfId) this.take(selfId, worker)
+    // Whatever a host asks for.
+    else if (hostId && this.coordinator.getState().run?.config.privacy.id === 'none') await this.send(hostId, worker)
   }
 
   private take(from: PeerId, worker: SimulatedWorkerState): void {
@@ -89,10 +103,7 @@ export class CheckpointRelay {
 
   private async send(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
     const { run } = this.coordinator.getState()
-    // All tabs know the configuration already.
-    const config = parseRunConfig({ workers: 1 })
-    const pieces = await writeCheckpoint({ run: run?.id ?? '', simulated: false, config, workers: [worker], events: [], metrics: 0 })
-    const message = await new Blob(pieces).arrayBuffer()
+    const { buffer: message } = await packWorker(worker, run?.id)
     if (message.byteLength > MAX_MESSAGE_BYTES)
       throw new RunRefused(`A worker takes ${message.byteLength} bytes here; at most ${MAX_MESSAGE_BYTES} can go from tab to tab.`)
     this.room.sendData(to, 'worker', message)

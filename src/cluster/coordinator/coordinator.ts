@@ -79,7 +79,7 @@ export class RunCoordinator implements Run {
   /** @param storage survives a reload of this tab, which then becomes the same worker again */
   constructor(
     private readonly room: Room,
-    post: (order: WorkerOrder) => void,
+    private readonly post: (order: WorkerOrder) => void,
     private readonly storage?: TabStorage,
   ) {
     this.about = { ...nothingSaid, before: readWorkerBefore(storage?.getItem(WORKER_KEY)) }
@@ -154,6 +154,23 @@ export class RunCoordinator implements Run {
     if (error) throw new RunRefused(error)
   }
 
+  /** Whether this page trains the worker with this number. */
+  hasWorker(worker: number): boolean {
+    return this.worker.run !== null && this.plan.run?.workers[worker]?.id === this.room.selfId
+  }
+
+  /** For a program on this device: the state of this page's worker, during a pause or after the run. It goes to no other tab. */
+  saveOwn(): Promise<SimulatedWorkerState | null> {
+    const saved = this.relay.nextOwn()
+    this.post({ type: 'save' })
+    return saved
+  }
+
+  /** The way back, after the host's `restore`. */
+  restoreOwn(worker: SimulatedWorkerState): void {
+    this.post({ type: 'restore', worker })
+  }
+
   /** On the host, during a pause: orders all workers to report their states, which their tabs then send. The order ends with the pause. */
   setSaving(saving: boolean): void {
     this.host.setSaving(saving)
@@ -212,7 +229,7 @@ export class RunCoordinator implements Run {
     if (news.type === 'hello') return this.say({ backend: news.backend })
     // The host waits for the workers and reports if one does not arrive.
     if (news.type === 'saved')
-      return void (news.workers && news.run === this.state.run?.id && this.relay.takeOwn(news.workers).catch(() => {}))
+      return void (news.run === this.state.run?.id && this.relay.takeOwn(news.workers?.[0] ?? null).catch(() => {}))
     if (news.run !== this.worker.run) return
     if (news.type === 'progress') {
       this.progress = { stage: news.stage, fraction: news.fraction }

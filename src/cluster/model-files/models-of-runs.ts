@@ -1,3 +1,5 @@
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex } from '@noble/hashes/utils.js'
 import {
   hasGroups,
   type ImagesChoice,
@@ -6,8 +8,10 @@ import {
   LabError,
   type Lora,
   loraOf,
+  type Provenance,
   plainModelOf,
   type RunConfig,
+  readProvenance,
   relaid,
   shown,
   startingFrom,
@@ -31,6 +35,24 @@ export const trainedIn = (
   weights,
   ...imagesOf(config),
 })
+
+/** The same with what a later run must know: its data, the model before it, and the privacy budget that is spent. */
+export function modelOfRun(
+  config: RunConfig,
+  weights: Float32Array,
+  budget?: Provenance['privacy'] | null,
+  ofData?: Provenance,
+): TrainedModel {
+  const { dataset, heldOutImages, parent } = config
+  const privacy = budget ? { rho: budget.rho, isPublic: budget.isPublic } : undefined
+  return { ...trainedIn(config, weights), provenance: { dataset, heldOutImages, ...ofData, privacy, from: readProvenance(parent)?.from } }
+}
+
+/** The setting `parent` of a run that begins from this model. The hash is that of its weights. */
+export function parentOf({ provenance, weights }: TrainedModel, file = ''): string {
+  const from = { file: file.slice(-200), sha256: bytesToHex(sha256(new Uint8Array(weights.slice().buffer))) }
+  return JSON.stringify({ ...provenance, from } satisfies Provenance)
+}
 
 /**
  * Returns the workers of a run that starts from a trained model, as if they had been saved before the first step. If the classes differ, the last

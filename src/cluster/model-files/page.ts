@@ -35,6 +35,9 @@ export function writePage(template: string, { weights, ...trained }: TrainedMode
 }
 
 export function base64Of(bytes: Uint8Array): string {
+  // Newer browsers have this, which is many times as fast.
+  const native = (bytes as { toBase64?(): string }).toBase64?.()
+  if (native !== undefined) return native
   const pieces = Array.from({ length: Math.ceil(bytes.length / LETTERS) }, (_, i) => bytes.subarray(i * LETTERS, (i + 1) * LETTERS))
   return btoa(pieces.map((piece) => String.fromCharCode(...piece)).join(''))
 }

@@ -18,6 +18,7 @@ import {
   modelNames,
   modelOf,
   readLayout,
+  readProvenance,
   rowFormat,
   splitNames,
   type Tensor,
@@ -117,6 +118,7 @@ export function writeSafetensors(trained: TrainedModel, half = false): Uint8Arra
     ...Object.fromEntries(lora),
     labelType: trained.given?.labels,
     rowLength: trained.given?.rowLength?.toString(),
+    provenance: trained.provenance && JSON.stringify(trained.provenance),
     classNames: names,
     imageShape: `${imageShape}`,
     mean: `${mean}`,
@@ -167,7 +169,10 @@ export function readSafetensors(bytes: Uint8Array): TrainedModel {
     throw new LabError('model', 'is not a model of this lab: expected safetensors whose metadata name model, classNames, mean and std')
   const lora = isPretrained(metadata.data.model) ? loraSchema.safeParse(__metadata__) : null
   if (lora?.error) throw new LabError('model', `is damaged: its metadata have no valid ${String(lora.error.issues[0].path[0])}`)
-  const about = { ...metadata.data, ...lora?.data }
+  const written = (__metadata__ as { provenance?: string }).provenance
+  const provenance = readProvenance(written)
+  if (written !== undefined && !provenance) throw new LabError('model', 'is damaged: its metadata have no valid provenance')
+  const about = { ...metadata.data, ...lora?.data, ...(provenance && { provenance }) }
   const model = modelOf(about)
   const weights = new Float32Array(model.size + model.stateSize)
   for (const { name: tensor, shape, values } of tensorsOf(model, weights)) {

@@ -1,7 +1,17 @@
 /* What a run has reached, at its end and at each evaluation. Summaries, sweeps, the dashboard and assignments all have it from here. */
 
 import { z } from 'zod'
-import { type EvaluationEvent, type FinishedEvent, imagesOf, meanOf, named, nounsOf, type RunConfig, sum } from '../../engine/index.ts'
+import {
+  type EvaluationEvent,
+  type FinishedEvent,
+  imagesOf,
+  meanOf,
+  named,
+  nounsOf,
+  type RunConfig,
+  sum,
+  userDataOf,
+} from '../../engine/index.ts'
 
 const size = z.number().min(0)
 const fraction = z.number().min(0).max(1)
@@ -22,6 +32,8 @@ export interface RunResult {
   classification: { balancedAccuracy: number; recall: (number | null)[]; support: number[] } | null
   /** of the workers' own models, each on its own distribution; null unless they classify */
   personalizedAccuracy: { mean: number; worst: number } | null
+  /** on how many examples the averaged model was tested, and each worker's own at least and at most; null in older files */
+  tested: { averaged: number | null; fewest: number; most: number } | null
   /** when the averaged model was tested, which may have been earlier; null if it never was */
   averagedStep: number | null
   /** at the same step */
@@ -46,6 +58,7 @@ export function runResult(evaluations: readonly EvaluationEvent[], tested?: Eval
   const [accuracies, losses] = [last.map(({ accuracy }) => accuracy), last.map(({ loss }) => loss)]
   const { clientsLow: low, clientsMedian: median, clientsHigh: high } = last[0]
   const personalized = last.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? []).filter(Number.isFinite)
+  const counts = last.flatMap(({ examples }) => examples ?? [])
   const common = tested ?? last[0]
   const scoresOf = (name: 'r2' | 'rmse' | 'mae', averaged: number | null, worstOf = Math.max): Scores => {
     const values = last.map((evaluation) => evaluation[name] ?? Number.NaN)
@@ -69,10 +82,22 @@ export function runResult(evaluations: readonly EvaluationEvent[], tested?: Eval
         ? { balancedAccuracy, recall: recall.map((share, label) => (support[label] > 0 ? share : null)), support }
         : null,
     personalizedAccuracy: personalized.length > 0 ? { mean: meanOf(personalized), worst: Math.min(...personalized) } : null,
+    tested: counts.length > 0 ? { averaged: common.averagedExamples, fewest: Math.min(...counts), most: Math.max(...counts) } : null,
     averagedStep: common.averagedAccuracy === null ? null : common.step,
     consensusDistance: common.consensusDistance,
     clientAccuracy: low === null || median === null || high === null ? null : { low, median, high },
     sentBytes: meanOf(last.map(({ payloadBytes, framingBytes }) => payloadBytes + framingBytes)),
+  }
+}
+
+/** Says on what the averaged model and the workers' own were tested: "10,000 test images", "250 test images each". Null if that is unknown. */
+export function testedOn(tested: RunResult['tested'] | undefined, config: RunConfig): { averaged: string | null; own: string | null } {
+  const [averaged, fewest, most] = [tested?.averaged, tested?.fewest, tested?.most].map((count) => count?.toLocaleString('en-US'))
+  const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${nounsOf(config.dataset).examples}`
+  const whose = config.trainerVersion > 6 && !userDataOf(config) ? 'worker 0' : 'whoever tests, which no single file has'
+  return {
+    averaged: averaged ? `${averaged} ${examples}${config.personal === 'none' ? '' : `, with the personal tensors of ${whose}`}` : null,
+    own: most ? `${fewest === most ? most : `${fewest} to ${most}`} ${examples} each` : null,
   }
 }
 

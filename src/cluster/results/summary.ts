@@ -2,13 +2,13 @@
 
 import {
   type BackendChoice,
-  epsilonAfter,
+  budgetOf,
   type FinishedEvent,
   hasClients,
   isAttacker,
   type MetricEvent,
   type PayloadByKind,
-  passesIn,
+  type Provenance,
   type RefusedEvent,
   type RunConfig,
   type SelfTest,
@@ -20,6 +20,7 @@ import {
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
 import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
+import { warningsOf } from './warnings.ts'
 
 /** Bytes sent, by purpose, and the payload also by what its vectors hold. */
 interface SummedBytes extends ByteCount {
@@ -37,6 +38,8 @@ export interface RunSummary {
   config: StoredConfig
   /** what the resolver and the data pipeline had to say, such as settings without an effect; absent in older files */
   notes?: string[]
+  /** invariants that the last evaluation found broken (warnings.ts); absent in older files */
+  warnings?: string[]
   workers: {
     rank: number
     backend: string
@@ -65,6 +68,7 @@ export interface RunSummary {
   regression?: RunResult['regression']
   classification?: RunResult['classification']
   personalizedAccuracy?: RunResult['personalizedAccuracy']
+  tested?: RunResult['tested']
   consensusDistance: number | null
   /** Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed. Null without clients, absent in older files. */
   clientAccuracy?: RunResult['clientAccuracy']
@@ -80,10 +84,12 @@ export interface RunSummary {
    */
   relativeCommunicationCost: number | null
   /**
-   * Differential privacy: the most that the run can have revealed about one image (engine/trainer/dp-sgd.ts). Null without noise. With too little
+   * Differential privacy: the most that the run can have revealed about one image (engine/protection/accountant.ts). Null without noise. With too little
    * noise it is Infinity, which JSON writes as null too.
    */
   epsilon: number | null
+  /** With noise: the budget as a model's file carries it on, and whether the noise follows from the seed. */
+  privacy?: Provenance['privacy']
   wallSeconds: number
   /** Sum over all workers, without the time for evaluations and for waiting between steps. */
   imagesPerSecond: number | null
@@ -94,6 +100,8 @@ export interface RunSummary {
 /** What a summary contains besides facts from the events. */
 export interface SummaryFacts extends Pick<RunSummary, 'run' | 'simulated' | 'notes'> {
   config: RunConfig
+  /** whether a simulation has done some of the steps of this run in real tabs */
+  wasSimulated?: boolean
   /** Backend of each worker, by rank; null where it is unknown. */
   backends: readonly (BackendChoice | null)[]
 }
@@ -124,7 +132,7 @@ export class RunningSummary {
 
 /** Summarizes all events of a run, or the last of each type and worker. Events of one worker must be in order. */
 export function summarize(
-  { run, simulated, config, backends, notes = [] }: SummaryFacts,
+  { run, simulated, config, backends, notes = [], wasSimulated = false }: SummaryFacts,
   status: RunSummary['status'],
   events: readonly MetricEvent[],
 ): RunSummary {
@@ -157,6 +165,7 @@ export function summarize(
   const evaluations = events.filter((event) => event.type === 'evaluation')
   const result = runResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
   const finished = ofRank.flatMap((own) => own.findLast((event) => event.type === 'finished') ?? [])
+  const budget = budgetOf(config, simulated || wasSimulated, events)
   const furthest = Math.max(0, ...workers.map((worker) => worker.steps))
   return {
     schema: 'tabswarm/summary/1',
@@ -165,6 +174,7 @@ export function summarize(
     simulated,
     config: storedConfig(config),
     notes,
+    warnings: warningsOf(config, evaluations),
     workers,
     steps: furthest,
     accuracy: result?.accuracy ?? null,
@@ -172,12 +182,14 @@ export function summarize(
     ...(result?.regression && { regression: result.regression }),
     ...(result?.classification && { classification: result.classification }),
     ...(result?.personalizedAccuracy && { personalizedAccuracy: result.personalizedAccuracy }),
+    ...(result?.tested && { tested: result.tested }),
     consensusDistance: result?.consensusDistance ?? null,
     ...(hasClients(config) && { clientAccuracy: result?.clientAccuracy ?? null, clientBytes: serverBytesOf(finished) }),
     refused: refusals(events),
     sentBytes,
     relativeCommunicationCost: hasClients(config) ? null : relativeCommunicationCost(finished, backends.length),
-    epsilon: epsilonAfter(furthest, config, passesIn(events)),
+    epsilon: budget?.epsilon ?? null,
+    ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
     wallSeconds: events.reduce((most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most), 0),
     imagesPerSecond: finished.length > 0 ? sum(finished.map((event) => event.imagesPerSecond)) : null,
     parametersSha256: finished[0]?.parametersSha256 ?? null,

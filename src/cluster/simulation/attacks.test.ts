@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { chooseBackend, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { withEvents } from '../results/events.fixture.ts'
-import { WorkerExchange } from '../worker/run-worker.ts'
+import { WorkerExchange } from '../worker/worker-exchange.ts'
 import { simulate } from './simulation.ts'
 
 const backend = await openBackend(await chooseBackend('simd'))

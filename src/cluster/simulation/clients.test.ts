@@ -1,13 +1,14 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import {
   type Backend,
+  budgetOf,
   chooseBackend,
-  epsilonAfter,
   type FinishedEvent,
   type Insight,
   type MetricEvent,
   openBackend,
   parseRunConfig,
+  type RunConfig,
   type RunConfigInput,
   shapes10,
   type WorkerState,
@@ -159,9 +160,10 @@ it('are hidden by noise, which is the same however many workers play them', asyn
   expect(modelOf(await train({ ...noisy, privacy: privacy(0.01, 2) }))).not.toEqual(one)
   expect(modelOf(await train({ ...noisy, privacy: privacy(0.02, 0.5) }))).not.toEqual(one)
   const config = (rounds: number) => parseRunConfig({ ...many, ...noisy, rounds })
+  const epsilonAfter = (step: number, run: RunConfig) => budgetOf(run, true, [{ type: 'step', rank: 0, step } as MetricEvent])?.epsilon
   // Some client is the first to take part twice, and what it reveals is not averaged with what others do.
-  expect(epsilonAfter(1, config(1), 0)).toBeCloseTo(epsilonAfter(1, config(9), 0) ?? 0, 12)
-  expect(epsilonAfter(9, config(9), 0)).toBeGreaterThan(1.5 * (epsilonAfter(1, config(9), 0) ?? 0))
+  expect(epsilonAfter(1, config(1))).toBeCloseTo(epsilonAfter(1, config(9)) ?? 0, 12)
+  expect(epsilonAfter(9, config(9))).toBeGreaterThan(1.5 * (epsilonAfter(1, config(9)) ?? 0))
   // Their own images and losses get no noise, so nothing is said about them.
   const told = (await train(noisy)).map((event) =>
     'clientsLow' in event ? event.clientsMedian : 'learningRate' in event ? event.loss : null,

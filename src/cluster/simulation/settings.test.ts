@@ -131,7 +131,7 @@ const changes = chosenOf({
     ownModelTests: 5,
     testTimeAugmentation: 2,
   },
-  ...{ evaluateBetweenRounds: false, evaluateAveraged: 'always', seed: 1 },
+  ...{ evaluateBetweenRounds: false, evaluateAveraged: 'always', seed: 1, repeatableNoise: true, parent: '{}' },
 })
 
 const contexts = [

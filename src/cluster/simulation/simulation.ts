@@ -70,6 +70,8 @@ export interface SimulationOptions extends Sources {
   saved?: SavedWorkers
   /** The port to the thread that has the worker, by rank; null for workers in this thread. By default all are in this thread. */
   ports?: readonly (MessagePort | null)[]
+  /** With other threads: has `renewRoster` called in all of them. */
+  askForRoster?(message: string): void
   signal?: AbortSignal
 }
 
@@ -92,6 +94,7 @@ export interface Simulation extends Training {
 export interface LocalSimulation extends Simulation {
   /** Also returns the step before which the workers will wait; Infinity for null. */
   runUntil(step: number | null): number
+  renewRoster(message: string): void
 }
 
 /**
@@ -187,11 +190,7 @@ class WorkersHere implements LocalSimulation {
           (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
         if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
       },
-      renewRoster: (message) => {
-        this.sharedDevice.clear()
-        this.roster = { ...this.roster, number: this.roster.number + 1 }
-        for (const worker of this.workers) worker.changeRoster(this.roster, `worker ${rank}: ${message}`)
-      },
+      renewRoster: (message) => (this.options.askForRoster ?? this.renewRoster)(`worker ${rank}: ${message}`),
       onPaused: (step) => {
         this.waiting.add(index)
         if (this.waiting.size < this.workers.length) return
@@ -203,6 +202,12 @@ class WorkersHere implements LocalSimulation {
         ? undefined
         : (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
     })
+  }
+
+  renewRoster = (message: string): void => {
+    this.sharedDevice.clear()
+    this.roster = { ...this.roster, number: this.roster.number + 1 }
+    for (const worker of this.workers) worker.changeRoster(this.roster, message)
   }
 
   get facts(): TrainingFacts {

@@ -29,12 +29,14 @@ export interface WholeRunOptions {
    * have been reported before.
    */
   onSave?: OnSave
+  /** Whether it also receives them after the last step, so that the run can be made longer. */
+  savesEnd?: boolean
   signal?: AbortSignal
 }
 
 /** Runs a simulation from its beginning to its summary. The signal stops its training; the summary then covers what was done. */
 export async function wholeRun(
-  { run, config, onBegin, onEvent, onSave, signal }: WholeRunOptions,
+  { run, config, onBegin, onEvent, onSave, savesEnd, signal }: WholeRunOptions,
   /** Backend of each worker. */
   choice: BackendChoice,
   prepare: (onEvent: (event: MetricEvent) => void) => Promise<Simulation>,
@@ -53,6 +55,7 @@ export async function wholeRun(
     signal?.addEventListener('abort', stop)
     if (signal?.aborted) stop()
     const summary = running.now((await (saving ?? simulation).run()) ? 'finished' : 'stopped')
+    if (savesEnd && summary.status === 'finished') await onSave?.(simulation.save())
     const simulatedTime = simulation.simulatedTime()
     return { summary: simulatedTime ? { ...summary, simulatedTime } : summary }
   } finally {

@@ -1,4 +1,4 @@
-import type { BackendChoice, LearningClients, MetricEvent, RunConfigInput } from '../../engine/index.ts'
+import type { BackendChoice, LearningClients, MetricEvent, RunConfig, RunConfigInput } from '../../engine/index.ts'
 import type { ByteCount, LinkCounts, Measurement, PayloadByKind } from '../../p2p/index.ts'
 import type { RunSummary } from '../results/summary.ts'
 import type { Faults } from './fault-injection.ts'
@@ -64,6 +64,13 @@ export interface LabAutomation {
   start(config?: RunConfigInput, options?: { simulated?: boolean }): Promise<void>
   /** For `lab run`: gives this tab its shard of user data, each array in pieces of base64. Resolves when all tabs of the room have theirs. */
   takeShard(shard: Record<string, string[]>): Promise<void>
+  /** For the checkpoints of `lab run`, as in RunCoordinator. A worker is packed, in pieces of base64. */
+  checkpoints: {
+    restore(config: RunConfig): void
+    hasWorker(worker: number): boolean
+    saveOwn(): Promise<string[] | null>
+    restoreOwn(pieces: string[]): Promise<void>
+  }
   /** For `lab run`, whose browser keeps nothing: adds results of autotuning by their keys, and resolves with all that are known. */
   tunings(known?: Record<string, unknown>): Promise<Record<string, unknown>>
   pause(): void

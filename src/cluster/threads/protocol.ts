@@ -28,6 +28,7 @@ export type ThreadCommand =
   | { type: 'restore'; worker: SimulatedWorkerState }
   /** Like `save` of a simulation, but for one worker at a time: the first one or the next. The answer is `saved`. */
   | { type: 'save'; which: 'first' | 'next' }
+  | { type: 'renewRoster'; message: string }
   | { type: 'stop' }
 
 /** Events from a thread. */
@@ -41,6 +42,7 @@ export type ThreadEvent =
   | { type: 'limited'; step: number }
   /** All of the thread's workers are waiting before this step. */
   | { type: 'paused'; step: number }
+  | { type: 'renewRoster'; message: string }
   | { type: 'wanted'; rank: number }
   /** Null if there are no more workers or the run is over. */
   | { type: 'saved'; worker: SimulatedWorkerState | null }

@@ -69,6 +69,8 @@ class ThreadServer {
         return helpWithBatches(this.port, command.backend)
       case 'look':
         return answerPictures(this.port, command.packed)
+      case 'renewRoster':
+        return this.prepared.renewRoster(command.message)
       case 'stop':
         return this.simulation?.stop()
       default:
@@ -94,6 +96,7 @@ class ThreadServer {
         this.batch.push(event)
         if (performance.now() - this.postedAtMs >= BATCH_MS) this.postBatch()
       },
+      askForRoster: options.ports.some(Boolean) ? (message) => this.post({ type: 'renewRoster', message }) : undefined,
       onInsight: (insight) => this.post({ type: 'insight', insight }),
       onPaused: (step) => {
         this.postBatch()

@@ -26,6 +26,7 @@ export interface ThreadListener {
   onInsight(insight: Insight): void
   onPaused(step: number): void
   onProgress(stage: string, fraction: number): void
+  renewRoster(message: string): void
   /** Resolves with the state from which the thread continues a worker. */
   onWanted(rank: number): Promise<SimulatedWorkerState>
 }
@@ -87,6 +88,8 @@ export class ThreadLink {
         return this.listener.onInsight(event.insight)
       case 'paused':
         return this.listener.onPaused(event.step)
+      case 'renewRoster':
+        return this.listener.renewRoster(event.message)
       case 'limited':
         return this.limited.resolve(event.step)
       case 'saved':

@@ -136,6 +136,7 @@ class WorkersInThreads implements Simulation {
         this.fractions[thread] = fraction
         onProgress?.(stage, this.fractions.reduce((sum, one) => sum + one) / this.fractions.length)
       },
+      renewRoster: (message) => this.postToAll({ type: 'renewRoster', message }),
       onWanted: (rank) => this.savedWorker(rank),
     }
   }

@@ -13,8 +13,9 @@ import {
   dpSgdOf,
   type Examples,
   examplesAt,
-  expectedByzantine,
   findAlgorithm,
+  fingerprintOf,
+  hasPublicNoise,
   hasSecureAggregation,
   hasUnevenShards,
   type Insight,
@@ -22,10 +23,10 @@ import {
   type MetricEvent,
   mayDifferInSize,
   modalityOf,
+  nounsOf,
   type OpenDataset,
   plainModelOf,
   productsOf,
-  RosterChanged,
   type RunConfig,
   randomStream,
   type SelfTest,
@@ -35,9 +36,7 @@ import {
   STRIP_IMAGES,
   type Standing,
   secretStream,
-  sendingFactor,
   startingFrom,
-  stepsPerRound,
   Trainer,
   type TrainerParts,
   taughtExamples,
@@ -49,13 +48,14 @@ import {
   withCanary,
   withCompression,
 } from '../../engine/index.ts'
-import { crc32, Exchange, type ExchangeOptions, type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
+import { crc32, type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
 import type { LoadBackbone, RowsOf } from '../backbone/embeddings.ts'
 import { cifar10Model } from '../model-files/cifar10-model.ts'
-import { mixingOf, refuseMissingTopology, topologyFor } from './partners.ts'
+import { refuseMissingTopology, topologyFor } from './partners.ts'
 import { runModelOf, sharedOf } from './run-model.ts'
 import { loadWorkerData } from './worker-data.ts'
 import { WorkerDevice, withModel } from './worker-device.ts'
+import { agreesOnLosses, WorkerExchange } from './worker-exchange.ts'
 
 export interface RunWorkerOptions {
   run: string
@@ -74,7 +74,7 @@ export interface RunWorkerOptions {
   /** The run may have begun with another model than its settings say, of which this worker knows nothing. */
   startIsUnknown?: boolean
   transport: Transport
-  /** Derives the noise of differential privacy from the seed too, so that a simulation can be repeated. By default nobody can predict the noise. */
+  /** Set in a simulation, whose noise may follow from the seed. Otherwise nobody can predict it. */
   repeatable?: boolean
   openDataset: OpenDataset
   /** For runs that start from the backbone. */
@@ -161,17 +161,36 @@ function weighsWorkers(config: RunConfig): boolean {
 
 /** Whether a round only adds up what the workers have, so that nothing has to see their values. */
 const hasPlainSums = (config: RunConfig): boolean =>
-  config.attack === 'none' && config.defence === 'none' && !config.float16 && config.maxStaleRounds === 0 && !hasSecureAggregation(config)
+  config.attack === 'none' &&
+  config.defence === 'none' &&
+  !config.float16 &&
+  config.maxStaleRounds === 0 &&
+  !agreesOnLosses(config) &&
+  !hasSecureAggregation(config)
 
 /** number of images by which a worker says how its pixels are related */
 const WHITENED_BY = 500
 
 type NumberedOptions = RunWorkerOptions & { worker: number }
 
+/** What a checkpoint records of the user's own data. @throws LabError `dataset` if the worker continues one with other data */
+function checkedExamples({ config, worker, userExamples, from, joinsAs }: NumberedOptions): WorkerState['examples'] {
+  const now = userExamples && { count: userExamples.labels.length, fingerprint: fingerprintOf(userExamples) }
+  if (!now || !from?.examples || joinsAs || from.examples.fingerprint === now.fingerprint) return now
+  const { examples } = nounsOf(config.dataset)
+  const what =
+    from.examples.count === now.count ? 'has other ones now, or another order' : `had ${from.examples.count}, and has ${now.count} now`
+  throw new LabError(
+    'dataset',
+    `the ${examples} have changed since the run was saved: worker ${worker} ${what}. It would be tested on what it has learned. Bring back the same ${examples}, or begin a new run`,
+  )
+}
+
 /** Prepares a worker's data, model and device, and the trainer that uses them. */
 async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const { config, worker, from, onProgress } = options
   onProgress?.('data', 0)
+  const examples = checkedExamples(options)
   const data = await loadWorkerData(options)
   const shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
   const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
@@ -235,7 +254,8 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     weight,
     device,
     restartFrom: hasSecureAggregation(config) ? restartFrom : null,
-    randomness: (step) => (options.repeatable ? randomStream(config.seed, 'noise', worker, step) : secretStream()),
+    randomness: (step) =>
+      hasPublicNoise(config, options.repeatable ?? false) ? randomStream(config.seed, 'noise', worker, step) : secretStream(),
     recovery: place.canBeReplaced ? { start, replace, fallsBack: options.backend.fallsBack } : null,
     batches,
     fineTuningBatches:
@@ -256,6 +276,10 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
           return productsOf(images, data.imageShape)
         }
       : undefined,
+    onRoundEnd(save) {
+      if (exchange.needsRepair()) options.renewRoster('it has refused a message, so all workers restore their trackers and public copies.')
+      return options.onRoundEnd?.(save)
+    },
     onPaused(step) {
       exchange.pause()
       options.onPaused?.(step)
@@ -272,13 +296,13 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   }
   const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
     examplesAt({ images: data.pictures?.[part].images ?? images, labels }, isShown ? positions : [])
-  return { trainer, facts, shownImages: { strip: some('test', data.test, strip), own: some('shard', shard, own) } }
+  return { trainer, facts, examples, shownImages: { strip: some('test', data.test, strip), own: some('shard', shard, own) } }
 }
 
 function runWorkerOf(
   { config, worker, from, onEvent, onInsight }: NumberedOptions,
   exchange: WorkerExchange,
-  { trainer, facts, shownImages }: Awaited<ReturnType<typeof prepare>>,
+  { trainer, facts, examples, shownImages }: Awaited<ReturnType<typeof prepare>>,
 ): RunWorker {
   let stopping = false
   let concluded = false
@@ -287,7 +311,12 @@ function runWorkerOf(
     get steps() {
       return trainer.steps
     },
-    save: async () => ({ ...(await trainer.save()), ...(from?.start && { start: from.start }), heard: exchange.heard() }),
+    save: async () => ({
+      ...(await trainer.save()),
+      ...(from?.start && { start: from.start }),
+      ...(examples && { examples }),
+      heard: exchange.heard(),
+    }),
     async run() {
       onInsight?.({ type: 'pictures', rank: worker, ...shownImages })
       try {
@@ -319,85 +348,4 @@ function runWorkerOf(
       trainer.dispose()
     },
   }
-}
-
-interface WorkerExchangeOptions extends Pick<ExchangeOptions, 'run' | 'self' | 'roster' | 'transport' | 'onStalled'> {
-  config: RunConfig
-  worker: number
-  /** Set for a worker that continues where another has stopped. */
-  heard?: ExchangeOptions['usualNorms'] & { refusals: Record<string, number> }
-  /** Number of gradient steps that this worker has done. */
-  stepsDone(): number
-  onEvent(event: MetricEvent): void
-}
-
-/** An exchange set up from a run's configuration. It reports refused messages as events. */
-export class WorkerExchange extends Exchange {
-  private readonly refusals: Map<string, number>
-  private tellNextRoster = () => {}
-  private isClosed = false
-
-  constructor({ config, worker, heard, stepsDone, onEvent, ...place }: WorkerExchangeOptions) {
-    const matrixAt = mixingOf(config)
-    /** Counted in gradient steps, on which all workers agree regardless of evaluations and interruptions. */
-    const gossipRound = () => Math.floor(stepsDone() / stepsPerRound(config))
-    const refusals = new Map(Object.entries(heard?.refusals ?? {}))
-    super({
-      ...place,
-      aggregation: config.aggregation,
-      float16: config.float16,
-      maxStaleRounds: config.maxStaleRounds,
-      masked: hasSecureAggregation(config),
-      defence:
-        config.defence === 'none'
-          ? undefined
-          : { rule: config.defence, expectedByzantine: (combined) => expectedByzantine(config, combined) },
-      sendingFactor: sendingFactor(config, worker),
-      isLost: (from, to) => isLost(config, gossipRound(), from, to),
-      usualNorms: heard,
-      onRefused(peer: PeerId, reason) {
-        const sender = place.roster.members.indexOf(peer)
-        const count = (refusals.get(`${sender} ${reason}`) ?? 0) + 1
-        refusals.set(`${sender} ${reason}`, count)
-        if (sender >= 0 && /^10*$/.test(String(count))) onEvent({ type: 'refused', rank: worker, step: stepsDone(), sender, reason, count })
-      },
-      rosterChanged: (number) => new RosterChanged(number),
-      mixing: (size) => matrixAt(size, gossipRound()),
-    })
-    this.refusals = refusals
-  }
-
-  /**
-   * Asks for a new roster of the same members, so that they settle again, and resolves when it has arrived. Does nothing if a new roster is coming
-   * anyway or none will come.
-   */
-  renewed(ask: () => void): Promise<void> | undefined {
-    if (!this.settled || this.isClosed) return undefined
-    const renewed = new Promise<void>((resolve) => {
-      this.tellNextRoster = resolve
-    })
-    ask()
-    return renewed
-  }
-
-  override changeRoster(roster: Roster): void {
-    super.changeRoster(roster)
-    this.tellNextRoster()
-  }
-
-  override close(): void {
-    this.isClosed = true
-    super.close()
-    this.tellNextRoster()
-  }
-
-  /** Returns what this worker has learned about the others, for a worker that continues in its place. */
-  heard(): NonNullable<WorkerExchangeOptions['heard']> {
-    return { ...this.usualNorms(), refusals: Object.fromEntries(this.refusals) }
-  }
-}
-
-/** Decides whether a message is lost. The result is the same in tabs, in the simulation with any number of threads, and after an interruption. */
-function isLost({ dropRate, seed }: RunConfig, round: number, from: number, to: number): boolean {
-  return dropRate > 0 && randomStream(seed, 'losses', round, from, to).uniform() < dropRate
 }

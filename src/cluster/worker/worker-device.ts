@@ -11,6 +11,7 @@ import {
   hasClients,
   hasGroups,
   isChanging,
+  keepsOwnState,
   Memory,
   type OnDevice,
   OwnTensors,
@@ -99,12 +100,15 @@ export class WorkerDevice {
         steps: config.steps,
       },
     )
+    memory.restoreScratch()
     const evaluator = new Evaluator({
       runner,
       ...data,
       views: { count: config.testViews, canFlip: data.canFlip !== false },
       strip,
       isCommon: hasClients(config),
+      keepsOwnState: keepsOwnState(config),
+      firstTestsAll: config.personal !== 'none' && config.trainerVersion > 6,
       mostAlone: config.ownModelTests || undefined,
       // How well a model knows the images from which it has learned would reveal what noise hides.
       clients: data.clients && !differentialPrivacyOf(config) ? await sampleOfClients(data.clients, config.seed) : undefined,
@@ -116,8 +120,11 @@ export class WorkerDevice {
     const { backend } = this
     const calibrateAt =
       calibration &&
-      (async (at: Vector) => {
-        await calibrate({ ...calibration, backend, runner: whole, table: data.table }, own?.join(at) ?? at)
+      (async (at: Vector, isAlone = false) => {
+        await calibrate(
+          { ...calibration, ...(isAlone && { average: async () => {} }), backend, runner: whole, table: data.table },
+          own?.join(at) ?? at,
+        )
         own?.shareState()
       })
     return { selfTest, device: { runner, memory, algorithm, evaluator, own, calibrate: calibrateAt, usable: backend.usable } }

@@ -42,6 +42,7 @@ export const chocoSgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const difference = memory.scratch()
     return {
       model: x,
+      pullOfCopies: copies.writePull,
       async step(context) {
         await takeStep(x, await context.gradient(x), context)
         difference.set(x).add(-1, copies.own)

@@ -42,17 +42,17 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
   create({ localSteps }, { model: x, memory }) {
     const start = memory.scratch().set(x)
     /** K_i so far */
-    let taken = 0
+    const taken = memory.value('taken', 0)
     return {
       model: x,
       async step(context) {
         x.add(-context.learningRate, await context.gradient(x))
-        if (!context.rests) taken++
+        if (!context.rests) taken.value++
         if ((context.step + 1) % localSteps !== 0) return
         // Workers send where K steps would have led, because what is averaged must be a model: it is kept for the case that a device is lost.
-        const share = Float32Array.of(taken / localSteps)
-        if (taken > 0) x.scale(1 / share[0]).add(1 - 1 / share[0], start)
-        taken = 0
+        const share = Float32Array.of(taken.value / localSteps)
+        if (taken.value > 0) x.scale(1 / share[0]).add(1 - 1 / share[0], start)
+        taken.value = 0
         await context.average({ model: x }, share)
         x.scale(share[0]).add(1 - share[0], start)
         start.set(x)
@@ -60,7 +60,7 @@ export const fednova: AlgorithmDefinition<typeof hyperparameters.shape> = {
       async onRosterChange(context) {
         await context.average({ model: x })
         start.set(x)
-        taken = 0
+        taken.value = 0
       },
     }
   },

@@ -25,6 +25,7 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = mix(x - eta v)
       v = mix(v)`,
   partners: 'neighbors',
+  tracksSums: true,
   onTimeVaryingTopologies:
     'The trackers sum to the gradients for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   takesOptimizer: true,

@@ -61,6 +61,7 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
       every K steps:
         x = mix(x), m = mix(m), c = mix(g_mean + c) - g_mean`,
   partners: 'neighbors',
+  tracksSums: true,
   onTimeVaryingTopologies:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,
@@ -75,16 +76,16 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const sum = memory.scratch()
     const mean = memory.scratch()
     /** Number of vectors in `sum`: fewer than localSteps in a round that began with a change of roster. */
-    let summed = 0
-    let etaSum = 0
+    const summed = memory.value('summed', 0)
+    const etaSum = memory.value('etaSum', 0)
     return {
       model: x,
       async step(context) {
         const eta = context.learningRate
         v.set(await context.gradient(x)).add(trackingStrength, c)
         sum.add(1, v)
-        summed++
-        etaSum += eta
+        summed.value++
+        etaSum.value += eta
         const alongMomentum = -eta * (1 - s * (1 - beta))
         if (eachRound) x.add(-eta * s + alongMomentum, v).add(alongMomentum * beta, m)
         else {
@@ -92,26 +93,26 @@ export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
           x.add(-eta * s, v).add(alongMomentum, m)
         }
         if ((context.step + 1) % localSteps !== 0) return
-        sum.scale(1 / summed)
+        sum.scale(1 / summed.value)
         mean.set(sum)
         // The tracker has the whole correction, however little of it the steps took.
         if (trackingStrength < 1) mean.add(1 - trackingStrength, c)
         if (eachRound) {
           const before = v.set(x)
           await context.mix({ model: x, tracker: mean })
-          const share = PULL / etaSum
+          const share = PULL / etaSum.value
           m.scale(beta).add(1, sum).add(share, before).add(-share, x)
         } else await context.mix({ model: x, momentum: m, tracker: mean })
         if (trackingStrength < 1) c.scale(trackingStrength)
         c.add(-1, sum).add(1, mean)
         sum.zero()
-        summed = 0
-        etaSum = 0
+        summed.value = 0
+        etaSum.value = 0
       },
       async onRosterChange(context) {
         sum.zero()
-        summed = 0
-        etaSum = 0
+        summed.value = 0
+        etaSum.value = 0
         await center(c, mean, context)
       },
       correction(into) {

@@ -30,6 +30,7 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
       x = mix(x - eta d)`,
   whenMembersChange: 'Its memory only fits the old mixing matrix, so it restarts with a step of D-PSGD.',
   partners: 'neighbors',
+  tracksSums: true,
   topologies: {
     names: ['ring', 'complete', 'chain', 'star'],
     reason:

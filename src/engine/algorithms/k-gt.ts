@@ -25,6 +25,7 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
         c = c + mix(z) - z
         x = mix(x_start) - K eta_mean mix(z)`,
   partners: 'neighbors',
+  tracksSums: true,
   onTimeVaryingTopologies:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   lacksMomentum: true,
@@ -36,28 +37,28 @@ export const kGt: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const start = memory.scratch().set(x)
     const z = memory.scratch()
     const mixed = memory.scratch()
-    let etaSum = 0
+    const etaSum = memory.value('etaSum', 0)
     return {
       model: x,
       async step(context) {
         const eta = context.learningRate
         const g = await context.gradient(x)
         x.add(-eta, g).add(-eta, c)
-        etaSum += eta
+        etaSum.value += eta
         if ((context.step + 1) % localSteps !== 0) return
         z.set(start)
           .add(-1, x)
-          .scale(1 / etaSum)
+          .scale(1 / etaSum.value)
         mixed.set(z)
         await context.mix({ model: start, tracker: mixed })
         c.add(1, mixed).add(-1, z)
-        x.set(start).add(-etaSum, mixed)
+        x.set(start).add(-etaSum.value, mixed)
         start.set(x)
-        etaSum = 0
+        etaSum.value = 0
       },
       async onRosterChange(context) {
         start.set(x)
-        etaSum = 0
+        etaSum.value = 0
         await center(c, mixed, context)
       },
       correction(into) {

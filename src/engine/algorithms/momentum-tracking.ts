@@ -23,6 +23,7 @@ export const momentumTracking: AlgorithmDefinition<typeof hyperparameters.shape>
       x = mix(x) - eta (u - c)
       c = mix(c - u) + u`,
   partners: 'neighbors',
+  tracksSums: true,
   onTimeVaryingTopologies:
     'The corrections sum to zero for any sequence of matrices, so it still reaches the exact optimum when shards differ.',
   compressors: 0,

@@ -31,6 +31,7 @@ export const motef: AlgorithmDefinition<typeof hyperparameters.shape> = {
       d = compress(x - h), h = h + d, n = n + mix(d)`,
   whenMembersChange: 'All public copies restart from the mean model and the mean tracker.',
   partners: 'neighbors',
+  tracksSums: true,
   topologies: {
     names: ['ring', 'complete', 'torus', 'exponential', 'chain', 'star'],
     reason: 'It needs a fixed mixing matrix: a worker keeps a running sum of its neighbors’ messages, weighted by that matrix.',

@@ -43,7 +43,9 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const takeStep = localStep(parts, { beta })
     const start = memory.scratch()
     const mixed = memory.scratch()
-    let endMix: (() => Promise<void>) | null = null
+    const isMixing = memory.value('is mixing', false)
+    // A run that ends within a round ends its mixing too, so one that continues it has only the state left to mix.
+    let endMix: (() => Promise<void>) | undefined
     return {
       model: x,
       async step(context) {
@@ -51,15 +53,16 @@ export const oldsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
           start.set(x)
           mixed.set(x)
           endMix = await context.beginMix({ model: mixed })
+          isMixing.value = true
         }
         await takeStep(x, await context.gradient(x), context)
-        if ((context.step + 1) % localSteps !== 0 || !endMix) return
-        await endMix()
-        endMix = null
+        if ((context.step + 1) % localSteps !== 0 || !isMixing.value) return
+        await (endMix ?? context.mixRest)?.()
+        isMixing.value = false
         x.add(-1, start).add(1, mixed)
       },
       async onRosterChange() {
-        endMix = null
+        isMixing.value = false
       },
     }
   },

@@ -45,12 +45,12 @@ export function createQgDsum(
   const sum = memory.scratch()
   const before = memory.scratch()
   /** Number of gradients in `sum`: fewer than localSteps in a round that began with a change of roster. */
-  let summed = 0
-  let etaSum = 0
+  const summed = memory.value('summed', 0)
+  const etaSum = memory.value('etaSum', 0)
   function beginRound() {
     sum.zero()
-    summed = 0
-    etaSum = 0
+    summed.value = 0
+    etaSum.value = 0
   }
   return {
     model: x,
@@ -59,8 +59,8 @@ export function createQgDsum(
       const g = await context.gradient(x)
       if (tracking) g.add(1, tracking.c)
       sum.add(1, g)
-      summed++
-      etaSum += eta
+      summed.value++
+      etaSum.value += eta
       const alongMomentum = -eta * (1 - s * (1 - beta))
       x.add(-eta * s + alongMomentum, g).add(alongMomentum * beta, m)
       if ((context.step + 1) % localSteps !== 0) return
@@ -68,9 +68,9 @@ export function createQgDsum(
       await context.mix({ model: x })
       const moved = before.add(-1, x)
       m.scale(beta)
-        .add(1 / summed, sum)
-        .add(pull / etaSum, moved)
-      tracking?.c.scale(tracking.decay).add((tracking.gain * pull) / etaSum, moved)
+        .add(1 / summed.value, sum)
+        .add(pull / etaSum.value, moved)
+      tracking?.c.scale(tracking.decay).add((tracking.gain * pull) / etaSum.value, moved)
       beginRound()
     },
     async onRosterChange(context) {

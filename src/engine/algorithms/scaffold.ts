@@ -39,7 +39,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const mean = memory.vector('mean')
     const start = memory.scratch().set(x)
     const change = memory.scratch()
-    let etaSum = 0
+    const etaSum = memory.value('etaSum', 0)
     return {
       model: x,
       async step(context) {
@@ -47,12 +47,12 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
         const g = await context.gradient(x)
         if (!context.rests) {
           x.add(-eta, g).add(eta, own).add(-eta, mean)
-          etaSum += eta
+          etaSum.value += eta
         }
         if ((context.step + 1) % localSteps !== 0) return
         const { participation } = context
-        const rate = etaSum
-        etaSum = 0
+        const rate = etaSum.value
+        etaSum.value = 0
         if (participation) {
           change.zero()
           if (participation.own && rate > 0)
@@ -79,7 +79,7 @@ export const scaffold: AlgorithmDefinition<typeof hyperparameters.shape> = {
         mean.set(own)
         await context.average({ model: x, tracker: mean })
         start.set(x)
-        etaSum = 0
+        etaSum.value = 0
       },
     }
   },

@@ -92,6 +92,8 @@ export interface Algorithm {
   evaluationPoint?(into: Vector): void
   /** For algorithms that track gradients: writes the vector that sums to zero over the workers between steps (tracker minus last gradient). */
   correction?(into: Vector): void
+  /** With public copies on a fixed graph: writes where they pull the model. That sums to zero over the workers as long as all copies are right. */
+  pullOfCopies?(into: Vector): void
 }
 
 /** What an algorithm is created from. */
@@ -193,6 +195,8 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   compressors: 0 | 1 | 2
   /** the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them (compression/updates.ts) */
   compressible?: readonly VectorKind[]
+  /** whether it relies on a sum over the workers that gossip preserves, and that a message lost on one side would change for good */
+  tracksSums?: true
   /** whether all workers take nearly the same steps, so that one bit for each change of a model is enough beside a quantized tracker */
   hasCloseModels?: true
   /** topologies on which it works, and one sentence on why it fails on others; absent: it works on all */

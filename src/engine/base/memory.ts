@@ -13,7 +13,7 @@ export interface Remembered {
  *
  *     const m = memory.vector('m')              // zeros, or what was saved
  *     const rounds = memory.value('rounds', 0)  // rounds.value is saved too
- *     const difference = memory.scratch()       // never saved
+ *     const difference = memory.scratch()       // saved only in the middle of a round
  */
 export class Memory {
   private readonly vectorsByName = new Map<string, Vector>()
@@ -50,11 +50,20 @@ export class Memory {
     return cell
   }
 
-  /** Returns a vector for temporary values; it is not saved. */
+  /** Returns a vector for temporary values, which last until the end of a round at most. */
   scratch(): Vector {
     const vector = this.space.zeros()
     this.scratchVectors.push(vector)
     return vector
+  }
+
+  /** To be called once the algorithm is created, which may have written to its scratch vectors. */
+  restoreScratch(): void {
+    for (const [k, vector] of this.scratchVectors.entries()) {
+      const saved = this.saved.vectors.get(`scratch ${k}`)
+      if (saved) vector.write(saved)
+      this.saved.vectors.delete(`scratch ${k}`)
+    }
   }
 
   /** Remembers all vectors and values as they are, for `back`. Values are not copied, so they must be replaced rather than changed. */
@@ -84,8 +93,11 @@ export class Memory {
   }
 
   /** Returns a copy of everything in this memory. */
-  async save(): Promise<Remembered> {
-    const vectors = await Promise.all([...this.vectorsByName].map(async ([name, vector]) => [name, await vector.read()] as const))
+  async save(isWithinRound = false): Promise<Remembered> {
+    const scratch = (isWithinRound ? this.scratchVectors : []).map((vector, k) => [`scratch ${k}`, vector] as const)
+    const vectors = await Promise.all(
+      [...this.vectorsByName, ...scratch].map(async ([name, vector]) => [name, await vector.read()] as const),
+    )
     return structuredClone({
       // Saved vectors that the algorithm has not asked for yet must not get lost.
       vectors: Object.fromEntries([...this.saved.vectors, ...vectors]),

@@ -40,6 +40,7 @@ export function compressedGossip(
   }))
   return {
     ...algorithm,
+    pullOfCopies: all.find(({ kind }) => kind === 'model')?.pullOfCopies,
     step: (context) =>
       algorithm.step({
         ...context,
@@ -67,7 +68,7 @@ export function compressedGossip(
 }
 
 /** How one kind of vector is gossiped. */
-interface Gossip {
+interface Gossip extends Pick<Algorithm, 'pullOfCopies'> {
   toSend(vector: Vector): Vector
   /** @param mixed what all have sent, mixed by W. On a changing graph there is none, and this does the round itself */
   take(vector: Vector, sent: Message, mixed: Message, context: StepContext): unknown
@@ -80,6 +81,7 @@ function overPublicCopies({ memory, isGraphChanging }: AlgorithmParts, gamma: nu
   const fixed = isGraphChanging ? null : mixedCopies(memory, ` of ${kind}`, start)
   const copies = fixed ?? separateCopies(memory, ` of ${kind}`, start)
   return {
+    pullOfCopies: copies.writePull,
     toSend: (vector) => difference.set(vector).add(-1, copies.own),
     take(vector, sent, mixed, context) {
       fixed?.grow(sent, mixed)

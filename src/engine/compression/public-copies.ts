@@ -19,6 +19,8 @@ export interface PublicCopies {
   /** h_i */
   readonly own: Vector
   gossip(x: Vector, gamma: number, increment: Message, context: StepContext, kind?: VectorKind): Promise<void>
+  /** as `Algorithm.pullOfCopies` */
+  writePull?(into: Vector): void
   /** Sets the public copies of all workers to this vector, which must be the same on every worker. */
   restart(common: Vector): void
 }
@@ -45,6 +47,7 @@ export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopie
       mixed.addMessage(1, mixedIncrements)
       own.addMessage(1, increment)
     },
+    writePull: (into) => into.set(mixed).add(-1, own),
     pull(x, gamma) {
       x.add(gamma, mixed).add(-gamma, own)
     },

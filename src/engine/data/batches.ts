@@ -19,6 +19,10 @@ export interface Batches {
   readonly imagesPerStep: number
   /** number of characters of a token, on average; 1 for images */
   readonly charactersPerLabel: number
+  /** number of batches so far; absent if they follow from the step */
+  readonly taken?: number
+  /** Goes forward to where it is after so many batches. */
+  skipTo?(taken: number): void
   /** null if batches follow from the seed and the step alone */
   save(): BatchPosition | null
 }
@@ -124,13 +128,24 @@ export class BatchStream implements Batches {
     if (augmenting) this.augmenting?.restore(augmenting)
   }
 
+  get taken(): number {
+    return (this.epoch - 1) * this.batchesPerPass + this.next
+  }
+
+  skipTo(taken: number): void {
+    for (; this.taken < taken; this.next++) this.beginPass()
+  }
+
+  private beginPass(): void {
+    if (this.next < this.batchesPerPass) return
+    shuffle(this.order, this.shuffling)
+    this.next = 0
+    this.epoch++
+  }
+
   /** Returns the next mini-batch. The following call uses its buffers again. */
   take(): Batch {
-    if (this.next === this.batchesPerPass) {
-      shuffle(this.order, this.shuffling)
-      this.next = 0
-      this.epoch++
-    }
+    this.beginPass()
     const { batchSize, context } = this.options
     const size = this.images.bytes.length / batchSize
     const count = Math.min(batchSize, this.order.length - this.next * batchSize)

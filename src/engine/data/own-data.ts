@@ -27,7 +27,8 @@ type SplitChoice = ImagesChoice & Pick<RunConfig, 'seed' | 'testImages' | 'worke
 /** Returns the positions of what a worker only evaluates on: a share of each class, with all copies of an example or none. */
 export function setAside(examples: Examples, config: SplitChoice, rank: number, wanted = SET_ASIDE): Set<number> {
   const { classNames, layout } = shownImagesOf(config)
-  const { labels } = examples
+  const { labels, isTest } = examples
+  if (isTest) return new Set([...isTest.keys()].filter((position) => isTest[position]))
   const { length } = labels
   const most = modalityOf(config).user.settings.includes('testImages') ? config.testImages / config.workers : length
   const share = Math.min(wanted, most / length)

@@ -19,6 +19,8 @@ export interface Examples {
   targets?: Float32Array
   /** for tables: four bytes of a hash of each row's numbers, because rows that are only rounded to the same features are no duplicates */
   fingerprints?: Uint8Array
+  /** 1 for each test example, if the split is given. Copies of some examples do not inherit it */
+  isTest?: Uint8Array
 }
 
 /** Returns copies of the images at these positions. */

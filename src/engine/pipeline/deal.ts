@@ -4,13 +4,16 @@ import { concatBytes } from '@noble/hashes/utils.js'
 import { LabError } from '../base/errors.ts'
 import { sum } from '../base/sums.ts'
 import { firstCopies } from '../data/duplicates.ts'
+import { fingerprintOf } from '../data/fingerprint.ts'
 import { shownImagesOf } from '../data/images-of-run.ts'
 import { setAside } from '../data/own-data.ts'
 import { partitionByOwner } from '../data/owners.ts'
 import { partition } from '../data/partition.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
 import { MIN_EXAMPLES, nounsOf } from '../modalities/index.ts'
+import { differentialPrivacyOf } from '../protection/privacy.ts'
 import type { RunConfig } from '../settings/index.ts'
+import { type Provenance, readProvenance, splitOf } from '../trained/provenance.ts'
 
 /** All examples of a source. */
 export interface Pool {
@@ -25,6 +28,8 @@ export interface Dealt {
   /** by rank */
   shards: Examples[]
   notes: string[]
+  /** for the model's file: which data this is, and by which settings it was split */
+  provenance: Pick<Provenance, 'fingerprint' | 'split'>
   /** Returns the positions of the test examples among those of all parts. */
   testPositions(): Set<number>
 }
@@ -44,7 +49,13 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
   const drawn = areShards ? parts.map(({ labels }) => Array.from(labels, () => next++)) : dealtPositions(all.labels, config, owners)
   const mayMove = !areShards && config.partition !== 'owners' && config.pipelineVersion > 5
   const positions = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
-  const shards = areShards ? parts : positions.map((own) => examplesAt(all, own))
+  const parent = readProvenance(config.parent)
+  // A model that goes on with the same data keeps its test examples, whoever gets them now.
+  const tests = parent && testsOfModel({ parts, owners, ...pool }, all, parent, config)
+  const shards = positions.map((own, rank) => ({
+    ...(areShards ? parts[rank] : examplesAt(all, own)),
+    ...(tests && { isTest: testsFor(own, tests, rank, examples) }),
+  }))
   const testPositions = testsAmong(
     shards,
     positions.map((own) => Uint32Array.from(own)),
@@ -54,7 +65,41 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
   const rest = all.labels.length - sum(positions.map(({ length }) => length))
   const notes = rest > 0 ? [`Left out ${rest} of the ${examples}, which the partition gives to no worker.`] : []
   if (firsts) notes.push(aboutCopies(firsts, positions, testPositions(), examples))
-  return { shards, notes, testPositions }
+  if (tests) notes.push(`The model has learned from these ${examples} before, so its test ${examples} stay the same.`)
+  else if (parent && (parent.dataset ?? config.dataset) === config.dataset)
+    notes.push(
+      `${parent.fingerprint ? `These ${examples} differ from those of the model’s own run` : 'The model does not record its data'}, so they are split anew. If it has already learned from some of them, test results are too good.`,
+    )
+  const fingerprint = fingerprintFor(all, differentialPrivacyOf(config) !== null)
+  return { shards, notes, testPositions, provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) } }
+}
+
+/** The positions of a model's test examples; null unless this is the data of its own run. */
+function testsOfModel(pool: Pool, all: Examples, { fingerprint, split, privacy }: Provenance, config: RunConfig): Set<number> | null {
+  if (!split || fingerprint !== fingerprintFor(all, privacy !== undefined)) return null
+  const areShards = pool.areShards && pool.parts.length === split.workers
+  return deal({ ...pool, areShards }, { ...config, ...split, parent: '' }).testPositions()
+}
+
+/** The examples on which a model may be tested: all, unless it has learned from this data. */
+export function testExamplesOf(pool: Pool, provenance: Provenance, config: RunConfig): { test: Examples; learned: number } {
+  const all = joined(pool.parts)
+  const tests = testsOfModel(pool, all, provenance, config)
+  return tests ? { test: examplesAt(all, [...tests]), learned: all.labels.length - tests.size } : { test: all, learned: 0 }
+}
+
+/** With differential privacy, a hash of the examples would tell whoever knows all but one of them. Their number of each class is public anyway. */
+const fingerprintFor = (all: Examples, isPrivate: boolean) =>
+  fingerprintOf(isPrivate ? { images: new Uint8Array(), labels: all.labels.toSorted() } : all)
+
+/** @throws LabError `partition` if the worker would have nothing to learn from or to test with */
+function testsFor(own: readonly number[], tests: ReadonlySet<number>, rank: number, examples: string): Uint8Array {
+  const isTest = Uint8Array.from(own, (position) => Number(tests.has(position)))
+  if (isTest.includes(0) && isTest.includes(1)) return isTest
+  throw new LabError(
+    'partition',
+    `partition: worker ${rank} would get ${isTest[0] ? 'only' : 'none of the'} ${examples} on which the model is tested. Take fewer workers, or the seed and partition of the model’s own run`,
+  )
 }
 
 /** A function of its own, so that what it returns keeps nothing else of `deal` in memory. */

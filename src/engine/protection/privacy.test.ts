@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { ConfigError, parseRunConfig } from '../settings/index.ts'
-import { deltaOf, epsilonAfter, epsilonOf } from '../trainer/dp-sgd.ts'
+import type { MetricEvent } from '../trainer/events.ts'
+import { budgetOf, deltaOf, epsilonOf } from './accountant.ts'
 
 describe('the accountant', () => {
   // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon and, for three rounds with noise sqrt(3),
@@ -18,6 +19,11 @@ describe('the accountant', () => {
   test('counts how often each image was learned from', () => {
     // Each worker has 2,500 images, which are 78 batches of 32.
     const config = parseRunConfig({ privacy: { id: 'noise', noise: 2 }, trainImages: 10_000, workers: 4, batchSize: 32 })
+    const stepOf = (rank: number, step: number, epoch: number) => ({ type: 'step', rank, step, epoch }) as MetricEvent
+    const epsilonAfter = (step: number, run: typeof config, epoch: number) =>
+      budgetOf(run, false, [stepOf(0, step, epoch)])?.epsilon ?? null
+    // A fifth worker has images that another one has too.
+    expect(budgetOf(config, false, [stepOf(0, 78, 1), stepOf(4, 78, 1)])?.epsilon).toBe(epsilonOf(2, 2))
     expect(epsilonAfter(78, config, 1)).toBe(epsilonOf(1, 2))
     expect(epsilonAfter(79, config, 79 / 78)).toBe(epsilonOf(2, 2))
     expect(epsilonAfter(0, config, 0)).toBe(0)

@@ -33,21 +33,28 @@ export function auditTable(table: Table, { label, columns }: Wanted, controls = 
   ]
 }
 
-/** Returns sentences on what a model cannot use of new rows. */
-export function auditNewRows(table: Table, { columns }: TableLayout): string[] {
+/** Names the model's columns that new rows lack, with the nearest names that they have instead. */
+export function missingColumns(table: Table, { columns }: Pick<TableLayout, 'columns'>): string[] {
   const [find, learned] = [byNameIn(table.columns), byNameIn(columns)]
   const others = table.columns.map(({ name }) => name).filter((name) => !learned(name))
+  return columns.flatMap(({ name }) =>
+    find(name) ? [] : `There is no column ${name}, so it counts as unknown${didYouMean(name, others) || '.'}`,
+  )
+}
+
+/** Returns sentences on what a model cannot use of new rows. */
+export function auditNewRows(table: Table, { columns }: TableLayout): string[] {
+  const find = byNameIn(table.columns)
   const reach = rowValue(255)
   const notes = columns.flatMap((column) => {
     const { name } = column
-    if (!find(name)) return [`There is no column ${name}, so it counts as unknown${didYouMean(name, others) || '.'}`]
-    if (column.kind === 'category') return []
+    if (!find(name) || column.kind === 'category') return []
     const far = numbersOf(find(name), table.rows, column.unit).find((value) => Math.abs(value - column.mean) > reach * column.deviation)
     return far === undefined
       ? []
       : [`In ${name}, ${far} is far from all that the model has seen, and is clipped to ${reach} standard deviations.`]
   })
-  return [...notes, ...cellNotes(table, columns, 'these are new to the model, and count as unknown')]
+  return [...missingColumns(table, { columns }), ...notes, ...cellNotes(table, columns, 'these are new to the model, and count as unknown')]
 }
 
 function cellNotes({ rows, columns: own }: Table, columns: readonly WantedColumn[], aboutUnknown: string): string[] {

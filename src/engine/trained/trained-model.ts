@@ -17,6 +17,7 @@ import {
 } from '../models/index.ts'
 import type { RunConfig } from '../settings/index.ts'
 import type { Snapshot } from '../trainer/worker-state.ts'
+import type { Provenance } from './provenance.ts'
 
 /** How a program has passed its data to the library, so that `predict` takes and answers in the same way. */
 export interface AsGiven {
@@ -34,6 +35,8 @@ export interface TrainedModel extends ImagesOfRun, Partial<Lora> {
   /** those of `own-layers`, as JSON */
   layers?: string
   given?: AsGiven
+  /** absent in files of release 0.2.0 */
+  provenance?: Provenance
   /** the parameters, followed by the running statistics if the model has any */
   weights: Float32Array
 }

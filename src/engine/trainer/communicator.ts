@@ -66,8 +66,8 @@ export interface Communicator {
   /**
    * Replaces v_i by the mean over all workers, or over those with the given ranks (the same list on all workers), summed in rank order. Rejects
    * like mix.
-   */
-  average(arrays: RoundArray[], of?: readonly number[]): Promise<void>
+   @param areKnown whether all workers know these arrays anyway, so that masks need not hide them */
+  average(arrays: RoundArray[], of?: readonly number[], areKnown?: boolean): Promise<void>
   /** Returns the values for which the sums over all workers stand. They are bitwise equal in any order. Rejects like mix. */
   addWhole(parts: readonly WholeArray[]): Promise<Float32Array[]>
   /**

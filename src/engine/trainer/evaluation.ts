@@ -36,6 +36,10 @@ export interface EvaluatorParts extends ScoringParts {
   testIsOwn?: boolean
   /** whether all workers always have the same model */
   isCommon?: boolean
+  /** whether a calibration is only for the averaged model */
+  keepsOwnState?: boolean
+  /** With personal tensors, each worker completes the averaged model differently. The run's file has that of the first, which then tests it alone. */
+  firstTestsAll?: boolean
   /** on how many of the first test images a worker tests its own model; absent: on all */
   mostAlone?: number
   /** with clients: images of some of them */
@@ -58,7 +62,7 @@ export interface EvaluatorParts extends ScoringParts {
 
 /** What an evaluation compares: this worker's vectors on the host, and copies of them that are averaged over all workers. */
 interface EvaluatedVectors {
-  own: { model: Float32Array; state: Float32Array | null; correction: Float32Array | null }
+  own: { model: Float32Array; state: Float32Array | null; correction: Float32Array | null; pull: number[] }
   /** `point` is the evaluation point, null if that is the model itself */
   mean: { model: RoundArray; point: RoundArray | null; state: RoundArray | null; correction: RoundArray | null }
 }
@@ -118,8 +122,10 @@ export class Evaluator {
     const isAveraged = await averageWhatDiffers(arrays, communicator, testsAlone ? sent : null)
     const parameters = (mean.point ?? mean.model).values
     if (calibrate && isAveraged) {
-      own.state = await this.calibrated(parameters, calibrate)
-      mean.state = own.state && toAverage(own.state)
+      const common = await this.calibrated(parameters, calibrate)
+      mean.state = common && toAverage(common)
+      if (this.parts.keepsOwnState && own.state) this.parts.runner.state?.write(own.state)
+      else own.state = common
     }
     if (testsAlone) alone ??= await testOwn()
     if (!isAveraged && alone)
@@ -136,6 +142,10 @@ export class Evaluator {
       scores: {
         ...(alone?.scores ?? { ...scores, personalizedAccuracy: null }),
         averagedAccuracy: accuracy,
+        averagedExamples: scores.examples,
+        copiesError: together.copiesError,
+        stateError:
+          own.state && mean.state && Math.sqrt(relativeTo(squaredDistance(own.state, mean.state.values), squaredNorm(mean.state.values))),
         averagedClassAccuracy: classAccuracy,
         averagedLoss: loss,
         averagedBalancedAccuracy: scores.balancedAccuracy,
@@ -211,7 +221,7 @@ export class Evaluator {
     const loss = lossSum / tested
     if (errors.length > 0) {
       const metrics = regressionMetrics(errors, tested, this.parts.targetDeviation)
-      return { accuracy: Math.max(0, metrics.r2), loss, classAccuracy: [], balancedAccuracy: null, ...metrics }
+      return { accuracy: Math.max(0, metrics.r2), examples: tested, loss, classAccuracy: [], balancedAccuracy: null, ...metrics }
     }
     const rows = this.rowsOf(confusion)
     const support = rows.map((row) => sum(row))
@@ -219,7 +229,16 @@ export class Evaluator {
     const classAccuracy = correct.map((count, label) => relativeTo(count, support[label]))
     const accuracy = this.parts.runner.model.extras.number ? explainedIn(rows) : sum(correct) / sum(confusion)
     const balancedAccuracy = this.classifies ? balancedAccuracyOf(classAccuracy, support) : null
-    return { accuracy, loss, classAccuracy, balancedAccuracy, r2: null, rmse: null, mae: null }
+    return {
+      accuracy,
+      examples: Math.round(sum(confusion) / (this.context ?? 1)),
+      loss,
+      classAccuracy,
+      balancedAccuracy,
+      r2: null,
+      rmse: null,
+      mae: null,
+    }
   }
 
   private rowsOf(confusion: Uint32Array): Uint32Array[] {
@@ -233,7 +252,7 @@ export class Evaluator {
     const point = algorithm.evaluationPoint ? await this.written((into) => algorithm.evaluationPoint?.(into)) : null
     const correction = algorithm.correction ? await this.written((into) => algorithm.correction?.(into)) : null
     return {
-      own: { ...own, correction },
+      own: { ...own, correction, pull: algorithm.pullOfCopies ? sketchOf(await this.written(algorithm.pullOfCopies), own.model) : [] },
       mean: {
         model: toAverage(own.model.slice()),
         point: point && toAverage(point),
@@ -253,7 +272,8 @@ export class Evaluator {
     const { test, testIsOwn } = this.parts
     const { rank, size } = communicator
     const count = test.labels.length
-    const [first, end] = testIsOwn ? [0, count] : [rank, rank + 1].map((place) => Math.floor((place * count) / size))
+    const testers = this.parts.firstTestsAll ? 1 : size
+    const [first, end] = testIsOwn ? [0, count] : [rank, rank + 1].map((place) => Math.min(count, Math.floor((place * count) / testers)))
     // The average over a single worker is its own model, which has just been tested.
     const isTested = size === 1 && !mean.point && (this.parts.mostAlone ?? count) >= count
     const part = alone && isTested ? alone : await this.scoreAveraged(parameters, vectors, first, end)
@@ -269,12 +289,14 @@ export class Evaluator {
       part.tested,
       squaredToMean,
       own.correction ? squaredNorm(own.correction) : 0,
+      ...own.pull,
       ...part.errors,
       ...part.confusion,
       ...(testIsOwn ? [] : [...ofStrip.classes, ...ofStrip.probabilities]),
     ])
     await communicator.average([toAverage(shared)])
     const [meanLossSum, meanTested, meanSquaredDistance, meanSquaredCorrection, ...sums] = shared
+    const [pullSize, ...pull] = sums.splice(0, own.pull.length)
     const errors = sums.splice(0, part.errors.length).map((mean) => mean * size)
     // These are means of whole numbers below 2^24, so multiplying by the number of workers gives whole numbers again.
     const whole = (mean: number) => Math.round(mean * size)
@@ -291,6 +313,7 @@ export class Evaluator {
       tested: whole(meanTested),
       consensusDistance: Math.sqrt(meanSquaredDistance),
       distanceToMean: Math.sqrt(squaredToMean),
+      copiesError: pull.length > 0 ? relativeTo(Math.sqrt(squaredNorm(Float32Array.from(pull))), pullSize) : null,
       correctionSize: Math.sqrt(meanSquaredCorrection),
     }
   }
@@ -374,6 +397,9 @@ const notAveraged = {
   consensusDistance: null,
   drift: null,
   trackerError: null,
+  copiesError: null,
+  stateError: null,
+  averagedExamples: null,
   distanceToMean: null,
   ...notTested,
 }
@@ -384,6 +410,13 @@ function predictionsAt({ classes, probabilities }: Predictions, positions: numbe
     classes: Uint8Array.from(positions, (position) => classes[position] ?? 0),
     probabilities: Float32Array.from(positions, (position) => probabilities[position] ?? 0),
   }
+}
+
+/** The length of a pull, but no less than float32 can tell beside the model, followed by a few sums of its values: they cancel if the vectors do. */
+function sketchOf(pull: Float32Array, model: Float32Array): number[] {
+  const sums = new Array<number>(7).fill(0)
+  for (let k = 0; k < pull.length; k++) sums[k % sums.length] += pull[k]
+  return [Math.sqrt(squaredNorm(pull) + 1e-4 * squaredNorm(model)), ...sums]
 }
 
 const relativeTo = (value: number, whole: number) => (whole === 0 ? 0 : value / whole)

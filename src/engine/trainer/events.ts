@@ -99,6 +99,13 @@ export const evaluationEvent = z.object({
    * trackers, and if the averaged model was not evaluated.
    */
   trackerError: number.default(null),
+  /** The same for the pulls of public copies on a fixed graph, from a sketch of them. Null without such copies. */
+  copiesError: number.default(null),
+  /** How far this worker's frozen statistics are from their mean, relative to that. Null unless all must have the same. */
+  stateError: number.default(null),
+  /** On how many examples this worker's own model and the averaged one were tested; null in older files. */
+  examples: someCount.default(null),
+  averagedExamples: someCount.default(null),
   /** How far this worker's model is from the mean of all models, whose root mean square is `consensusDistance`. Null if that was not evaluated. */
   distanceToMean: number.default(null),
   /** How far it is from the model with which the run began. Null if this worker does not know that one. */

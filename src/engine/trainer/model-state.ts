@@ -3,11 +3,12 @@
  * file decides when they are measured, sent and frozen.
  */
 
-import { findAlgorithm, optimizerOf } from '../algorithms/index.ts'
-import type { Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
+import { findAlgorithm, optimizerOf, partnersOf } from '../algorithms/index.ts'
+import type { Exchanged, StepContext } from '../algorithms/types.ts'
 import type { Vector } from '../base/vector.ts'
 import { whitenTogether } from '../models/whitening.ts'
 import type { RunConfig } from '../settings/index.ts'
+import { exchangeVectors, type RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerParts } from './trainer.ts'
 import type { OnDevice, Snapshot } from './worker-state.ts'
@@ -18,6 +19,9 @@ import type { OnDevice, Snapshot } from './worker-state.ts'
  */
 export const isFrozenAt = ({ freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBatchNorm' | 'steps'>, step: number): boolean =>
   step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
+
+/** Workers that never exchange have different models, which the statistics of all would not fit. */
+export const keepsOwnState = (config: RunConfig): boolean => partnersOf(config) === 'nobody' && config.trainerVersion > 6
 
 export class ModelState {
   /** the state at the first step, once it has the whitening filters */
@@ -45,9 +49,17 @@ export class ModelState {
     const { algorithm, calibrate, runner } = this.device.now
     if (step === 0 && pixelProducts) this.whitened = await whitenTogether(runner, communicator, await pixelProducts())
     if (step === 0 && this.whitened) this.device.keep(await this.device.copy())
-    if (!calibrate || !isFrozenAt(config, step) || isFrozenAt(config, step - 1)) return
+    if (!isFrozenAt(config, step) || isFrozenAt(config, step - 1)) return
     await endMix()
-    await calibrate(algorithm.model)
+    if (calibrate) await calibrate(algorithm.model, keepsOwnState(config))
+    else if (runner.state && this.freezesAlike) await exchangeVectors({ state: runner.state }, (arrays) => communicator.average(arrays))
+  }
+
+  /** Whether all workers have the same statistics once they are frozen. Elsewhere, these go on traveling with the models. */
+  get freezesAlike(): boolean {
+    const { config } = this.parts
+    if (this.device.now.calibrate) return !keepsOwnState(config)
+    return Boolean(findAlgorithm(config.algorithm)?.commonModel) && config.trainerVersion > 6
   }
 
   /** All-reduce sends no model with which the state could travel. DMSGD with its own momentum sends only what its paper counts. */
@@ -62,10 +74,20 @@ export class ModelState {
     return (config.calibrateEvaluations || step >= config.steps) && !isFrozenAt(config, step - 1) ? this.device.now.calibrate : undefined
   }
 
-  /** Whoever has missed the calibration would keep wrong statistics for good. */
-  async onRosterChange(context: SettlingContext): Promise<void> {
-    const { calibrate, runner } = this.device.now
-    if (calibrate && runner.state && isFrozenAt(this.parts.config, context.step)) await context.makeCommon({ state: runner.state })
+  /**
+   * Whoever has missed the whitening or the calibration would stay wrong for good. So all get what is common from a worker that cannot have missed it.
+   * @param fromFurthest replaces arrays by those of that worker
+   */
+  async onRosterChange(step: number, fromFurthest: (arrays: RoundArray[]) => Promise<void>): Promise<void> {
+    const { model, state } = this.device.now.runner
+    const filters = model.nodes.map(({ layer }) => layer).find((layer) => layer.op === 'whiten')?.filters
+    const common = this.freezesAlike && isFrozenAt(this.parts.config, step - 1) ? { offset: 0, size: model.stateSize } : filters
+    if (!state || !common) return
+    const values = await state.read()
+    const part = values.slice(common.offset, common.offset + common.size)
+    await fromFurthest([{ kind: 'state', values: part }])
+    values.set(part, common.offset)
+    state.write(values)
   }
 
   /** The model from which a worker restarts under secure aggregation. Frozen statistics stay, because they would never be learned again. */

@@ -3,7 +3,7 @@
  * shared ones, so they cannot send anything else.
  */
 
-import { optimizerOf } from '../algorithms/index.ts'
+import { findAlgorithm, optimizerOf } from '../algorithms/index.ts'
 import type { Backend, ModelRunner } from '../backends/types.ts'
 import { Memory, type Remembered } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
@@ -24,10 +24,14 @@ export interface PersonalState {
 /** Steps outside of the algorithm. They have its momentum, for which the run's learning rate is made. */
 export function plainSteps(config: RunConfig, memory: Memory, tensors: ReturnType<typeof tensorsFor>) {
   const { beta } = config.algorithm
-  return localStep(
+  const take = localStep(
     { weightDecay: config.weightDecay, optimizer: optimizerOf(config), memory, ...tensors },
     typeof beta === 'number' ? { beta } : undefined,
   )
+  // DPA's large rate needs its warm-up and its averaging, which these steps lack.
+  const factor = (config.trainerVersion > 6 && findAlgorithm(config.algorithm)?.recipe?.rateFactor) || 1
+  return (x: Vector, g: Vector, { learningRate }: { learningRate: number }) =>
+    take(x, g, { learningRate: learningRate / Math.max(1, factor) })
 }
 
 export class OwnTensors {
@@ -37,7 +41,7 @@ export class OwnTensors {
   readonly whole: ModelRunner
   private readonly joined: Vector
   private readonly gradient: Vector
-  private readonly personal?: { memory: Memory; x: Vector; g: Vector; takeStep: ReturnType<typeof localStep> }
+  private readonly personal?: { memory: Memory; x: Vector; g: Vector; takeStep: ReturnType<typeof plainSteps> }
   private keptMs = performance.now()
 
   /**

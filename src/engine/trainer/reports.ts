@@ -1,6 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
-import { differentialPrivacyOf } from '../protection/privacy.ts'
+import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
 import { hasClients } from '../settings/index.ts'
 import type { JointEvaluation } from './evaluation.ts'
 import { shareOfSteps } from './participation.ts'
@@ -19,13 +19,15 @@ export class Reports {
   /** Prepares the event of a step (0-based) whose loss is not known yet. Call the returned function when it is. */
   step(step: number, { exchangeMs, writeMs, decodeMs, sendMs, waitMs }: StepContexts['times']): (loss: number, stepMs: number) => void {
     const { worker, config, batches, communicator, onEvent } = this.parts
+    // A worker that has trained on alone has used more batches than the run has steps.
+    const taken = Math.max(step + 1, dpSgdOf(config) ? (batches.taken ?? 0) : 0)
     const { waitedFor } = communicator.roundTimes()
     return (loss, stepMs) =>
       onEvent({
         type: 'step',
         rank: worker,
         step: step + 1,
-        epoch: (step + 1) / (batches.batchesPerPass ?? batches.batchesPerEpoch),
+        epoch: taken / (batches.batchesPerPass ?? batches.batchesPerEpoch),
         // The loss is computed from the images that the noise is there to hide.
         loss: differentialPrivacyOf(config) ? Number.NaN : loss / batches.charactersPerLabel,
         learningRate: learningRateAt(config, step, batches.batchesPerEpoch),

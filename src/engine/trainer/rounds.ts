@@ -1,8 +1,11 @@
 import { findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
+import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { RunConfig } from '../settings/index.ts'
 
 type Rounds = Pick<RunConfig, 'algorithm'>
-type Evaluations = Rounds & Pick<RunConfig, 'steps' | 'evaluateEvery' | 'evaluateBetweenRounds'>
+type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio'>> &
+  Rounds &
+  Pick<RunConfig, 'steps' | 'evaluateEvery' | 'evaluateBetweenRounds'>
 
 /** Returns the number of steps at the end of the communication round that contains this step (counted from 0). */
 export function roundUp(config: Rounds, step: number): number {
@@ -17,6 +20,8 @@ export function roundUp(config: Rounds, step: number): number {
  */
 function evaluationGrid(config: Evaluations): number {
   const length = stepsPerRound(config)
+  // What is added after an evaluation inside a round may come from the fastest worker alone.
+  if (config.privacy && hasSecureAggregation({ privacy: config.privacy }) && config.speedRatio !== 1) return length
   return config.evaluateBetweenRounds && config.evaluateEvery >= length ? length : 1
 }
 

@@ -1,3 +1,4 @@
+import { stepsPerRound } from '../algorithms/index.ts'
 import type { Exchanged, SettlingContext, StepContext } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
@@ -11,6 +12,7 @@ import type { Losses } from './losses.ts'
 import { isFrozenAt, type ModelState } from './model-state.ts'
 import { participationAt, restsAt } from './participation.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
+import { roundUp } from './rounds.ts'
 import { learningRateAt } from './schedule.ts'
 import type { Tally } from './tally.ts'
 import type { TrainerParts } from './trainer.ts'
@@ -23,6 +25,8 @@ export class StepContexts {
   /** the model after the last global average, kept only for runs with masks; null before the first */
   averaged: Snapshot | null = null
   private readonly copied = new Map<VectorKind, Float32Array>()
+  /** Before this step, DP-SGD's gradients are pure noise. */
+  private blindUntil = 0
   /** Ends a mixing that has begun. This must happen before anything else is exchanged; calling it again does nothing. */
   endMix: () => Promise<void> = async () => {}
 
@@ -118,6 +122,16 @@ export class StepContexts {
     }
   }
 
+  /**
+   * For a worker that has been away, and does not remember which batches it has used since its state was stored. It skips all up to this step. It may
+   * have sent the next round too, so with DP-SGD it does not learn from that round's examples again.
+   */
+  rejoinAt(step: number): void {
+    const { config, batches } = this.parts
+    batches.skipTo?.(step)
+    this.blindUntil = roundUp(config, step + 1) + config.maxStaleRounds * stepsPerRound(config)
+  }
+
   /** Returns the context for a new roster. `averageOfStayed` averages over the workers that were in the previous one. */
   settlingAt(step: number, averageOfStayed: (arrays: RoundArray[]) => Promise<void>): SettlingContext {
     this.endMix = async () => {}
@@ -161,12 +175,19 @@ export class StepContexts {
     const { config, communicator, randomness, batches } = this.parts
     const batch = batches.take()
     const noise = dpSgdOf(config)
+    const share = noise ? shareOfNoise(config, communicator.size) : 1
     if (noise) {
-      const deviation = noise.noise * noise.clip * shareOfNoise(config, communicator.size)
-      await noisyGradient(runner, at, batch, into, { clip: noise.clip, deviation, random: randomness(step) })
+      const deviation = noise.noise * noise.clip * share
+      await noisyGradient(runner, at, batch, into, {
+        clip: noise.clip,
+        isBlind: step < this.blindUntil,
+        deviation,
+        random: randomness(step),
+      })
     } else await runner.gradient(at, isFrozenAt(config, step) ? { ...batch, isFrozen: true } : batch, into)
     this.losses.renew()
-    await finishGradient(into, at, runner.model, config)
+    // Only the sum over the workers has all of the noise, so nothing but linear maps may come before it.
+    await finishGradient(into, at, runner.model, share < 1 ? { ...config, clipNorm: 0 } : config)
   }
 
   private async mixState(step: number, state = this.device.now.runner.state): Promise<void> {

@@ -3,7 +3,7 @@
  * leaves. The trainer gets a model, a shard, an algorithm and a communicator, and emits metric events.
  */
 
-import { stepsPerRound } from '../algorithms/index.ts'
+import { partnersOf, stepsPerRound } from '../algorithms/index.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
 import { LabError } from '../base/errors.ts'
 import type { RandomSource } from '../base/random.ts'
@@ -19,7 +19,7 @@ import type { MetricEvent } from './events.ts'
 import { fineTuning } from './fine-tuning.ts'
 import type { Insight } from './insight.ts'
 import { Losses } from './losses.ts'
-import { ModelState } from './model-state.ts'
+import { isFrozenAt, ModelState } from './model-state.ts'
 import { RecoverableDevice } from './recoverable-device.ts'
 import { Reports } from './reports.ts'
 import { nextEvaluation } from './rounds.ts'
@@ -166,7 +166,10 @@ export class Trainer {
   async save(): Promise<WorkerState> {
     await this.losses.report()
     const { memory, runner, evaluator, own } = this.device.now
-    const [algorithm, modelState] = await Promise.all([memory.save(), runner.state?.read() ?? null])
+    const [algorithm, modelState] = await Promise.all([
+      memory.save(this.step % stepsPerRound(this.parts.config) !== 0),
+      runner.state?.read() ?? null,
+    ])
     return {
       steps: this.step,
       algorithm,
@@ -270,6 +273,7 @@ export class Trainer {
     const batches = this.step >= config.steps ? this.parts.fineTuningBatches?.() : undefined
     const fineTune = batches && fineTuning(this.device.now, config, batches, () => this.stopped)
     const evaluation = await evaluator.evaluate(algorithm, communicator, sent, this.state.calibrationAt(this.step), fineTune)
+    if (!this.state.freezesAlike || !isFrozenAt(config, this.step - 1)) evaluation.scores.stateError = null
     this.reports.evaluation(this.step, evaluation)
     this.tally.otherMs += performance.now() - start
     return evaluation
@@ -283,7 +287,6 @@ export class Trainer {
         await this.parts.communicator.settle(this.step)
         const context = await this.settlingContext()
         await this.device.now.algorithm.onRosterChange(context)
-        await this.state.onRosterChange(context)
         this.standing = 'stayed'
         return true
       })
@@ -299,25 +302,32 @@ export class Trainer {
     this.losses.forget()
   }
 
-  /** Gives new workers the mean model of the others, and returns the context in which the algorithm settles. */
+  /** Gives workers that are new or have returned the mean model of the others, and returns the context in which the algorithm settles. */
   private async settlingContext(): Promise<SettlingContext> {
     const { communicator, config } = this.parts
-    const { stayed, step, furthest, someAreNew } = await exchangeStandings(communicator, this.standing, this.step)
+    const { stayed, step, furthest, all } = await exchangeStandings(communicator, this.standing, this.step)
     this.step = Math.min(step, config.steps)
     // Those who play clients have the same state after each round, so that of one is enough, and keeps its bits.
     const known = this.clients ? [furthest] : stayed
-    const averageOfStayed = (arrays: RoundArray[]) => communicator.average(arrays, known.length === communicator.size ? undefined : known)
-    if (someAreNew || this.clients) {
+    // With masks, only what all had in common is sent here.
+    const averageOf = (ranks: number[]) => (arrays: RoundArray[]) =>
+      communicator.average(arrays, ranks.length === communicator.size ? undefined : ranks, true)
+    const averageOfStayed = averageOf(known)
+    // A model that has been away is stale, and would pull the others back. Those who never exchange keep theirs.
+    const takers = all.map((standing, rank) => standing === 'new' || (partnersOf(config) !== 'nobody' && !stayed.includes(rank)))
+    if (takers.includes(true) || this.clients) {
       const { algorithm, runner } = this.device.now
       const { parameters, state } = await this.device.copy()
       const arrays: RoundArray[] = [{ kind: 'model', values: parameters }]
       if (state) arrays.push({ kind: 'state', values: state })
       await averageOfStayed(arrays)
-      if (this.standing === 'new' || this.clients) {
+      if (takers[communicator.rank] || this.clients) {
         algorithm.model.write(parameters)
         if (state) runner.state?.write(state)
       }
     }
+    await this.state.onRosterChange(this.step, averageOf([furthest]))
+    if (this.standing !== 'stayed') this.contexts.rejoinAt(this.step)
     const context = this.contexts.settlingAt(this.step, averageOfStayed)
     this.clients?.forget()
     return this.clients ? { ...context, average: context.makeCommon } : context
@@ -349,13 +359,13 @@ export type Standing = keyof typeof standings
 
 /**
  * Tells the others this worker's standing and its number of steps, and receives theirs.
- * @returns the ranks of the workers that stayed, the step from which all continue, the first worker that is there already, and whether anybody is new
+ * @returns the ranks of the workers that stayed, the step from which all continue, the first worker that is there already, and the standing of each
  */
 async function exchangeStandings(
   communicator: Communicator,
   standing: Standing,
   ownStep: number,
-): Promise<{ stayed: number[]; step: number; furthest: number; someAreNew: boolean }> {
+): Promise<{ stayed: number[]; step: number; furthest: number; all: Standing[] }> {
   const { rank, size } = communicator
   const arrays = [standings[standing], ownStep].map((own): RoundArray => {
     const values = new Float32Array(size)
@@ -370,5 +380,5 @@ async function exchangeStandings(
   // Only the steps of workers that stayed count: one that has returned may have trained alone and be far ahead.
   const step = Math.max(...stayed.map((other) => steps[other]))
   const furthest = stayed.find((other) => steps[other] === step) ?? 0
-  return { stayed, step, furthest, someAreNew: all.includes(standings.new) }
+  return { stayed, step, furthest, all: all.map((code) => Object.keys(standings)[code] as Standing) }
 }

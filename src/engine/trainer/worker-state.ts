@@ -17,8 +17,8 @@ export interface OnDevice {
   evaluator: Evaluator
   /** Present with parameter groups. `runner` then has only the shared tensors. */
   own?: OwnTensors
-  /** Measures BatchNorm's statistics for a model again, with all other workers (calibration.ts). Absent if the run does not. */
-  calibrate?(at: Vector): Promise<void>
+  /** Measures BatchNorm's statistics for a model again, by default with all other workers (calibration.ts). Absent if the run does not. */
+  calibrate?(at: Vector, isAlone?: boolean): Promise<void>
   /** as in `Backend` */
   usable(): boolean
 }
@@ -45,6 +45,8 @@ export interface WorkerState {
   /** null: at the beginning of the first epoch */
   batches: BatchPosition | null
   totals: Totals
+  /** with the user's own data: how many examples this worker had, and their hash; absent in files of release 0.2.0 */
+  examples?: { count: number; fingerprint: string }
   /** What it has learned about the others' messages: how large they usually are, and how often it has refused them. Absent: nothing. */
   heard?: { ofNeighbors: Record<string, number>; ofAll: Record<string, number>; refusals: Record<string, number> }
 }

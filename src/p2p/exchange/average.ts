@@ -84,7 +84,7 @@ async function serverAverage(round: Round, arrays: FrameArray[], guard: Guard, h
   await round.exchange({ send: !of || of.includes(round.rank) ? toEach([0], arrays) : new Map(), from: [], expect: [] })
   const arrived = await round.exchange({ send: new Map(), from: [0], expect: expectLike(arrays, form ?? 'float32') })
   // Without a usable answer, the worker continues with its own arrays.
-  const answer = guard.admitNeighbors(arrived, arrays, form === 'message').get(0) ?? arrays
+  const answer = guard.admit(arrived, arrays, form === 'message').get(0) ?? arrays
   // Other workers of this process may read a received message too.
   return answer.map(({ message }) => structuredClone(message))
 }

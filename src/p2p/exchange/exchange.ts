@@ -52,6 +52,8 @@ export interface ExchangeOptions extends RoundsOptions {
    * refused the message. Averages and settling lose nothing.
    */
   isLost?(from: number, to: number): boolean
+  /** Senders learn of their losses, and keep the share of a tracker that did not arrive. That preserves the trackers' sum on any graph. */
+  acknowledgesTrackers?: boolean
   /** Set for an exchange that continues where another one stopped: the usual norms known to that one. */
   usualNorms?: UsualNorms
   /** Called in each round in which a worker's vectors were not mixed, with the reason (guard.ts). */
@@ -117,8 +119,8 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
    * Replaces all arrays with their mean over all ranks, or over those given (combine.ts), as described in average.ts. The bits are the same on every
    * member.
    */
-  async average(arrays: RoundArray[], of?: readonly number[]): Promise<void> {
-    const means = await this.perform('average', (round) => this.averaged(round, this.toSend(arrays), { of }))
+  async average(arrays: RoundArray[], of?: readonly number[], areKnown = false): Promise<void> {
+    const means = await this.perform('average', (round) => this.averaged(round, this.toSend(arrays), { of }, areKnown))
     replace(arrays, means)
   }
 
@@ -229,10 +231,12 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
   }
 
   /** Even a worker that misbehaves averages what it sends, not its real arrays, because the result must be the same for all. */
-  private averaged(round: Round, own: FrameArray[], how: Mean): Promise<Message[]> {
+  private averaged(round: Round, own: FrameArray[], how: Mean, areKnown = false): Promise<Message[]> {
     const { aggregation = 'all-gather' } = this.options
     const sent = this.disguised(own)
-    return this.masks ? this.masks.average(round, sent, aggregation, how.of) : averageArrays(round, sent, aggregation, this.guard, how)
+    return this.masks
+      ? this.masks.average(round, sent, aggregation, how.of, areKnown)
+      : averageArrays(round, sent, aggregation, this.guard, how)
   }
 
   private disguised(arrays: FrameArray[]): FrameArray[] {
@@ -242,7 +246,12 @@ export class Exchange extends Rounds implements Communicator, DryRounds {
 
   private neighborhood(): Neighborhood {
     const { rank, size, round } = this
-    return neighborhoodOf(this.options.mixing(size, round), rank, size)
+    const { mixing, isLost, acknowledgesTrackers } = this.options
+    const matrix = mixing(size, round)
+    const place = neighborhoodOf(matrix, rank, size)
+    if (!acknowledgesTrackers) return place
+    const kept = place.targets.reduce((sum, j) => sum + (isLost?.(rank, j) ? matrix[j][rank] : 0), 0)
+    return { ...place, surplus: place.sources.reduce((sum, j) => sum - (isLost?.(j, rank) ? matrix[rank][j] : 0), kept) }
   }
 
   private toSend(arrays: readonly RoundArray[]): FrameArray[] {
@@ -271,6 +280,8 @@ interface Neighborhood {
   sources: number[]
   /** Ranks to which the worker sends, where W_ji != 0, ascending and without itself. */
   targets: number[]
+  /** What is added to the weight of its own tracker: the weights of its lost messages, less those of the lost ones that its own replaces. */
+  surplus?: number
 }
 
 /** Reads a worker's neighborhood from W. Throws ExchangeError `mixing-matrix` if W is not `size` x `size`. */
@@ -298,7 +309,7 @@ function neighborhoodOf(matrix: number[][], rank: number, size: number): Neighbo
  */
 async function mixArrays(
   round: Round,
-  { weights, sources, targets }: Neighborhood,
+  { weights, sources, targets, surplus = 0 }: Neighborhood,
   arrays: FrameArray[],
   sent: FrameArray[],
   guard: Guard,
@@ -314,7 +325,7 @@ async function mixArrays(
       : mixOf(
           ranks.map((j) => (admitted.get(j) ?? own)[a].message),
           array.message.size,
-          ranks.map((j) => weights[j]),
+          ranks.map((j) => weights[j] + (j === round.rank && array.kind === 'tracker' ? surplus : 0)),
         )
     if (array.float16) addRest({ kind: array.kind, message: mixed }, array, own[a])
     return mixed

@@ -48,7 +48,11 @@ export class Guard {
 
   /** Returns the neighbors' parts that may be mixed with this worker's own. */
   admitNeighbors<P extends Part>(all: ReadonlyMap<number, P>, own: Part = [], areChanges = false): Map<number, P> {
-    const arrived = new Map([...all].filter(([rank]) => !this.isLost(rank)))
+    return this.admit(new Map([...all].filter(([rank]) => !this.isLost(rank))), own, areChanges)
+  }
+
+  /** The same for parts that cannot get lost, such as a server's answer. */
+  admit<P extends Part>(arrived: ReadonlyMap<number, P>, own: Part, areChanges: boolean): Map<number, P> {
     const refused = this.judge(new Map<number, Part>([[-1, own], ...arrived]), this.ofNeighbors, areChanges, normsOf(own).get('model'))
     return new Map([...arrived].filter(([rank]) => !refused.has(rank)))
   }

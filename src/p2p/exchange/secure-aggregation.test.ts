@@ -37,7 +37,11 @@ function tapped(size: number) {
 }
 
 describe('averages that hide what each worker sends', () => {
-  test.each([1, 3, 8, 9])('%i workers all get the mean, to the last bit the same with and without a server', async (size) => {
+  test('a sum of one worker is refused', async () => {
+    await expect(swarm(1, { masked: true }).exchanges[0].average(arraysOf(1)[0])).rejects.toThrow('only 1 is left')
+  })
+
+  test.each([3, 8, 9])('%i workers all get the mean, to the last bit the same with and without a server', async (size) => {
     const [shared, served] = [arraysOf(size), arraysOf(size)]
     for (const [arrays, aggregation] of [[shared, 'all-gather'] as const, [served, 'server'] as const]) {
       const { exchanges } = swarm(size, { masked: true, aggregation })

@@ -31,9 +31,20 @@ export class SecureAggregation {
    * Returns the mean of each array over all workers, or over the ranks given. The arrays must be dense, or have the same blocks on all workers. With
    * `server`, all parts are sent to rank 0. Otherwise the mean is computed in shares (shares.ts), because no worker can use a single part anyway.
    */
-  async average(round: Round, arrays: readonly FrameArray[], aggregation: Aggregation, of?: readonly number[]): Promise<Message[]> {
+  async average(
+    round: Round,
+    arrays: readonly FrameArray[],
+    aggregation: Aggregation,
+    of?: readonly number[],
+    areKnown = false,
+  ): Promise<Message[]> {
     // With two workers, each could subtract its own part from the sum and see the other's.
-    if (round.size === 2) throw new ExchangeError('too-few-to-hide', 'secure sums need at least 3 workers, and only 2 are left')
+    const hidden = areKnown || !of ? round.size : of.length
+    if (hidden < 3)
+      throw new ExchangeError(
+        'too-few-to-hide',
+        `secure sums need at least 3 workers, and only ${hidden === 1 ? '1 is' : `${hidden} are`} left`,
+      )
     const takesPart = !of || of.includes(round.rank)
     const parts = arrays.map(({ kind, message }) => ({ kind, words: partOf(valuesIn(message), takesPart) }))
     await this.hide(

@@ -150,7 +150,8 @@ function Conclusion() {
   const { shards: derived } = usePlannedShards(run && end && !run.shards ? partitionChoiceOf(run.config) : null)
   // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
   const text = useMemo(
-    () => run && end && conclusion({ ...run, end, shards: run.shards ?? derived, metrics }, earlier ?? []),
+    () =>
+      run && end && conclusion({ ...run, simulated: run.simulation !== null, end, shards: run.shards ?? derived, metrics }, earlier ?? []),
     [run, end, derived, metrics, revision, earlier],
   )
   return (

@@ -1,21 +1,11 @@
+import { testedOn } from '../../../cluster/index.ts'
+import { budgetOf, caveatsOf } from '../../../engine/index.ts'
 import { chartTexts, spectralGapName } from '../../record/charts/texts.ts'
 import { emptyText } from './LiveChart.tsx'
 import './numbers.css'
 import { Fragment } from 'react'
 import { spectralGapOf } from '../../../cluster/index.ts'
-import {
-  epsilonAfter,
-  hasClients,
-  imagesOf,
-  meanOf,
-  named,
-  partnersOf,
-  passesIn,
-  payloadKinds,
-  privacyUnitOf,
-  sum,
-  taskOf,
-} from '../../../engine/index.ts'
+import { hasClients, imagesOf, meanOf, named, partnersOf, payloadKinds, privacyUnitOf, sum, taskOf } from '../../../engine/index.ts'
 import { capitalized, formatBytes, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { atStep } from '../../base/texts/index.ts'
@@ -36,10 +26,11 @@ export function Numbers() {
   return (
     <Card title={chartTexts.numbers} help={chartTexts.numbersHelp} className="numbers" empty={facts.length === 0 && empty}>
       <dl>
-        {facts.map(({ name, value }) => (
+        {facts.map(({ name, value, note }) => (
           <div key={name} data-part={Array.isArray(value) || undefined}>
             <dt>{name}</dt>
             <dd>{Array.isArray(value) ? <Parts parts={value} /> : value}</dd>
+            {note && <dd className="about">{note}</dd>}
           </div>
         ))}
       </dl>
@@ -61,6 +52,8 @@ interface Fact {
   name: string
   /** a list splits up the fact before it */
   value: string | string[]
+  /** what the figure is of */
+  note?: string | null
 }
 
 function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
@@ -71,20 +64,31 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   const figures = figuresOf(metrics)
   const names = chartTexts.results[taskOf(run.config)]
   const resultOf = (which: keyof typeof names) => resultText(run.config, figures, which) ?? '–'
+  const tested = testedOn(result?.tested, run.config)
   const many = hasClients(run.config)
-  if (result) facts.push({ name: names.averaged, value: `${resultOf('averaged')}${earlier}` })
+  if (result)
+    facts.push({ name: names.averaged, value: `${resultOf('averaged')}${earlier}`, note: tested.averaged && `on ${tested.averaged}` })
   for (const [name, value] of moreMetrics(result ?? {})) facts.push({ name, value })
   const missed = imagesOf(run.config).classNames.filter((_, label) => result?.classification?.recall[label] === 0)
   if (missed.length > 0 && step === run.config.steps) facts.push({ name: 'Never found', value: [named(missed)] })
   // Workers that play clients all have the same model.
-  if (result && !many) facts.push({ name: names.mean, value: resultOf('mean') }, { name: names.worst, value: resultOf('worst') })
+  if (result && !many)
+    facts.push(
+      { name: names.mean, value: resultOf('mean') },
+      { name: names.worst, value: resultOf('worst'), note: tested.own && `own models, on ${tested.own}` },
+    )
   if (consensusDistance !== null && metrics.workers.size > 1 && !many)
     facts.push({
       name: 'Consensus distance',
       value: isAgreement(consensusDistance) ? chartTexts.agreement : `${formatNumber(consensusDistance)}${earlier}`,
     })
-  const epsilon = epsilonAfter(metrics.maxStep, run.config, passesIn(metrics.lastEvents()))
-  if (epsilon !== null) facts.push({ name: reportTexts.facts.epsilon(privacyUnitOf(run.config)), value: formatNumber(epsilon) })
+  const budget = budgetOf(run.config, run.simulation !== null, metrics.lastEvents())
+  if (budget)
+    facts.push({
+      name: reportTexts.facts.epsilon(privacyUnitOf(run.config)),
+      value: formatNumber(budget.epsilon),
+      note: caveatsOf(run.config, budget.isPublic),
+    })
   facts.push({ name: 'Sent per worker', value: formatBytes(figures.sentBytes) }, ...partsOf(metrics), {
     name: 'Sent by all',
     value: formatBytes(sum(metrics.ranked().map(({ sentBytes }) => sentBytes))),

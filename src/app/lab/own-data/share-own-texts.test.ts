@@ -74,7 +74,10 @@ it('after a run of the room, workers share their model, and tabs without texts w
   useLab.setState({ run: runWith(['a', 'b'], 'running', { config }) })
   takeInsight('r1', { type: 'models', rank: 0, step: 9, own: weights, averaged: weights })
   useLab.setState({ run: runWith(['a', 'b'], 'finished', { config }) })
-  expect(tab.models.share).toHaveBeenCalledWith(trainedIn(config, weights))
+  expect(tab.models.share).toHaveBeenCalledWith({
+    ...trainedIn(config, weights),
+    provenance: expect.objectContaining({ dataset: 'own-texts' }),
+  })
 
   useLab.setState({ run: runWith(['b', 'c'], 'finished', { id: 'r2', config }) })
   takeWriter(trainedIn(config, weights))

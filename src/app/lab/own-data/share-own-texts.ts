@@ -1,9 +1,9 @@
-import { type Tab, trainedIn } from '../../../cluster/index.ts'
+import type { Tab } from '../../../cluster/index.ts'
 import { atMostEvery } from '../../base/at-most-every.ts'
 import { isActive, type ShownRoom } from '../../base/state.ts'
 import { changeWithUndo, setSimulated } from '../page-actions.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
-import { useInsight } from '../predictions/insight-store.ts'
+import { modelOnScreen, useInsight } from '../predictions/insight-store.ts'
 import { mayBeTakenAlong } from '../room/home.ts'
 import { type LabState, useLab } from '../store.ts'
 import { countPassages, hasTexts, joinedTexts, type OwnTexts, useOwnTexts } from './own-texts.ts'
@@ -22,7 +22,7 @@ export function keepOwnTexts({ coordinator, models }: Tab): void {
     if (run?.phase !== 'finished' || before.run?.phase === 'finished' || run.simulation || run.config.dataset !== 'own-texts') return
     const own = useInsight.getState()
     const [last] = own.run === run.id ? own.models.values() : []
-    if (last && run.config.personal === 'none') models.share(trainedIn(run.config, last.averaged))
+    if (last && run.config.personal === 'none') models.share(modelOnScreen(run, last.averaged))
   })
 
   const tabStore = new TabStore<OwnTexts>('tabswarm-own-texts', ownTextTexts.yours)

@@ -1,6 +1,14 @@
 import { create } from 'zustand'
-import { fetchBackbone, trainedIn, writePage } from '../../../cluster/index.ts'
-import { type Insight, isPersonalized, type LearningClients, messageOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
+import { fetchBackbone, modelOfRun, writePage } from '../../../cluster/index.ts'
+import {
+  budgetOf,
+  type Insight,
+  isPersonalized,
+  type LearningClients,
+  messageOf,
+  type TrainedModel,
+  usesBackbone,
+} from '../../../engine/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
@@ -66,13 +74,17 @@ export function picturesOf({ images, labels }: { images: Uint8Array; labels: Uin
   return Array.from(labels, (label, i) => ({ key: `picture ${i}`, bytes: images.subarray(i * size, (i + 1) * size), label }))
 }
 
+/** A model of the run on screen, with the privacy budget that its metrics show. */
+export const modelOnScreen = ({ config, simulation }: ShownRun, weights: Float32Array): TrainedModel =>
+  modelOfRun(config, weights, budgetOf(config, simulation !== null, useLab.getState().metrics.lastEvents()))
+
 /** Returns everyone's model of a run's last evaluation, or with personalization a worker's own, and a name for its files. Null if this page does not have it. */
 export function useTrained(run: ShownRun | null): { trained: TrainedModel; name: string; rank: number } | null {
   // All workers have the same mean.
   const model = useInsight((shown) => (run && shown.run === run.id ? shown.models.values().next().value : undefined))
   return run && model
     ? {
-        trained: trainedIn(run.config, isPersonalized(run.config) ? model.own : model.averaged),
+        trained: modelOnScreen(run, isPersonalized(run.config) ? model.own : model.averaged),
         rank: model.rank,
         name: fileNameOf(runTitle(run.config), Date.now()),
       }

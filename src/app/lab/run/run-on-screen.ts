@@ -1,5 +1,5 @@
-import { keepsOut, type RunCoordinator, type RunState } from '../../../cluster/index.ts'
-import { isSameConfig, type MetricEvent, modalityOf, type RefusedEvent, textsOf } from '../../../engine/index.ts'
+import { keepsOut, type RunCoordinator, type RunState, watchForWarnings } from '../../../cluster/index.ts'
+import { isSameConfig, type MetricEvent, modalityOf, type RefusedEvent, type RunConfig, textsOf } from '../../../engine/index.ts'
 import { draftFor, draftOf, resolvedDraft, without } from '../../../form/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -120,13 +120,22 @@ function showInForm({ config, simulation }: ShownRun): string[] {
   return [...new Set([...settingsNotes, ...(isTyped ? textsOf(resolvedDraft(draft).notes) : [])])]
 }
 
+const watches = new WeakMap<MetricsStore, ReturnType<typeof watchForWarnings>>()
+
+function watchOf(metrics: MetricsStore, config: RunConfig) {
+  const watch = watches.get(metrics) ?? watchForWarnings(config)
+  watches.set(metrics, watch)
+  return watch
+}
+
 /** Adds metrics to this page's run, even while a recording is on screen in its place. */
 export function takeMetrics(events: readonly MetricEvent[]): void {
-  const { replay, metrics } = useLab.getState()
-  const { metrics: own } = replay?.before ?? { metrics }
+  const { replay } = useLab.getState()
+  const { metrics: own, run } = replay?.before ?? useLab.getState()
   for (const event of events) {
     if (event.type === 'refused' && own.refusalOf(event.sender)?.reason !== event.reason) logRefusal(event)
     own.add(event)
+    for (const warning of run ? watchOf(own, run.config)(event) : []) addToLog('warning', warning)
   }
   useLab.setState(({ metricsVersion }) => ({ metricsVersion: metricsVersion + 1, lastNewsMs: Date.now() }))
 }

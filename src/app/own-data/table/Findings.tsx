@@ -1,14 +1,14 @@
 import { Group, Progress, Stack } from '@mantine/core'
 import { useEffect, useRef } from 'react'
 import { classNotes, type TableFindings } from '../../../cluster/index.ts'
-import { epsilonAfter, imagesOf, passesIn, predictsNumber } from '../../../engine/index.ts'
-import { formatCount, formatNumber, formatPercent } from '../../base/format.ts'
+import { imagesOf, predictsNumber } from '../../../engine/index.ts'
+import { formatCount, formatPercent } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { showScreen } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
 import { latestResult } from '../../record/metrics/latest.ts'
-import { moreMetrics } from '../../record/past-runs/kept-run.ts'
+import { epsilonText, moreMetrics } from '../../record/past-runs/kept-run.ts'
 import { useLearned } from './learning.ts'
 
 const words = tableTexts.findings
@@ -61,17 +61,18 @@ function Metrics() {
   const config = useLab(({ run }) => (run?.phase === 'finished' && run.config.table ? run.config : null))
   const metrics = useLab((state) => state.metrics)
   useLab((state) => state.metricsVersion)
+  const isSimulated = useLab(({ run }) => Boolean(run?.simulation))
   const result = config && latestResult(metrics)
   if (!result) return null
   const { classNames } = imagesOf(config)
   const recalls = classNames.length > MAX_RECALLS ? [] : (result.classification?.recall ?? [])
   const r2 = result.regression?.r2.averaged ?? null
-  const epsilon = epsilonAfter(config.steps, config, passesIn(metrics.lastEvents()))
+  const epsilon = epsilonText(config, isSimulated, metrics)
   const facts = [
     ...(r2 === null ? [] : [['R²', formatPercent(r2)]]),
     ...moreMetrics(result),
     ...recalls.flatMap((recall, label) => (recall === null ? [] : [[words.recall(classNames[label]), formatPercent(recall)]])),
-    ...(epsilon === null ? [] : [[words.epsilon, formatNumber(epsilon)]]),
+    ...(epsilon === null ? [] : [[words.epsilon, epsilon]]),
   ]
   if (facts.length === 0) return null
   return (

@@ -1,7 +1,7 @@
 /* What this page has learned from tables, and what it keeps of its own one for a reload. */
 
 import { create } from 'zustand'
-import { type Tab, type TableFindings, trainedIn } from '../../../cluster/index.ts'
+import type { Tab, TableFindings } from '../../../cluster/index.ts'
 import { isTableModel, messageOf, sum, type TableModel } from '../../../engine/index.ts'
 import { isActive } from '../../base/state.ts'
 import { type ChosenFiles, readSource, useOwnTable } from '../../lab/own-data/own-table.ts'
@@ -9,7 +9,7 @@ import { keepNextTables, tablesIn } from '../../lab/own-data/room-tables.ts'
 import { TabStore } from '../../lab/own-data/tab-store.ts'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { showScreen } from '../../lab/page-actions.ts'
-import { useInsight } from '../../lab/predictions/insight-store.ts'
+import { modelOnScreen, useInsight } from '../../lab/predictions/insight-store.ts'
 import { addToLog, type ScreenName, useLab } from '../../lab/store.ts'
 import { inThread } from '../../lab/threads/job-thread.ts'
 
@@ -33,7 +33,7 @@ export function keepTables(tab: Tab): void {
     if (run?.phase !== 'finished' || !isActive(before.run) || before.run.id !== run.id) return
     const own = useInsight.getState()
     const [last] = own.run === run.id ? own.models.values() : []
-    const trained = last && trainedIn(run.config, last.averaged)
+    const trained = last && modelOnScreen(run, last.averaged)
     if (!trained || !isTableModel(trained)) return
     if (!run.simulation && run.config.personal === 'none') tab.models.share(trained)
     const tables = tablesIn(run.simulation ? run.config.workers : null)

@@ -1,4 +1,4 @@
-import { imagesLearned, type RunCoordinator, type Tab, type TaughtClass, trainedIn } from '../../../cluster/index.ts'
+import { imagesLearned, type RunCoordinator, type Tab, type TaughtClass } from '../../../cluster/index.ts'
 import { messageOf, parseRunConfig, type RunConfig, type TrainedModel } from '../../../engine/index.ts'
 import { DEFAULT_ROOM } from '../../../p2p/index.ts'
 import { atMostEvery } from '../../base/at-most-every.ts'
@@ -9,7 +9,7 @@ import { rows, usePhotos } from '../../lab/own-data/photo-rows.ts'
 import { TabStore } from '../../lab/own-data/tab-store.ts'
 import { teachTexts } from '../../lab/own-data/teach-texts.ts'
 import { leaveFront, showScreen } from '../../lab/page-actions.ts'
-import { ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
+import { modelOnScreen, ownUnlessMean, useInsight } from '../../lab/predictions/insight-store.ts'
 import { mayBeTakenAlong } from '../../lab/room/home.ts'
 import type { SimulatedRun } from '../../lab/run/simulated-run.ts'
 import { addToLog, type LabState, useLab } from '../../lab/store.ts'
@@ -150,7 +150,7 @@ function takeModels({ run: id, models }: ReturnType<typeof useInsight.getState>)
   const { run } = useLab.getState()
   const last = [...models.values()].at(-1)
   if (!last || run?.id !== id || run.config.dataset !== 'own') return
-  useTaught.setState({ models: { together: trainedIn(run.config, last.averaged), own: ownUnlessMean(last), alone: null } })
+  useTaught.setState({ models: { together: modelOnScreen(run, last.averaged), own: ownUnlessMean(last), alone: null } })
 }
 
 /** Takes the model of a run in which this tab did not train. A tab that was reloaded has it already, and its own ones too. */

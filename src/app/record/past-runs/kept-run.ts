@@ -12,6 +12,8 @@ import {
 import {
   type AlgorithmConfig,
   type BackendChoice,
+  budgetOf,
+  caveatsOf,
   findAlgorithm,
   hasClients,
   meanOf,
@@ -191,6 +193,12 @@ export function replayedRun({ id, simulated, config, seats, backends, shards, pa
     message: '',
     simulation: simulated ? { backend: backends[0] ?? null, preparing: null } : null,
   }
+}
+
+/** A run's epsilon with what must stand beside it; null without noise. */
+export function epsilonText(config: RunConfig, simulated: boolean, metrics: MetricsStore): string | null {
+  const budget = budgetOf(config, simulated, metrics.lastEvents())
+  return budget && `${formatNumber(budget.epsilon)}${caveatsOf(config, budget.isPublic)}`
 }
 
 /** The metrics of the averaged model beside its score, by name. */

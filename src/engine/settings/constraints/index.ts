@@ -26,7 +26,7 @@ const constraints: readonly Constraint[] = [...ofData, ...ofTraining, ...ofCommu
 
 export function judgedOf(
   { config, values }: Pick<Merged, 'config' | 'values'>,
-  { nameOf: name = writtenName, isSimulated }: ResolveOptions = {},
+  { nameOf: name = writtenName, isSimulated, found = {} }: ResolveOptions = {},
 ): Judged {
   const named = (path: string) => `${name(path)} ${standardValue(path, values[path])}`
   return {
@@ -34,6 +34,7 @@ export function judgedOf(
     definition: findAlgorithm(config.algorithm) as AlgorithmDefinition,
     modality: modalityOf(config),
     isSimulated,
+    hasParent: 'parent' in found,
     name,
     named,
   }

@@ -1,12 +1,19 @@
 /* Constraints of Byzantine attacks, robust aggregation, secure aggregation and differential privacy. */
 
+import { userDataOf } from '../../modalities/index.ts'
 import { modelsWithBatchNorm } from '../../models/index.ts'
 import { robustTopologies, weaknessOf } from '../../protection/attacks.ts'
-import { differentialPrivacyOf, hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
+import {
+  differentialPrivacyOf,
+  dpSgdOf,
+  hasSecureAggregation,
+  MIN_SECURE_AGGREGATION_WORKERS,
+  shareOfNoise,
+} from '../../protection/privacy.ts'
 import { isCompressed } from '../../trainer/rounds.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { type Constraint, doubtful, inert, type Judged, refused } from './row.ts'
+import { type Constraint, doubtful, inert, type Judged, refused, tolerated } from './row.ts'
 
 const isAttacked = (run: Judged) => run.attack !== 'none'
 const isRobust = (run: Judged) => run.defence !== 'none'
@@ -110,6 +117,31 @@ export const ofProtection: Constraint[] = [
     'workers',
     (run) => run.workers < MIN_SECURE_AGGREGATION_WORKERS,
     'at least 3. Of two workers each could subtract its own part from the sum',
+  ),
+  doubtful(
+    'participation',
+    (run) =>
+      isMasked(run) &&
+      Math.round(run.participation * run.workers) < MIN_SECURE_AGGREGATION_WORKERS &&
+      'with secure aggregation, at least 3 workers take part in each round, because a sum of fewer would reveal them',
+  ),
+  inert(
+    'clipNorm',
+    (run) =>
+      dpSgdOf(run) &&
+      shareOfNoise(run, run.workers) < 1 &&
+      'each gradient has only a share of the noise, so clipping it again would break the guarantee',
+  ),
+  tolerated(
+    'repeatableNoise',
+    (run) => !(differentialPrivacyOf(run) && userDataOf(run)) && 'it is for differential privacy on your own data',
+  ),
+  inert('repeatableNoise', (run) => run.isSimulated === false && 'real tabs always have secret noise'),
+  tolerated(
+    'parent',
+    (run) =>
+      !run.hasParent &&
+      'settings do not contain the model from which their run began. This run starts without it, unless --from names its file',
   ),
   withMasks('aggregation', (run) => run.aggregation === 'ring', 'all-gather, server'),
   ...(['float16', 'compressUpdates', 'compressDownlink'] as const).map((name) =>

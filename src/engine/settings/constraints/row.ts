@@ -25,6 +25,8 @@ export interface Judged extends RunConfig {
   definition: AlgorithmDefinition
   modality: Modality
   isSimulated?: boolean
+  /** whether the run is given a trained model to begin from */
+  hasParent?: boolean
   /** a setting's name, as the front end spells it */
   name(path: string): string
   /** the same with its value: `--algorithm d-sum` */

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { attackNames, byzantineBoundNames, robustAggregationNames } from '../../protection/attacks.ts'
 import { privacySchema } from '../../protection/privacy.ts'
+import { readProvenance } from '../../trained/provenance.ts'
 import type { Setting } from './setting.ts'
 
 /* Byzantine attacks, robust aggregation against them, and privacy. */
@@ -27,5 +28,19 @@ export const protection = {
     schema: privacySchema.prefault({ id: 'none' }),
     help: 'Keeps others from learning about your data. With secure aggregation, only the sum of what workers send can be seen; dp is differential privacy (DP-SGD), which hides each single example',
     label: 'Protection',
+  },
+  repeatableNoise: {
+    schema: z.boolean().default(false),
+    help: 'A simulation on your own data derives the noise of differential privacy from the seed, as it does on public data sets. The run can then be repeated, but whoever knows the seed can take the noise out',
+  },
+  parent: {
+    schema: z
+      .string()
+      .max(2_000)
+      .refine((json) => json === '' || readProvenance(json) !== null, 'what the lab has written for a run with --from')
+      .default(''),
+    help: 'The trained model from which the run began, with its data and its privacy budget, as JSON. The lab takes it from the file',
+    off: '',
+    isForOldRuns: true,
   },
 } satisfies Record<string, Setting>

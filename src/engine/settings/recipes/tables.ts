@@ -3,8 +3,8 @@
 import { batchesPerPass } from '../../data/batches.ts'
 import type { TableLayout } from '../../data/layout.ts'
 import { epochOf, learnedOf } from '../../pipeline/epoch.ts'
+import { noiseFor } from '../../protection/accountant.ts'
 import { MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
-import { noiseFor } from '../../trainer/dp-sgd.ts'
 import type { RunConfigInput } from '../index.ts'
 
 /** With many rows, the data say more than a short run with small batches can find out. */

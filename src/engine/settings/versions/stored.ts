@@ -3,6 +3,7 @@
 import { shortened } from '../../base/errors.ts'
 import { hasUnevenShards, MIN_ALPHA } from '../../data/partition.ts'
 import { userDataOf } from '../../modalities/index.ts'
+import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { differences, isSameConfig } from '../choices.ts'
 import { chosenOf, pathOfName, type Values, valuesWhere, writtenName } from '../chosen.ts'
 import { judgedOf } from '../constraints/index.ts'
@@ -30,6 +31,8 @@ export function versionOfNew(config: RunConfig): number {
     (config.trainerVersion > 6 && hasTrainerVersions(config)) ||
     config.mirroring === 'none' ||
     config.valueBits === 4 ||
+    config.parent !== '' ||
+    (userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise) ||
     (config.compressUpdates && hasClients(config))
   )
     return 7
@@ -113,7 +116,7 @@ export function readPastConfig(stored: unknown): RunConfig {
 /** Settings that came with a later version and cannot be off. They change nothing at their defaults. */
 const later = new Set([
   ...['participation', 'speedRatio', 'pictureSize', 'biasRate', 'cropBy', 'cropFill', 'mirroring', 'testViews', 'valueBits'],
-  ...['clientsPerRound', 'localEpochs', 'table', 'layers', 'fineTuneRate', ...Object.keys(loraSettings)],
+  ...['clientsPerRound', 'localEpochs', 'table', 'parent', 'layers', 'fineTuneRate', ...Object.keys(loraSettings)],
 ])
 
 /** What tells a run from others. Settings that are off are left out, so that it stays the same when a later version adds settings. */
@@ -137,6 +140,7 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
     defendAgainst: defence === 'none' || defendAgainst === 'fixed-share' ? 0 : defendAgainst,
     pipelineVersion: ofRows && config.pipelineVersion > 5 ? config.pipelineVersion : 0,
     trainerVersion: config.trainerVersion > 6 && hasTrainerVersions(config) ? config.trainerVersion : 0,
+    repeatableNoise: userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise ? 'no' : 0,
     drawVersion: drawVersion === 4 || !isDrawnAnew(config) ? 0 : drawVersion,
   }
   const isOff = (value: unknown) => value === 0 || value === false || value === 'none'

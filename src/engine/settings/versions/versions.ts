@@ -7,6 +7,7 @@ import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
 import { userDataOf } from '../../modalities/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import type { DataFacts } from '../../pipeline/prepare.ts'
+import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { pathOfName, type Values } from '../chosen.ts'
 import { type Constraint, ignored, inapplicable, tolerated, unlessImages } from '../constraints/row.ts'
 import { isDrawnAnew } from '../fields/data.ts'
@@ -36,7 +37,10 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
   // In version 5, user data was prepared in another way, and SparseLoCo averaged over all workers.
   (run) => ({ 'algorithm.overSenders': false, ...(userDataOf(run) && { pipelineVersion: 5 }) }),
   // In version 6, workers trained in another way: docs/reference/files.md has the differences.
-  (run) => (hasTrainerVersions(run) ? { trainerVersion: 6 } : {}),
+  (run) => ({
+    ...(hasTrainerVersions(run) && { trainerVersion: 6 }),
+    ...(userDataOf(run) && differentialPrivacyOf(run) && { repeatableNoise: true }),
+  }),
 ]
 
 export const CONFIG_VERSION = formerDefaults.length
@@ -46,8 +50,16 @@ export const isVersion = (version: unknown): version is number =>
 
 /** Whether `trainerVersion` can make a difference. */
 export function hasTrainerVersions(run: RunConfig): boolean {
-  const { partners } = findAlgorithm(run.algorithm) ?? {}
-  return ['adamw', 'muon', 'muon-sgd'].includes(optimizerOf(run).id) || (run.compressUpdates && partners === 'neighbors')
+  const { partners, tracksSums, commonModel, recipe } = findAlgorithm(run.algorithm) ?? {}
+  return (
+    ['adamw', 'muon', 'muon-sgd'].includes(optimizerOf(run).id) ||
+    (run.compressUpdates && partners === 'neighbors') ||
+    (run.dropRate > 0 && Boolean(tracksSums)) ||
+    (run.freezeBatchNorm > 0 && Boolean(commonModel)) ||
+    (run.calibrationImages > 0 && partners === 'nobody') ||
+    run.personal !== 'none' ||
+    (run.fineTuneSteps > 0 && recipe?.rateFactor !== undefined)
+  )
 }
 
 /** Whether the user's data is read as in release 0.1.0. That must be known before there is a configuration. */

@@ -1,4 +1,4 @@
-import { metricLines, spectralGapOf, summarize } from '../../../../cluster/index.ts'
+import { metricLines, spectralGapOf, summarize, testedOn } from '../../../../cluster/index.ts'
 import {
   hasClients,
   isChanging,
@@ -20,7 +20,7 @@ import { latestByClass } from '../../metrics/latest.ts'
 import type { MetricsStore } from '../../metrics/metrics-store.ts'
 import { shardTexts, shardTextsOf } from '../../shard-texts.ts'
 import { settingsOf } from '../difference.ts'
-import { headerOf, type KeptRun, methodOf, moreMetrics, resultText } from '../kept-run.ts'
+import { epsilonText, headerOf, type KeptRun, methodOf, moreMetrics, resultText } from '../kept-run.ts'
 import { type Facts, figure, heatTable, htmlPage, keyTable, section } from './html.ts'
 import { reportTexts } from './texts.ts'
 
@@ -69,7 +69,7 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     sentBytes,
     clientBytes,
     relativeCommunicationCost,
-    epsilon,
+    tested,
     wallSeconds,
     imagesPerSecond,
     parametersSha256,
@@ -89,13 +89,15 @@ function resultOf({ id, end, config, backends, simulated, parameters, seats }: K
     [results.averaged, resultText(config, { accuracy, loss, regression }, 'averaged')],
     [results.mean, many ? null : resultText(config, { accuracy, loss, regression }, 'mean')],
     [results.worst, many ? null : resultText(config, { accuracy, loss, regression }, 'worst')],
+    ['Averaged model tested on', testedOn(tested, config).averaged],
+    ['Workers tested on', many ? null : testedOn(tested, config).own],
     ...moreMetrics({ regression, classification }),
     [names.consensus, many || consensusDistance === null ? null : formatNumber(consensusDistance)],
     [chartTexts.sentByClients, clientBytes ? formatBytes(clientBytes) : null],
     [names.sent, formatBytes((sentBytes.payload + sentBytes.framing) / Math.max(1, seats.length))],
     [names.sentByAll, [formatBytes(sentBytes.payload + sentBytes.framing), ...kinds].join(', ')],
     [names.rcc, relativeCommunicationCost === null ? null : formatPercent(relativeCommunicationCost)],
-    [names.epsilon(privacyUnitOf(config)), epsilon === null ? null : formatNumber(epsilon)],
+    [names.epsilon(privacyUnitOf(config)), epsilonText(config, simulated, metrics)],
     [many ? names.rounds : names.steps, formatCount(steps)],
     [names.seconds, formatDuration(wallSeconds)],
     [names.rate(nounsOf(config.dataset)), imagesPerSecond === null ? null : formatNumber(imagesPerSecond)],

@@ -1,0 +1,151 @@
+/* What `lab run` and `lab simulate` share: from where a run begins, and what it leaves. They differ only in where its workers train. */
+
+import path from 'node:path'
+import type { Command } from 'commander'
+import { parentOf, type RunSummary, type SavedWorkers, trainedIn, workersFrom } from '../../cluster/index.ts'
+import {
+  ConfigError,
+  canaryOf,
+  type Examples,
+  exposedBits,
+  exposureOf,
+  type Insight,
+  isPretrained,
+  loraOf,
+  modalityOfModel,
+  type RunConfig,
+  type TrainedModel,
+  userDataOf,
+} from '../../engine/index.ts'
+import type { LinkModel } from '../../p2p/index.ts'
+import { interruptSignal } from '../system/interrupt.ts'
+import { readModel } from '../system/read-files.ts'
+import { usualPlace } from '../system/user-paths.ts'
+import { flagsOfOwnData, type InterruptedRun, readInterrupted } from './interrupted-run.ts'
+import { resultTable } from './result-table.ts'
+import { makeResultsFolder, type RecordedRun, type RunRecorder, recordRun } from './results.ts'
+import { RunProgress } from './run-progress.ts'
+import { type RunSettings, settingsOfRun } from './run-settings.ts'
+
+export interface RunFlags extends Record<string, unknown> {
+  from?: string
+  json?: boolean
+  out: string
+  resume?: string
+}
+
+export const addRunFlags = (command: Command): Command =>
+  command
+    .option('--json', 'print the summary as JSON on the last line')
+    .option('--out <folder>', 'folder for the results', usualPlace('results'))
+    .option('--from <file>', 'begin a new run from the model.safetensors of another; the last layer starts fresh if the classes differ')
+    .option(
+      '--resume <folder>',
+      'continue a run: its folder, or a file saved by the dashboard. More --steps, --epochs or --rounds make it longer, in a new folder',
+    )
+
+export interface PlannedRun extends Partial<RunSettings> {
+  config: RunConfig
+  /** the folder for results */
+  out: string
+  /** the network to simulate; without one, sending takes no time */
+  links?: LinkModel
+  /** the run that --resume names */
+  resumed?: InterruptedRun
+  /** the model that --from names */
+  trained?: TrainedModel
+  /** as in `recordRun` */
+  dataFlags?: string[]
+}
+
+/** @throws ConfigError, LabError, ResultsError */
+export async function plannedRun(flags: RunFlags, command: Command, isSimulated: boolean): Promise<PlannedRun & RunSettings> {
+  if (flags.from !== undefined && flags.resume !== undefined)
+    throw new ConfigError([{ field: '--from', message: `got ${flags.from}, but --resume goes on with the models of its run` }])
+  const resumed = flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
+  const trained = flags.from === undefined ? undefined : await readModel(flags.from)
+  const found = trained && { parent: parentOf(trained, path.basename(String(flags.from))) }
+  const run = await settingsOfRun(trained ? flagsForModel(trained, flags) : flags, { isSimulated, found }, { run: resumed, trained })
+  const isLonger = run.config.steps !== resumed?.saved.config.steps
+  const namesOut = command.getOptionValueSource('out') === 'cli'
+  if (resumed?.folder && namesOut && !isLonger)
+    throw new ConfigError([{ field: '--out', message: `got ${flags.out}, but the run goes on in its own folder, ${resumed.folder}` }])
+  const out = resumed?.folder && !namesOut ? path.dirname(path.resolve(resumed.folder)) : flags.out
+  return { ...run, out, resumed: resumed && { ...resumed, isLonger }, trained, dataFlags: flagsOfOwnData(run.config, flags) }
+}
+
+/** Adds the flags that follow from a trained model. Its data set is among them, unless something else may name one, or stored settings are meant. */
+function flagsForModel(trained: TrainedModel, flags: Record<string, unknown>): Record<string, unknown> {
+  const { dataset } = trained.provenance ?? {}
+  const isOpen = flags.config === undefined && Number(flags.defaults ?? 7) > 6 && flags.recipe === undefined
+  return {
+    model: trained.model,
+    layers: trained.layers,
+    whitening: `${trained.whitening ?? false}`,
+    ...(dataset && isOpen && !userDataOf({ dataset }) && { dataset }),
+    ...(modalityOfModel(trained).needsBackbone && { startFrom: 'photos' }),
+    ...(isPretrained(trained.model) && loraFlags(trained)),
+    ...flags,
+  }
+}
+
+/** A linear probe has no adapters, and refuses their flags. */
+function loraFlags(trained: TrainedModel): Record<string, string> {
+  const { loraRank, inputSize, ...ofAdapters } = loraOf(trained)
+  return Object.fromEntries(
+    Object.entries({ loraRank, inputSize, ...(loraRank > 0 && ofAdapters) }).map(([name, value]) => [name, `${value}`]),
+  )
+}
+
+/** What a place in which workers train gets. */
+export interface RunToTrain {
+  config: RunConfig
+  shards?: Examples[]
+  saved?: SavedWorkers
+  progress: RunProgress
+  recorder: RunRecorder
+}
+
+/** Trains, and writes the results. `findings` are lines about the model. */
+export async function carryOut<Ended extends RecordedRun>(run: PlannedRun, train: (run: RunToTrain) => Promise<Ended>) {
+  const { config, out, links, resumed, trained, user, notes, dataFlags } = run
+  if (!resumed?.folder || resumed.isLonger) await makeResultsFolder(out)
+  const progress = new RunProgress(config)
+  const saved = resumed?.saved.worker ?? (trained && workersFrom(trained, config))
+  const place = { root: out, files: user?.filesOf?.(config), provenance: user?.prepared.provenance, notes }
+  let averaged: Float32Array | null = null
+  const summary = await recordRun({ ...place, from: resumed, dataFlags, links, progress, signal: interruptSignal() }, async (recorder) => {
+    const onInsight = (insight: Insight) => {
+      if (insight.type === 'models' && insight.rank === 0) averaged = insight.averaged
+      if (insight.type === 'clients') progress.learning(insight)
+      recorder.onInsight(insight)
+    }
+    const ended = await train({ config, shards: user?.prepared.shards, saved, progress, recorder: { ...recorder, onInsight } })
+    if (averaged) tellSecret(config, averaged, (line) => progress.tell(line))
+    return ended
+  })
+  const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged), user.prepared) : []
+  return { summary, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
+}
+
+/** Prints how a run has ended, and sets the exit code. @param lastLines what the command adds for people */
+export async function printResult(
+  { summary, findings }: { summary: RunSummary; findings: string },
+  { json }: RunFlags,
+  lastLines: () => Promise<string>,
+) {
+  if (summary.status !== 'finished') process.exitCode = 130
+  if (json) process.stderr.write(findings)
+  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `${resultTable(summary)}\n${findings}${await lastLines()}`)
+}
+
+/** Says how much the model gives away of the run's secret, if it has one. */
+function tellSecret(config: RunConfig, averaged: Float32Array, tell: (line: string) => void): void {
+  const secret = canaryOf(config.secret)
+  if (!secret) return
+  const exposure = exposureOf(trainedIn(config, averaged), secret)
+  const { rank, codes } = exposure
+  tell(
+    `secret: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${secret.code} (exposure ${exposedBits(exposure).toFixed(1)} bits)`,
+  )
+}

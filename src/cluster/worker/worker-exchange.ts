@@ -1,0 +1,116 @@
+/* A worker's exchange, as the run's settings want it. */
+
+import {
+  expectedByzantine,
+  findAlgorithm,
+  hasSecureAggregation,
+  isCompressed,
+  type MetricEvent,
+  RosterChanged,
+  type RunConfig,
+  randomStream,
+  sendingFactor,
+  stepsPerRound,
+} from '../../engine/index.ts'
+import { Exchange, type ExchangeOptions, type PeerId, type Roster } from '../../p2p/index.ts'
+import { mixingOf } from './partners.ts'
+
+interface WorkerExchangeOptions extends Pick<ExchangeOptions, 'run' | 'self' | 'roster' | 'transport' | 'onStalled'> {
+  config: RunConfig
+  worker: number
+  /** Set for a worker that continues where another has stopped. */
+  heard?: ExchangeOptions['usualNorms'] & { refusals: Record<string, number> }
+  /** Number of gradient steps that this worker has done. */
+  stepsDone(): number
+  onEvent(event: MetricEvent): void
+}
+
+/** An exchange set up from a run's configuration. It reports refused messages as events. */
+export class WorkerExchange extends Exchange {
+  private readonly refusals: Map<string, number>
+  /** True once when refusals have ended. They have left trackers and public copies wrong, which a new roster restores. */
+  readonly needsRepair: () => boolean
+  private tellNextRoster = () => {}
+  private isClosed = false
+
+  constructor({ config, worker, heard, stepsDone, onEvent, ...place }: WorkerExchangeOptions) {
+    const matrixAt = mixingOf(config)
+    /** Counted in gradient steps, on which all workers agree regardless of evaluations and interruptions. */
+    const gossipRound = () => Math.floor(stepsDone() / stepsPerRound(config))
+    const refusals = new Map(Object.entries(heard?.refusals ?? {}))
+    const refused = { round: Number.POSITIVE_INFINITY }
+    super({
+      ...place,
+      aggregation: config.aggregation,
+      float16: config.float16,
+      maxStaleRounds: config.maxStaleRounds,
+      masked: hasSecureAggregation(config),
+      defence:
+        config.defence === 'none'
+          ? undefined
+          : { rule: config.defence, expectedByzantine: (combined) => expectedByzantine(config, combined) },
+      sendingFactor: sendingFactor(config, worker),
+      isLost: (from, to) =>
+        isLost(config, gossipRound(), from, to) ||
+        (agreesOnLosses(config) && matrixAt(this.size, gossipRound())[from][to] !== 0 && isLost(config, gossipRound(), to, from)),
+      acknowledgesTrackers: agreesOnLosses(config),
+      usualNorms: heard,
+      onRefused(peer: PeerId, reason) {
+        refused.round = gossipRound()
+        const sender = place.roster.members.indexOf(peer)
+        const count = (refusals.get(`${sender} ${reason}`) ?? 0) + 1
+        refusals.set(`${sender} ${reason}`, count)
+        if (sender >= 0 && /^10*$/.test(String(count))) onEvent({ type: 'refused', rank: worker, step: stepsDone(), sender, reason, count })
+      },
+      rosterChanged: (number) => new RosterChanged(number),
+      mixing: (size) => matrixAt(size, gossipRound()),
+    })
+    this.refusals = refusals
+    const { partners, tracksSums } = findAlgorithm(config.algorithm) ?? {}
+    // What an attack does is the result of its experiment.
+    const isFragile = config.attack === 'none' && partners === 'neighbors' && (tracksSums || isCompressed(config))
+    this.needsRepair = () => {
+      const isOver = gossipRound() > refused.round + 1
+      if (isOver) refused.round = Number.POSITIVE_INFINITY
+      return isOver && isFragile
+    }
+  }
+
+  /**
+   * Asks for a new roster of the same members, so that they settle again, and resolves when it has arrived. Does nothing if a new roster is coming
+   * anyway or none will come.
+   */
+  renewed(ask: () => void): Promise<void> | undefined {
+    if (!this.settled || this.isClosed) return undefined
+    const renewed = new Promise<void>((resolve) => {
+      this.tellNextRoster = resolve
+    })
+    ask()
+    return renewed
+  }
+
+  override changeRoster(roster: Roster): void {
+    super.changeRoster(roster)
+    this.tellNextRoster()
+  }
+
+  override close(): void {
+    this.isClosed = true
+    super.close()
+    this.tellNextRoster()
+  }
+
+  /** Returns what this worker has learned about the others, for a worker that continues in its place. */
+  heard(): NonNullable<WorkerExchangeOptions['heard']> {
+    return { ...this.usualNorms(), refusals: Object.fromEntries(this.refusals) }
+  }
+}
+
+/** Whether a receiver tells of a loss, so that a link fails in both directions. The mixing matrix of an undirected graph then stays doubly stochastic. */
+export const agreesOnLosses = (config: RunConfig): boolean =>
+  config.dropRate > 0 && config.trainerVersion > 6 && Boolean(findAlgorithm(config.algorithm)?.tracksSums)
+
+/** Decides whether a message is lost. The result is the same in tabs, in the simulation with any number of threads, and after an interruption. */
+function isLost({ dropRate, seed }: RunConfig, round: number, from: number, to: number): boolean {
+  return dropRate > 0 && randomStream(seed, 'losses', round, from, to).uniform() < dropRate
+}

@@ -1,0 +1,47 @@
+/* Where a trained model comes from. Its file has this, and so have the settings of a run that begins from it. */
+
+import { z } from 'zod'
+import { partitionNames } from '../data/partition.ts'
+
+const name = z.string().max(255)
+const whole = z.int().min(0)
+
+/** The settings that decide which of the user's examples are test examples. */
+const split = z.object({
+  seed: whole,
+  workers: whole.min(1).max(1_024),
+  partition: z.enum(partitionNames),
+  alpha: z.number().positive(),
+  classesPerWorker: whole,
+  sizeAlpha: z.number().min(0),
+  testImages: whole,
+  drawVersion: z.literal([4, 5]),
+  pipelineVersion: z.literal([5, 6]),
+})
+
+const provenance = z
+  .object({
+    dataset: name,
+    /** of the user's own data, if all of it was in one place (pipeline/deal.ts) */
+    fingerprint: name,
+    split,
+    heldOutImages: whole,
+    /** as in `PrivacyBudget`; absent if the last run had no noise */
+    privacy: z.object({ rho: z.number().min(0), isPublic: z.boolean() }),
+    /** in a model: the one from which its run began. In a run's settings: the model that they describe */
+    from: z.object({ file: name, sha256: name }),
+  })
+  .partial()
+
+export type Provenance = z.output<typeof provenance>
+
+export const splitOf = (config: z.input<typeof split>) => split.parse(config)
+
+/** Returns null for anything else, such as an empty text. */
+export function readProvenance(json: string | undefined): Provenance | null {
+  try {
+    return json ? provenance.parse(JSON.parse(json)) : null
+  } catch {
+    return null
+  }
+}
