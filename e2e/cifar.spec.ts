@@ -24,6 +24,7 @@ test('eight tabs of one browser train on real CIFAR-10, and the simulation gives
     'dashboard.png',
     'metrics.jsonl',
     'model.safetensors',
+    'saved-run.npz',
     'summary.json',
     'workers.csv',
   ])

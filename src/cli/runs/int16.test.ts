@@ -23,7 +23,7 @@ it.each(['vit', 'resnet20-bn'])('%s has the same hash if threads share its batch
   const flags = `--model ${model} --backend int16 --workers 1 --batch-size 17 --algorithm fedavg --optimizer muon`
   const [alone, shared] = [1, 3].map((threads) => summaryOf(`${flags} --threads ${threads}`).parametersSha256)
   expect(shared).toBe(alone)
-  expect(alone).toMatchSnapshot()
+  expect(summaryOf(`${flags} --defaults 6`).parametersSha256).toMatchSnapshot()
 })
 
 it('makes a record that holds', patient, () => {

@@ -179,8 +179,8 @@ describe('results on disk', () => {
     const [finished, stopped] = [await folderOf('finished'), await folderOf('stopped')]
     await expect(readInterrupted(finished)).rejects.toThrow(/ is finished: there is nothing left to do. To repeat it: /)
     await writeFile(path.join(finished, 'model.safetensors'), '')
-    await expect(readInterrupted(finished, { steps: '5' })).rejects.toThrow(
-      `To train its model further: npm run lab -- simulate --config ${finished}/config.json --from ${finished}/model.safetensors --steps 3`,
+    await expect(readInterrupted(finished, { steps: `${config.steps + 3}` })).rejects.toThrow(
+      `To train its model further: npm run lab -- simulate --config ${finished}/config.json --from ${finished}/model.safetensors --steps ${config.steps + 3 - summary.steps}`,
     )
     await expect(readInterrupted(stopped)).rejects.toThrow(/ ended before it was first saved. To begin anew: .* --config .*config.json$/)
     await expect(readInterrupted(root)).rejects.toThrow(/which is no folder of a run: it has no summary.json$/)

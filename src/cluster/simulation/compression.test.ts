@@ -161,7 +161,7 @@ it.each<[RunConfigInput, RegExp]>([
   [{ algorithm: { id: 'cser' }, ...bothWays }, /^compressDownlink: got true, but algorithm cser .*; allowed: false/],
   [{ algorithm: { id: 'gmc' }, compressDownlink: true }, /^aggregation: got "all-gather"; allowed with a compressed downlink: server/],
   [{ algorithm: { id: 'gmc' }, compressor: { id: 'sign' }, valueBits: 2 }, /^valueBits: got 2, but compressor sign .*; allowed: 32/],
-  [{ valueBits: 4 as 2 }, /^valueBits: got 4; .*32, 16, 8, 2, 1/],
+  [{ valueBits: 3 as 2 }, /^valueBits: got 3; .*32, 16, 8, 4, 2, 1/],
 ])('%j is refused', (input, message) => {
   expect(() => parseRunConfig(input)).toThrow(message)
 })

@@ -9,11 +9,14 @@ const small = { dataset: 'shapes10', trainImages: 2_000, testImages: 300, batchS
 const configOf = (settings: object) => resolve({ ...small, ...settings }).config
 const accuracyOf = async (...run: Parameters<typeof runCluster>) => 100 * Number((await runCluster(...run)).summary.accuracy?.averaged)
 
+/** It learns nearly all shapes, so that chance moves its accuracy by less than a point. */
+const wider = JSON.parse(smallNetwork.layers).map((layer: { out?: number }) => (layer.out ? { ...layer, out: 24 } : layer))
+
 describe.each([
-  ['cifar10-resnet20', { ...smallNetwork, calibrationImages: 128 }],
+  ['cifar10-resnet20', { ...smallNetwork, layers: JSON.stringify(wider), calibrationImages: 128, batchSize: 16 }],
   ['cifar10-vit', { model: 'cnn-tiny', whitening: true }],
 ])('the recipe %s with a small network', (recipe, network) => {
-  const config = configOf({ recipe, ...network, learningRate: 0.015, schedule: 'triangle', steps: 300 })
+  const config = configOf({ recipe, ...network, learningRate: 0.015, schedule: 'linear', steps: 300 })
   const random = randomStream(1, 'losses')
   const reloadAt = (stored: number, gone: number, worker = 1 + random.integer(3)): Happening[] => [
     { step: stored, what: 'store', worker },

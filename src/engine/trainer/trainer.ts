@@ -314,7 +314,7 @@ export class Trainer {
       communicator.average(arrays, ranks.length === communicator.size ? undefined : ranks, true)
     const averageOfStayed = averageOf(known)
     // A model that has been away is stale, and would pull the others back. Those who never exchange keep theirs.
-    const takers = all.map((standing, rank) => standing === 'new' || (partnersOf(config) !== 'nobody' && !stayed.includes(rank)))
+    const takers = all.map((standing, rank) => standing === 'new' || (standing === 'returned' && partnersOf(config) !== 'nobody' && !stayed.includes(rank)))
     if (takers.includes(true) || this.clients) {
       const { algorithm, runner } = this.device.now
       const { parameters, state } = await this.device.copy()
@@ -342,7 +342,7 @@ export class Trainer {
         const start = performance.now()
         await this.device.replace(error)
         this.losses.forget()
-        this.standing = 'returned'
+        if (this.standing === 'stayed') this.standing = 'recovered'
         this.tally.otherMs += performance.now() - start
       } else if (!(error instanceof RosterChanged)) throw error
       return null
@@ -352,9 +352,9 @@ export class Trainer {
 
 /**
  * How a worker came into the current roster: it `stayed` from the previous one, it has `returned` with a model that the others have left behind,
- * or it is `new` and has no model. These numbers are sent to the others.
+ * it is `new` and has no model, or it has `recovered` a recent model from a lost device. These numbers are sent to the others.
  */
-const standings = { stayed: 0, returned: 1, new: 2 } as const
+const standings = { stayed: 0, returned: 1, new: 2, recovered: 3 } as const
 export type Standing = keyof typeof standings
 
 /**

@@ -37,9 +37,9 @@ export const namedRecipes = {
   usual: { title: 'None: the model’s own', help: 'only what data set, model and algorithm bring', choices: {} },
   'cifar10-resnet20': {
     title: 'CIFAR-10: ResNet20',
-    help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with 2-bit gossip',
-    choices: { ...mainJob, model: 'resnet20-bn', epochs: 10, evaluateEvery: 490, freezeBatchNorm: 0.7, preferInt16: true },
-    compression: twoBits,
+    help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
+    choices: { ...mainJob, model: 'resnet20-bn', epochs: 6, evaluateEvery: 390, freezeBatchNorm: 0.85, preferInt16: true },
+    compression: { ...twoBits, valueBits: 4 },
     extras: { calibrationImages: 512 },
   },
   'cifar10-vit': {
