@@ -185,7 +185,8 @@ function classifierPage(): Plugin {
           write: false,
           target: 'es2022',
           modulePreload: false,
-          assetsInlineLimit: Number.POSITIVE_INFINITY,
+          // Trained models compute on simd, so the kernels of fma stay behind.
+          assetsInlineLimit: (file) => !file.includes('kernels-fused'),
           rolldownOptions: {
             checks,
             input: `.${entry}`,

@@ -146,7 +146,7 @@ async function openMore(context: BrowserContext, address: string, tabs: Tab[], c
 /** Without this, the page would show the example for first visitors, and simulate its first run. Only one test is about that. */
 function beNoFirstVisitor(context: BrowserContext): Promise<unknown> {
   return context.addInitScript(() => {
-    if (location.protocol !== 'about:') localStorage.setItem('tabswarm-has-trained', 'true')
+    if (location.protocol !== 'about:' && window === top) localStorage.setItem('tabswarm-has-trained', 'true')
   })
 }
 
