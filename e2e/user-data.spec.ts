@@ -1,7 +1,7 @@
 /* The same files give the same model, whichever way they come in. */
 
 import { execFile } from 'node:child_process'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import type { Page } from '@playwright/test'
@@ -71,6 +71,8 @@ test('a folder of PNG files gives one model in the page, lab simulate, lab run a
   const flags = ['--dataset', `folder:${folder}`, ...'--workers 2 --steps 10 --batch-size 4 --backend simd'.split(' ')]
   const hash = await hashOf('simulate', ...flags)
   expect([await hashOf('run', ...flags), await hashInLibrary(settings, data)]).toEqual([hash, hash])
+  const left = await readdir(test.info().outputPath('results'), { recursive: true })
+  expect(left.filter((file) => file.endsWith('saved-run.npz'))).toHaveLength(2)
 
   const [tab] = await openTabs(1)
   await press(tab.page, 'Bring your own pictures')

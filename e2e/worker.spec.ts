@@ -14,6 +14,7 @@ test('a run of workers without a browser leaves the results of a simulation', as
     'config.json',
     'metrics.jsonl',
     'model.safetensors',
+    'saved-run.npz',
     'summary.json',
     'workers.csv',
   ])

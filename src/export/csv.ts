@@ -60,7 +60,7 @@ const first = [
 /** Fields with several values, which `flatten` spreads over columns of their own. */
 const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars']
 const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
-const last = ['decodeMs', 'mixMs', 'personalizedAccuracy']
+const last = ['decodeMs', 'mixMs', 'personalizedAccuracy', 'copiesError', 'stateError', 'examples', 'averagedExamples']
 const columns = [...new Set([...first, ...fields])].filter((name) => ![...structured, ...last].includes(name)).concat(last)
 
 /**

@@ -8,7 +8,7 @@ import type { RunRecorder } from './results.ts'
 const POLL_MS = 250
 /** A checkpoint stops all workers. The next one comes after 100 times as long as the last one took, within these limits. */
 const SAVE_AFTER = { leastMs: 30_000, mostMs: 300_000, timesCost: 100 }
-/** After a signal, workers get this long to finish their round. */
+/** After a signal, workers get this long to finish their round. Each gets as long to report its state. */
 const PAUSING_MS = 60_000
 
 /** One tab or headless worker. Its state goes straight to this process, and never through the room. */
@@ -90,7 +90,8 @@ async function memberWith(room: OwnRoom, worker: number): Promise<OwnMember | nu
 async function* workersOf(room: OwnRoom, { workers }: RunConfig): AsyncGenerator<SimulatedWorkerState> {
   let steps: number | undefined
   for (let rank = 0; rank < workers; rank++) {
-    const worker = await (await memberWith(room, rank))?.saveOwn()
+    const member = await memberWith(room, rank)
+    const worker = await Promise.race([member?.saveOwn(), sleep(PAUSING_MS, null, { ref: false })])
     steps ??= worker?.steps
     if (!worker || worker.steps !== steps) throw new Error(`worker ${rank} is away`)
     yield worker

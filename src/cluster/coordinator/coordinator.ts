@@ -229,7 +229,7 @@ export class RunCoordinator implements Run {
     if (news.type === 'hello') return this.say({ backend: news.backend })
     // The host waits for the workers and reports if one does not arrive.
     if (news.type === 'saved')
-      return void (news.run === this.state.run?.id && this.relay.takeOwn(news.workers?.[0] ?? null).catch(() => {}))
+      return void this.relay.takeOwn((news.run === this.state.run?.id && news.workers?.[0]) || null).catch(() => {})
     if (news.run !== this.worker.run) return
     if (news.type === 'progress') {
       this.progress = { stage: news.stage, fraction: news.fraction }

@@ -11,6 +11,8 @@ const invariants = [
 
 /** A worker has less than the first share of the way from guessing to always being right, and the others more than the second. */
 const [AT_CHANCE, LEARNING] = [0.02, 0.25]
+/** With fewer test examples, luck can look like that. */
+const MIN_EXAMPLES = 50
 
 /** The same fault always gets the same sentence. @param evaluations the last one of each worker */
 export function warningsOf(config: RunConfig, evaluations: readonly EvaluationEvent[]): string[] {
@@ -21,6 +23,7 @@ export function warningsOf(config: RunConfig, evaluations: readonly EvaluationEv
   const gainOf = (score: number | null, { classAccuracy: { length } }: EvaluationEvent) =>
     ((score ?? Number.NaN) * length - 1) / (length - 1)
   const stuck = last.filter((one) => {
+    if ((one.examples ?? MIN_EXAMPLES) < MIN_EXAMPLES) return false
     const others = last.flatMap((other) => (other === one ? [] : gainOf(other.balancedAccuracy, other)))
     return gainOf(one.balancedAccuracy, one) < AT_CHANCE && others.length > 0 && medianOf(others) > LEARNING
   })

@@ -22,7 +22,8 @@ import { teachingRun } from './teaching-run.ts'
 const REPORT_EVERY_MS = 400
 
 /** Tells the room how many pictures this tab has, but never which. Also collects the trained models, and stores both for a reload of the tab. */
-export async function keepTeaching({ coordinator, models }: Tab, solo: SimulatedRun): Promise<void> {
+export async function keepTeaching(tab: Tab, solo: SimulatedRun): Promise<void> {
+  const { coordinator, models } = tab
   useInsight.subscribe(takeModels)
   showSolo(solo)
   useLab.subscribe(({ run }, before) => {
@@ -32,7 +33,8 @@ export async function keepTeaching({ coordinator, models }: Tab, solo: Simulated
     else if (run?.phase === 'finished' && before.run?.id === run.id && hasTaught(run)) {
       const together = useTaught.getState().models?.together
       if (together && run.config.personal === 'none') models.share(together)
-      if (run.workers.length > 1) solo.start(aloneIn(run.config), undefined, [ownPicturesFor(run.config)])
+      // A shard of `lab run` is not among the page's pictures, and its worker is still to be saved.
+      if (run.workers.length > 1 && !tab.haveShards) solo.start(aloneIn(run.config), undefined, [ownPicturesFor(run.config)])
     }
   })
 
