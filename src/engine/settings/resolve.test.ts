@@ -102,3 +102,9 @@ it('knows which models have BatchNorm', () => {
   const built = modalities.images.models.filter((model) => plainModelOf(resolve({ model }).config).normalizes)
   expect(new Set(modelsWithBatchNorm)).toEqual(new Set(built))
 })
+
+it('a stored configuration that a program passes without its version keeps its trainer', () => {
+  const { version: _, ...stored } = storedConfig(resolve({ algorithm: 'gt-muon' }).config)
+  expect(resolve(stored).config.trainerVersion).toBe(7)
+  expect(resolve({ ...stored, trainerVersion: undefined }).config.trainerVersion).toBe(6)
+})

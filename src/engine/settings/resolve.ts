@@ -137,10 +137,10 @@ const stages: readonly Stage[] = [
   namedTuning,
   implied,
   modelRecipe,
-  ({ edition, run, frontEnd, file }) => [
+  ({ edition, run, chosen, frontEnd, file }) => [
     {
       origin: 'version',
-      values: { ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults), ...edition.defaults(run) },
+      values: { ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults), ...edition.defaults(run, chosen) },
     },
   ],
 ]

@@ -106,7 +106,11 @@ export function editionOf({
   const isOld = versionOfRecipes <= 6
   const isOldProgram = isOld && frontEnd === 'program'
   return {
-    defaults: (run: RunConfig): Values => Object.assign({}, ...formerDefaults.slice(version).map((defaults) => defaults(run))),
+    defaults: (run: RunConfig, chosen: Values = {}): Values => ({
+      // Programs pass a config.json without its version. One of today would name its trainer.
+      ...(frontEnd === 'program' && isComplete(chosen) && hasTrainerVersions(run) && { trainerVersion: 6 }),
+      ...Object.assign({}, ...formerDefaults.slice(version).map((defaults) => defaults(run))),
+    }),
     hasModelRecipes: ({ recipe }: Values) => (recipe === undefined ? versionOfRecipes >= 6 : !(isOld && namedUpTo6.includes(recipe))),
     namedRecipes: isOld ? recipesUpTo6 : {},
     /** whether text has a recipe, fewer bits turn compression on, and recipes follow what flags change in a file */
