@@ -314,7 +314,9 @@ export class Trainer {
       communicator.average(arrays, ranks.length === communicator.size ? undefined : ranks, true)
     const averageOfStayed = averageOf(known)
     // A model that has been away is stale, and would pull the others back. Those who never exchange keep theirs.
-    const takers = all.map((standing, rank) => standing === 'new' || (standing === 'returned' && partnersOf(config) !== 'nobody' && !stayed.includes(rank)))
+    const takers = all.map(
+      (standing, rank) => standing === 'new' || (standing === 'returned' && partnersOf(config) !== 'nobody' && !stayed.includes(rank)),
+    )
     if (takers.includes(true) || this.clients) {
       const { algorithm, runner } = this.device.now
       const { parameters, state } = await this.device.copy()
