@@ -70,7 +70,7 @@ it('no secure sum has fewer than three contributors', async () => {
 })
 
 it('with differential privacy, all that a worker sends follows from its clipped gradients', async () => {
-  // Gradients that are scaled beyond the clipping norm by a power of two are clipped to the same bits.
+  // Gradients that are scaled beyond the clipping norm by a power of two are bitwise equal once clipped.
   const sentWith = async (factor: number) => {
     const frames: number[] = []
     const backendOf = () => watched((values) => values.set(values.map((value) => factor * value)))
