@@ -54,6 +54,9 @@ export class ResultsError extends Error {
   readonly kind = 'results'
 }
 
+/** Why a run goes on without the checkpoint that was due. */
+export class CheckpointSkipped extends Error {}
+
 /** Creates the folder for results before a run begins, so that hours of training do not end with this error. @throws ResultsError */
 export async function makeResultsFolder(root: string): Promise<void> {
   try {
@@ -133,7 +136,7 @@ class ResultsFolder {
   }
 
   /** Saves the run, so that it can continue from here. Workers are written one at a time, because all of them may not fit into memory. */
-  async keep(workers: Parameters<OnSave>[0], links: Checkpoint['links']): Promise<void> {
+  async keep(workers: Parameters<OnSave>[0], links: Checkpoint['links'], warn: (text: string) => void): Promise<void> {
     if (this.broken) return
     const { run, config, simulated } = this.summary.facts
     const saved = { workers, links, run, simulated, config, events: [] as MetricEvent[], metrics: 0 }
@@ -158,7 +161,7 @@ class ResultsFolder {
       this.canGoOn = true
     } catch (error) {
       if (error !== unread) return this.break(error)
-      await rm(path.join(this.path, `${CHECKPOINT_FILE}.new`), { force: true })
+      if (error instanceof CheckpointSkipped) warn(`warning: ${error.message}`)
     }
   }
 
@@ -321,7 +324,7 @@ export async function recordRun<Ended extends RecordedRun>(
     from?: InterruptedRun | null
     dataFlags?: readonly string[]
     links?: Checkpoint['links']
-    progress: Pick<RunProgress, 'event' | 'done'>
+    progress: Pick<RunProgress, 'event' | 'done'> & Partial<Pick<RunProgress, 'tell'>>
     signal: AbortSignal
   },
   run: (recorder: RunRecorder) => Promise<Ended>,
@@ -342,7 +345,7 @@ export async function recordRun<Ended extends RecordedRun>(
         results?.add(event)
         progress.event(event)
       },
-      onSave: async (workers) => results?.keep(workers, links),
+      onSave: async (workers) => results?.keep(workers, links, (text) => progress.tell?.(text)),
       savesEnd: 'root' in place,
       onInsight(insight) {
         if (insight.type !== 'models' || !results) return

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { RunningSummary, type RunSummary, type SavedWorkers, type SimulatedWorkerState, savedWorker } from '../../cluster/index.ts'
 import type { BackendChoice, MetricEvent, RunConfig } from '../../engine/index.ts'
 import type { RunRecorder } from './results.ts'
+import { CheckpointSkipped } from './results.ts'
 
 const POLL_MS = 250
 /** A checkpoint stops all workers. The next one comes after 100 times as long as the last one took, within these limits. */
@@ -93,7 +94,8 @@ async function* workersOf(room: OwnRoom, { workers }: RunConfig): AsyncGenerator
     const member = await memberWith(room, rank)
     const worker = await Promise.race([member?.saveOwn(), sleep(PAUSING_MS, null, { ref: false })])
     steps ??= worker?.steps
-    if (!worker || worker.steps !== steps) throw new Error(`worker ${rank} is away`)
+    if (!worker || worker.steps !== steps)
+      throw new CheckpointSkipped(`no checkpoint was written, because worker ${rank} is away; an earlier one stays`)
     yield worker
   }
 }

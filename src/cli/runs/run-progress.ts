@@ -21,6 +21,8 @@ export class RunProgress {
   private readonly clients = new Map<number, LearningClients>()
   private loss = ''
   private accuracy = ''
+  /** Every worker reports the same change. */
+  private rosterMessage = ''
 
   private readonly warningsAt: ReturnType<typeof watchForWarnings>
 
@@ -47,7 +49,10 @@ export class RunProgress {
       const { averagedAccuracy, averagedLoss } = event
       if (averagedAccuracy !== null && averagedLoss !== null)
         this.accuracy = `, averaged model ${this.isScoredByLoss ? this.lossText(averagedLoss) : `${(100 * (event.averagedR2 ?? averagedAccuracy)).toFixed(1)} %`} at ${countedIn(this.config)} ${event.step}`
-    } else if (event.type === 'view') this.line.tell(event.message)
+    } else if (event.type === 'view' && event.message !== this.rosterMessage) {
+      this.rosterMessage = event.message
+      this.line.tell(event.message)
+    }
     this.draw()
   }
 
@@ -58,7 +63,9 @@ export class RunProgress {
   }
 
   private draw(): void {
-    const slowest = this.steps.size < this.config.workers ? 0 : Math.min(...this.steps.values())
+    const reported = this.steps.size === 0 ? 1 : Math.min(...this.steps.values())
+    // A resumed run does not begin at 0.
+    const slowest = this.steps.size < this.config.workers ? reported - 1 : reported
     const { steps, clientsPerRound } = this.config
     const round = learnedIn(slowest, this.clients.values())
     const clients = round ? `, ${round.learned} of ${clientsPerRound} clients` : ''

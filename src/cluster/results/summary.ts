@@ -19,6 +19,7 @@ import {
   type WaitedFor,
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
+import { partnersOf } from '../worker/partners.ts'
 import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
 import { warningsOf } from './warnings.ts'
 
@@ -166,6 +167,7 @@ export function summarize(
   const result = runResult(evaluations.filter(({ rank }) => !isAttacker(config, rank)))
   const finished = ofRank.flatMap((own) => own.findLast((event) => event.type === 'finished') ?? [])
   const budget = budgetOf(config, simulated || wasSimulated, events)
+  const isGossipOnly = partnersOf(config) === 'neighbors' && events.some(({ type }) => type === 'view')
   const furthest = Math.max(0, ...workers.map((worker) => worker.steps))
   return {
     schema: 'tabswarm/summary/1',
@@ -187,7 +189,8 @@ export function summarize(
     ...(hasClients(config) && { clientAccuracy: result?.clientAccuracy ?? null, clientBytes: serverBytesOf(finished) }),
     refused: refusals(events),
     sentBytes,
-    relativeCommunicationCost: hasClients(config) ? null : relativeCommunicationCost(finished, backends.length),
+    // Gossip takes a global average when workers come or go, which does not give it a server.
+    relativeCommunicationCost: hasClients(config) || isGossipOnly ? null : relativeCommunicationCost(finished, backends.length),
     epsilon: budget?.epsilon ?? null,
     ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
     wallSeconds: events.reduce((most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most), 0),
