@@ -1,4 +1,4 @@
-/** Four floors, arrows only downwards: `app` and `cli`, then `cluster`, then `p2p`, then `engine`. `form` lies beside the middle ones, and `export` and `library` below the upper two. */
+/** Four floors, arrows only downwards: `app` and `cli`, then `cluster`, then `p2p`, then `engine`. `form` lies beside the middle ones, and `export`, `sweep` and `library` below the upper two. */
 const tests = '[.]test[.]tsx?$'
 const codes = '^src/engine/compression/codes[.]ts$'
 
@@ -19,19 +19,19 @@ module.exports = {
       severity: 'error',
       comment: 'The science knows nothing of the other floors.',
       from: { path: '^src/engine/' },
-      to: { path: '^src/(p2p|cluster|form|export|library|app|cli)/' },
+      to: { path: '^src/(p2p|cluster|form|export|sweep|library|app|cli)/' },
     },
     {
       name: 'form-needs-only-the-engine',
       severity: 'error',
       from: { path: '^src/form/' },
-      to: { path: '^src/(p2p|cluster|export|library|app|cli)/' },
+      to: { path: '^src/(p2p|cluster|export|sweep|library|app|cli)/' },
     },
     {
       name: 'p2p-stays-below',
       severity: 'error',
       from: { path: '^src/p2p/' },
-      to: { path: '^src/(cluster|form|export|library|app|cli)/' },
+      to: { path: '^src/(cluster|form|export|sweep|library|app|cli)/' },
     },
     {
       name: 'p2p-takes-only-types-of-engine',
@@ -57,12 +57,12 @@ module.exports = {
       name: 'cluster-stays-below',
       severity: 'error',
       from: { path: '^src/cluster/' },
-      to: { path: '^src/(form|export|library|app|cli)/' },
+      to: { path: '^src/(form|export|sweep|library|app|cli)/' },
     },
     {
       name: 'export-and-library-stay-below',
       severity: 'error',
-      from: { path: '^src/(export|library)/', pathNot: tests },
+      from: { path: '^src/(export|sweep|library)/', pathNot: tests },
       to: { path: '^src/(app|cli)/' },
     },
     {

@@ -73,7 +73,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
     const box = await page.getByRole('banner').getByRole('button', { name }).boundingBox()
     expect.soft(box?.y, `${name} is at the top of a phone`).toBeLessThan(60)
   }
-  for (const area of ['Run', 'Views', 'Swarm']) {
+  for (const area of ['Run', 'Views']) {
     await page.getByRole('navigation').getByRole('button', { name: area }).click()
     await expectNothingSerious(`phone: ${area}`)
   }

@@ -54,18 +54,19 @@ async function lockRoom([teacher, second, third]: Tab[]): Promise<void> {
   await button(teacher, 'Lock room').last().click()
   await expect(second.page.getByText(/^The teacher is in control: only Tab 1/)).toBeVisible()
   for (const name of ['Start', 'Pause', 'Step', 'Stop']) await expect(button(second, name)).toHaveCount(0)
-  for (const name of ['Start', 'Pause', 'Step', 'Stop']) await expect(button(third, name)).toBeDisabled()
+  await expect(button(third, 'Start')).toBeDisabled()
   await expect(button(second, 'Assign ranks')).toHaveCount(0)
   await expect(second.page.getByRole('button', { name: /^Manage / })).toHaveCount(0)
   await expect(second.start(quickRun)).rejects.toThrow('The room is locked: only its host (Tab 1) can start, pause or stop runs.')
 }
 
-async function handOverWhilePaused([teacher, second, , fourth]: Tab[]): Promise<void> {
+async function handOverWhilePaused([teacher, second, third, fourth]: Tab[]): Promise<void> {
   await teacher.slowDown(100)
   await button(teacher, 'Start').click()
   await teacher.waitForStep(2)
   await button(teacher, 'Pause').click()
   for (const tab of [teacher, second]) await tab.waitForPhase('paused')
+  for (const name of ['Resume', 'Step', 'Stop']) await expect(button(third, name)).toBeDisabled()
   const paused = (await teacher.state()).run?.step ?? 0
 
   // The run stays with the teacher's tab, which coordinates it, while another tab is host.

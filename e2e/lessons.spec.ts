@@ -91,7 +91,7 @@ test('lessons move to CIFAR-10 where it is at hand, from a plain link and from t
   await expect(page.getByRole('banner')).toContainText('CIFAR-10')
   await page.getByRole('button', { name: 'Lessons' }).click()
   await page.getByRole('menuitem', { name: /Gradient tracking/ }).click()
-  await expect(page).toHaveURL(/lesson=gradient-tracking-cifar10/)
+  await expect(page).toHaveURL(/lesson=gradient-tracking-2-cifar10/)
 })
 
 test('a teacher writes a lesson in the dashboard, and its link opens it elsewhere', async ({ openTabs, browser, server }) => {

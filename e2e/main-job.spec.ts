@@ -55,7 +55,8 @@ test('a tab that opens during the race trains with the first one after one click
 
   const second = new Tab(await context.newPage())
   await second.page.goto(server.url)
-  for (const { page } of [first, second]) await expect(banner(page)).toContainText('Start: 2 workers, Tiny CNN on Shapes-10, 200 steps')
+  await expect(first.page.getByRole('button', { name: 'Train in 2 tabs' })).toBeVisible()
+  await expect(banner(second.page)).toContainText('Start: 2 workers, Tiny CNN on Shapes-10, 200 steps')
   await second.page.getByRole('button', { name: 'Start', exact: true }).click()
   for (const tab of [first, second]) await expect.poll(async () => (await tab.state()).run).toMatchObject({ simulated: false, workers: 2 })
   expect((await first.summary())?.config).toMatchObject(parseRunConfig({ workers: 2 }))

@@ -87,9 +87,10 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   await first.goto(server.url)
   await expect(race(first)).toBeVisible()
   await expect(first.getByText(/I have never seen a|!$/)).toBeVisible()
-  expect(await first.getByRole('button').or(first.getByRole('slider')).count()).toBeLessThanOrEqual(8)
+  const besideTheDoor = first.getByRole('button').or(first.getByRole('slider')).and(first.locator(':not(.main-job *)'))
+  expect(await besideTheDoor.count()).toBeLessThanOrEqual(8)
   await second.goto(server.url)
-  for (const page of [first, second]) await expect(banner(page)).toContainText('Start: 2 workers')
+  for (const page of [first, second]) await expect(page.getByRole('button', { name: 'Train in 2 tabs' })).toBeVisible()
   await first.close()
 
   await second.reload()

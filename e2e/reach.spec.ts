@@ -71,9 +71,9 @@ test('a worker more: another tab of this room, or simulated ones here; a phone o
   await expect(add.getByText('npm start -- --lan')).toBeVisible()
   await expect(add.getByRole('img', { name: /QR code/ })).toHaveCount(0)
 
-  await add.getByRole('button', { name: 'Simulate here' }).click()
+  await first.page.getByText('Simulated here').click()
   await expect(first.page.getByText(/^Start: 6 simulated workers,/)).toBeVisible()
-  await add.getByRole('button', { name: 'One more here' }).click()
+  await first.page.getByRole('textbox', { name: 'Workers' }).fill('7')
   await expect(first.page.getByText(/^Start: 7 simulated workers,/)).toBeVisible()
   await context.grantPermissions(['clipboard-read', 'clipboard-write'])
   await add.getByRole('button', { name: 'Copy link' }).click()

@@ -38,19 +38,19 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
   await expect(page.locator('input[type=file]')).toHaveValue('')
 
   const first = page.getByRole('table').getByRole('row').nth(1)
-  await expect(first).toContainText('d-sum')
+  await expect(first).toContainText('D-SUM')
   const heading = page.getByRole('button', { name: 'Averaged model', exact: true })
   await heading.press('Enter')
   await expect(page.getByRole('columnheader', { name: 'Averaged model' })).toHaveAttribute('aria-sort', 'descending')
-  await expect(first).toContainText('gt-dsum')
+  await expect(first).toContainText('GT-DSUM')
 
   await page.reload()
   await page.getByRole('slider', { name: /Accuracy of the averaged model/ }).press('End')
   await expect(page.locator('.tooltip')).toContainText('60.0 % (50.0 % to 70.0 %)')
-  await expect(
-    page.getByRole('img', { name: /^Accuracy against bytes\. D-SUM: 60\.0 % after 2 MB; GT-DSUM: 70\.0 % after 4 MB/ }),
-  ).toBeVisible()
-
+  await expect(page.getByRole('slider', { name: /^Accuracy against bytes/ })).toHaveAttribute(
+    'aria-valuetext',
+    '4 MB sent by all workers: GT-DSUM 70.0 %',
+  )
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
   await page.getByRole('button', { name: 'Copy as command: GT-DSUM' }).press('Enter')
   await expect(page.getByRole('button', { name: 'Command copied' })).toBeVisible()

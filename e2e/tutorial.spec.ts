@@ -1,30 +1,33 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { expect, test } from '@playwright/test'
 import { hasCifar, root, startLab } from './command-line.ts'
+import { expect, test } from './lab-fixture.ts'
 
-test('the commands of the tutorial run as they are printed, and label skew costs accuracy', async () => {
+test.use({ viewport: { width: 1440, height: 900 } })
+
+test('the tutorial ends in a difference that its seeds decide, and its command runs as it is printed', async ({ openTabs }) => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
+  test.setTimeout(15 * 60_000)
   const text = await readFile(path.join(root, 'docs/tutorials/first-comparison.md'), 'utf8')
   const cwd = test.info().outputPath()
   await mkdir(cwd, { recursive: true })
-  const [, sweep] = /```yaml\n(.*?)```/s.exec(text) ?? []
-  await writeFile(path.join(cwd, 'skew.yaml'), sweep)
+  const [, command] = /^node scripts\/lab\.mjs (.*)$/m.exec(text) ?? []
+  const { code, output, errors } = await startLab(command.split(' '), undefined, cwd).ended
+  expect(code, errors).toBe(0)
+  expect(Number(/averaged model ([\d.]+) %/.exec(output)?.[1]), 'twice the accuracy of guessing').toBeGreaterThan(20)
 
-  const commands = [...text.matchAll(/^node scripts\/lab\.mjs (.*)$/gm)].map(([, line]) => line.split(' '))
-  expect(commands.map(([name]) => name)).toEqual(['run', 'sweep', 'sweep'])
-  const outputs: string[] = []
-  for (const args of commands) {
-    const { code, output, errors } = await startLab(args, undefined, cwd).ended
-    expect(code, errors).toBe(0)
-    outputs.push(output)
-  }
-
-  expect(Number(/averaged model ([\d.]+) %/.exec(outputs[0])?.[1]), 'twice the accuracy of guessing').toBeGreaterThan(20)
-  const { table } = JSON.parse(await readFile(path.join(cwd, 'results/skew/summary.json'), 'utf8'))
-  const accuracyOf = (algorithm: string, alpha: number): number =>
-    table.find(({ settings }: { settings: Record<string, unknown> }) => settings.algorithm === algorithm && settings.alpha === alpha)
-      .accuracy.mean
-  for (const algorithm of ['d-sum', 'gt-dsum']) expect(accuracyOf(algorithm, 0.1)).toBeLessThan(accuracyOf(algorithm, 100))
-  expect(await readFile(path.join(cwd, 'skew.svg'), 'utf8')).toContain('<svg')
+  const [tab] = await openTabs(4, '', 1)
+  const { page } = tab
+  await page.getByRole('combobox', { name: 'Data set' }).click()
+  await page.getByRole('option', { name: 'CIFAR-10', exact: true }).click()
+  await page.getByRole('textbox', { name: 'Dirichlet α' }).fill('0.1')
+  await page.getByRole('button', { name: 'Start', exact: true }).click()
+  await tab.waitForPhase('finished')
+  await page.getByRole('tab', { name: 'Compare' }).click()
+  const form = page.getByRole('region', { name: 'New comparison' })
+  for (const label of ['QG-GUTm', '5', 'Simulated here', 'Start 10 runs']) await form.getByText(label, { exact: true }).click()
+  await expect(page.getByText('10 of 10 runs done')).toBeVisible({ timeout: 10 * 60_000 })
+  await expect(page.getByText(/over 5 paired seeds/)).toContainText('“QG-GUTm” is ahead of “D-SUM”')
+  // The tutorial's figure.
+  await page.screenshot({ path: path.join(cwd, 'compare.png') })
 })

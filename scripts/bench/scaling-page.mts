@@ -1,6 +1,6 @@
 // Writes the section "Scaling" of docs/benchmarks.md and its table of costs, from times measured on a machine.
+
 import { Matrix } from 'ml-matrix'
-import { markdownTable } from '../../src/cli/sweep/index.ts'
 import {
   buildModel,
   exactTopK,
@@ -19,6 +19,7 @@ import { csvOf } from '../../src/export/index.ts'
 import type { FrameArray, LinkModel } from '../../src/p2p/index.ts'
 import { type RoundCost, type RoundWay, roundCost } from '../../src/p2p/memory/round-cost.ts'
 import { MAX_TABS } from '../../src/p2p/room/index.ts'
+import { markdownTable } from '../../src/sweep/index.ts'
 
 /** Times of a single core. */
 export interface MachineTimes {

@@ -41,7 +41,7 @@ interface Shot {
   name: string
   open(page: Page): Promise<unknown>
   /** the part of the dashboard to show if the window is too small for all of them */
-  area?: 'Run' | 'Views' | 'Swarm'
+  area?: 'Run' | 'Views'
 }
 
 /** `whole` makes windows as high as their content, so that everything is in the picture. */
@@ -67,13 +67,11 @@ function chosenShots(): Shot[] {
     { name: 'first-screen', open: (page) => openDashboard(page, '') },
     { name: 'idle', open: (page) => openDashboard(page, IDLE) },
     { name: 'idle-views', open: (page) => openDashboard(page, IDLE), area: 'Views' },
-    { name: 'idle-swarm', open: (page) => openDashboard(page, IDLE), area: 'Swarm' },
     ...allLessons().map(({ id }, i): Shot => ({ name: `lesson-${i + 1}-${id}`, open: (page) => openDashboard(page, `?lesson=${id}`) })),
     { name: 'composer', open: openComposer },
     { name: 'quadratic', open: openQuadratic },
     { name: 'sweep', open: openSweep },
     ...['Charts', 'Predictions', 'Workers', 'Class', 'Runs', 'Update rule'].map(view),
-    { name: 'swarm', open: (page) => openView(page, 'Charts'), area: 'Swarm' },
     { name: 'replay', open: openReplay, area: 'Views' },
   ]
   const { only } = flags

@@ -29,5 +29,6 @@ export {
 } from './methods.ts'
 export { notebookOfRun, notebookOfSweep } from './notebook.ts'
 export { pdfOf } from './pdf.ts'
+export { EVENT_FILE, eventFolders, eventRecords } from './tensorboard.ts'
 export { type AxisTicks, niceTicks, placeOn } from './ticks.ts'
 export { traceOf } from './trace.ts'

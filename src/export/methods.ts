@@ -75,8 +75,12 @@ export function overSeeds(runs: Method['runs'], resultOf: (evaluation: Evaluatio
 /** The rows of a sweep's table. Trials of the tuning are left out, because they are evaluated on other images. */
 export function methodsOf({ table, runs }: Pick<SweepSummary, 'table' | 'runs'>): Method<SweepSummary['runs'][number]>[] {
   const ofRows = table.map((): SweepSummary['runs'] => [])
+  // A row lacks the settings that it has no use for, so a run belongs to the one that has most of its own.
+  const rows = table
+    .map(({ settings }, index) => ({ index, settings: Object.entries(settings) }))
+    .sort((a, b) => b.settings.length - a.settings.length)
   for (const run of runs) {
-    const row = table.findIndex(({ settings }) => Object.entries(settings).every(([name, value]) => run.settings[name] === value))
+    const row = rows.find(({ settings }) => settings.every(([name, value]) => run.settings[name] === value))?.index ?? -1
     if (row >= 0 && run.purpose === 'result' && run.status === 'finished') ofRows[row].push(run)
   }
   const rules = table.flatMap(({ settings }) => (RULE in settings ? String(settings[RULE]) : []))
@@ -108,6 +112,7 @@ export const nameOf = (settings: Settings, rules: readonly string[] = []): strin
   Object.entries(settings)
     .map(([name, value]) => {
       if (name === 'algorithm') return findAlgorithm(String(value))?.title ?? String(value)
+      if (name === 'control') return `Control: ${value === 'iid' ? 'IID' : String(value).replace('-', ' ')}`
       if (name === RULE) return ruleLabel(String(value), rules) || ruleInOneLine(String(value))
       const last = name.split('.').at(-1) ?? name
       // The numbers of a rule are called as it calls them.

@@ -63,14 +63,27 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
 export function sweepOf(run: PastRun): string {
   const draft = settingsOf(run, true)
   const { seed: _, ...base } = tableFlagsFor(run.config, draft) ?? draftFor(chosenIn(draft), { frontEnd: 'sweep' })
-  const lines = Object.entries(base).map(([path, value]) => {
+  const { seed } = run.config
+  return sweepText(base, { seed: seed > 2 ? [seed - 2, seed - 1, seed] : [seed, seed + 1, seed + 2] })
+}
+
+/** Writes the file of a sweep. */
+export function sweepText(base: Draft, axes: Record<string, readonly unknown[]>, controls: readonly string[] = []): string {
+  const nameOf = (path: string) => standardName(path) ?? path.replace(/\.id$/, '')
+  const written = (path: string, value: unknown) => {
     const text = path === 'dataset' ? datasetFlagOf(String(value)) : standardValue(path, value)
     // A text in JSON's quotes means the same in YAML.
-    return `  ${standardName(path) ?? path.replace(/\.id$/, '')}: ${PLAIN.test(String(text)) ? text : JSON.stringify(text)}\n`
-  })
-  const { seed } = run.config
-  const seeds = seed > 2 ? [seed - 2, seed - 1, seed] : [seed, seed + 1, seed + 2]
-  return `defaults: ${CONFIG_VERSION}\nbase:${lines.length > 0 ? '' : ' {}'}\n${lines.join('')}axes:\n  seed: [${seeds.join(', ')}]\n`
+    return PLAIN.test(String(text)) ? text : JSON.stringify(text)
+  }
+  return [
+    `defaults: ${CONFIG_VERSION}`,
+    Object.keys(base).length > 0 ? 'base:' : 'base: {}',
+    ...Object.entries(base).map(([path, value]) => `  ${nameOf(path)}: ${written(path, value)}`),
+    'axes:',
+    ...Object.entries(axes).map(([path, values]) => `  ${nameOf(path)}: [${values.map((value) => written(path, value)).join(', ')}]`),
+    ...(controls.length > 0 ? [`controls: [${controls.join(', ')}]`] : []),
+    '',
+  ].join('\n')
 }
 
 function settingsOf(run: PastRun, evaluations: boolean): Draft {

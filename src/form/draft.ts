@@ -4,6 +4,7 @@ import {
   canLearn,
   choicesFor,
   chosenOf,
+  findAlgorithm,
   isKept,
   isText,
   joinNames,
@@ -74,11 +75,11 @@ export function checkDraft(draft: Draft): CheckedDraft {
 }
 
 /** The fields whose values a run keeps. The models are those for its data. */
-export function activeFields(draft: Draft): FieldSpec[] {
+export function activeFields(draft: Draft, also: readonly string[] = []): FieldSpec[] {
   const resolved = resolvedDraft(draft)
   return runFields
     .flatMap((field) => (field.kind === 'variant' ? [field, ...field.variants[String(resolved.values[field.path])]] : field))
-    .filter(({ path }) => isKept(resolved, path))
+    .filter(({ path }) => isKept(resolved, path) || also.includes(path))
     .map((field) => (field.path === 'model' ? modelFieldFor(modelsFor(resolved.config)) : field))
 }
 
@@ -102,6 +103,12 @@ export function isAsked(path: string, draft: Draft, simulated: boolean): boolean
   return !(userDataOf(config) && (ofDivision.includes(path) || (path === 'classNames' && isText(config.dataset))))
 }
 
+/** The fields that the dashboard asks for. An uncompressed run has no use for the bits, but choosing fewer is how it becomes a compressed one. */
+export const askedFields = (draft: Draft, simulated: boolean): FieldSpec[] =>
+  activeFields(draft, findAlgorithm(plannedIn(draft).algorithm)?.compressible ? ['valueBits'] : []).filter(({ path }) =>
+    isAsked(path, draft, simulated),
+  )
+
 /** What the field shows: the text that was typed, or else the value that the run gets. */
 export const fieldValue = (draft: Draft, { path, initial }: FieldSpec): string | boolean =>
   draft[path] ?? typedOf(resolvedDraft(draft).values[path] ?? initial)
@@ -117,6 +124,7 @@ export function changed(draft: Draft, path: string, value: string | boolean): Dr
     const others = without(draft, 'recipe', ...(value === 'usual' ? [] : ['startFrom']), ...(hasLength ? ['steps', 'epochs'] : []))
     return { ...(value !== 'usual' && { recipe: value }), ...valuesWhere(others, (other) => origins[other] !== 'recipe') }
   }
+  if (path === 'valueBits' && draft.compressUpdates === false) return without(next, 'compressUpdates')
   if (!['dataset', 'startFrom'].includes(path) || canLearn(plannedIn(next).model, plannedIn(next))) return next
   return { ...without(next, 'model', 'recipe', 'startFrom'), [path]: value }
 }

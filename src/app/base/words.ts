@@ -19,3 +19,10 @@ export async function* inWords(characters: AsyncIterable<string>, most: number, 
     if (written === most) return
   }
 }
+
+/** Whether each word of a search occurs in a text, in any case. */
+export const hasWords = (text: string, search: string): boolean =>
+  search
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) => text.toLowerCase().includes(word))

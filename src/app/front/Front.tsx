@@ -7,6 +7,7 @@ import { openLesson } from '../lab/lessons/visit.ts'
 import { leaveFront, showScreen } from '../lab/page-actions.ts'
 import { ClassDoor, CodeButton } from '../lessons/class/ClassDoor.tsx'
 import { LessonChoice } from '../lessons/LessonMenu.tsx'
+import { MainJob } from './MainJob.tsx'
 import './front.css'
 import { type ReactNode, useEffect, useState } from 'react'
 import { headerTexts } from '../base/texts/header.ts'
@@ -29,7 +30,7 @@ function positionAtFirst(): number {
   return (run && !replay ? positionOf(run.config) : null) ?? 3
 }
 
-/** What those see first who open the address without settings: what the lab is, a race to watch and to start, and four ways on. */
+/** What those see first who open the address without settings: what the lab is, a race to watch and to start, the main job, and four other ways on. */
 export default function Front() {
   const [position, setPosition] = useState(positionAtFirst)
   const alpha = ALPHAS[position]
@@ -99,6 +100,7 @@ export default function Front() {
           )}
         </div>
       </div>
+      {!isEmbedded && <MainJob />}
       {!isEmbedded && (
         <nav className="front-doors">
           <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />

@@ -25,3 +25,17 @@ export const front = {
   lead: 'Lead a class',
   experiment: 'Run experiments',
 }
+
+export const mainJobTexts = {
+  models: { 'cifar10-resnet20': 'ResNet20', 'cifar10-vit': 'ViT', 'cifar10-lora': 'LoRA' },
+  model: 'Model',
+  title: (model: string, hasCifar: boolean) => `${model} on ${hasCifar ? 'CIFAR-10' : 'the built-in images'} in your tabs`,
+  lengths: { short: 'Short', full: 'Full' },
+  train: (tabs: number, workers: number) => (tabs > 1 ? `Train in ${tabs} tabs` : `Train ${workers} workers here`),
+  waiting: 'Waiting for the data. Cancel',
+  tabs: 'Tabs that will train',
+  preparing: (title: string, fraction: number) => `Getting ${title}: ${Math.floor(100 * fraction)} %`,
+  noCifar: 'CIFAR-10 is not available here, so the model learns drawn shapes instead.',
+  noBackbone: (why: string) => `LoRA needs the pretrained model, which is not available: ${why}`,
+  device: (isOnGpu: boolean) => `Times are for this device’s ${isOnGpu ? 'GPU, with WebGPU' : 'CPU'}.`,
+}

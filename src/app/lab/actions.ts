@@ -55,14 +55,14 @@ export class Actions {
       return this.begin({ ...config, table: JSON.stringify(layout) }, simulated)
     })
 
-  /** Stops the simulated runs of this browser's tabs, and starts the form's run in the tabs of the room. */
-  trainTogether = async (): Promise<void> => {
+  /** Stops the simulated runs of this browser's tabs, and starts the form's run in the tabs of the room, or with simulated workers. */
+  trainTogether = async (simulated = false): Promise<void> => {
     await freeOwnTabs()
-    setSimulated(false)
+    setSimulated(simulated)
     const { draft, room } = useLab.getState()
-    const { config } = checkRun(draft, tabWorkers({ room, simulated: false }))
+    const { config } = checkRun(draft, tabWorkers({ room, simulated }))
     // The form says what is wrong with it.
-    if (config) await this.start(config)
+    if (config) await this.start(config, simulated)
   }
 
   /** Starts a run with the usual settings for tables. */

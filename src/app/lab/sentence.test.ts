@@ -46,7 +46,7 @@ it('offers simulated workers where the room cannot be found', () => {
   const state = { run: null, metrics: none, draft: {}, simulated: false }
   const connecting = { ...room(1), phase: 'connecting' as const }
   expect(sentence({ ...state, room: connecting })).toMatch(/^Looking for other tabs/)
-  expect(sentence({ ...state, room: { ...connecting, message: 'The signaling server is out of reach.' } })).toMatch(/Simulate here/)
+  expect(sentence({ ...state, room: { ...connecting, message: 'The signaling server is out of reach.' } })).toMatch(/Simulated here/)
 })
 
 it('says who steers, and who sits out or was removed', () => {

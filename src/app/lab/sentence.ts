@@ -6,6 +6,7 @@ import { isActive, isSteered, type ShownRun } from '../base/state.ts'
 import { fieldLabel, shortLabel, stepsText } from '../base/texts/index.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { fewNames, freeTabs } from '../record/cluster-view.ts'
+import { chanceAmong, ownTests } from '../record/conclusion.ts'
 import { isAgreement, latestResult } from '../record/metrics/latest.ts'
 import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { shardTexts } from '../record/shard-texts.ts'
@@ -26,7 +27,7 @@ export function sentence({ room, run, replay, metrics, draft, simulated, lesson 
     return `This tab cannot connect to its room: ${room.message || 'the signaling server does not answer'}. It keeps trying.`
   if (needsRoom && room.phase === 'connecting')
     return room.message
-      ? 'This tab has not found its room yet and keeps trying. Meanwhile, you can train simulated workers: choose “Simulate here”.'
+      ? 'This tab has not found its room yet and keeps trying. Meanwhile, you can train simulated workers: choose “Simulated here”.'
       : 'Looking for other tabs in this room…'
   if (!isActive(run)) {
     const { issues } = checkRun(draft, tabWorkers({ room, simulated }))
@@ -120,9 +121,10 @@ function duringRun({ config, workers, simulation }: ShownRun, metrics: MetricsSt
   if (task === 'regression')
     return `With ${formatBytes(result.sentBytes)} sent by each worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${distanceText(result)}.`
   const { mean, worst, averaged } = result.accuracy
-  if (averaged !== null && result.averagedStep === result.step && averaged - mean > 0.05)
+  const chance = chanceAmong(mean, ownTests(config))
+  if (averaged !== null && result.averagedStep === result.step && averaged - mean > Math.max(0.05, chance))
     return `The averaged model gets ${formatPercent(averaged)} right, the workers’ own models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
-  if (config.partition === 'dirichlet' && mean - worst > 0.08)
+  if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.namedTitle}” shows which classes it misses.`
   if (partners === 'nobody')
     return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${distanceText(result)}.`

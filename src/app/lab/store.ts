@@ -18,7 +18,7 @@ export type ScreenName = 'front' | 'dashboard' | 'teach' | 'table' | 'class'
 export const hasOwnData = (screen: ScreenName): boolean => screen === 'teach' || screen === 'table'
 
 /** The views in the middle of the dashboard, in the order of their tabs. That of an assignment is there while one is open. */
-export const viewNames = ['assignment', 'charts', 'predictions', 'workers', 'class', 'runs', 'method'] as const
+export const viewNames = ['assignment', 'charts', 'compare', 'predictions', 'workers', 'class', 'runs', 'method'] as const
 
 export type ViewName = (typeof viewNames)[number]
 
@@ -178,4 +178,19 @@ export function addToLog(level: LogEntry['level'], text: string, way?: Notice['w
     log: [...log, entry].slice(-LOG_LIMIT),
     notice: level === 'info' && !way ? notice : { ...entry, way },
   }))
+}
+
+/** Resolves as soon as the state of the page is as wanted, or when the signal fires. */
+export function untilLab(isWanted: (state: LabState) => boolean, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const check = () => {
+      if (!signal?.aborted && !isWanted(useLab.getState())) return
+      stop()
+      signal?.removeEventListener('abort', check)
+      resolve()
+    }
+    const stop = useLab.subscribe(check)
+    signal?.addEventListener('abort', check)
+    check()
+  })
 }

@@ -162,7 +162,9 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
   if (state.lesson) writePlace(state.lesson, url.searchParams, fragment)
   const { draft, simulated, lesson } = state
   // The layout of a table says something about its rows, and is worked out anew for each run.
-  const paths = [recipeField, ...activeFields(draft)].map(({ path }) => path).filter((path) => path in draft && path !== 'table')
+  const paths = [recipeField, ...activeFields(draft, draft.recipe ? ['valueBits'] : [])]
+    .map(({ path }) => path)
+    .filter((path) => path in draft && path !== 'table')
   const settings = paths.filter((path) => simulated || !ONLY_SIMULATED.has(path)).map((path) => [path, draft[path]] as const)
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))

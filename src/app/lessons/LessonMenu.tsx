@@ -1,6 +1,7 @@
 import { Button, Menu } from '@mantine/core'
 import { BookOpenIcon } from 'lucide-react'
 import type { ReactElement } from 'react'
+import { pageTexts } from '../base/texts/page.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
 import { type Lesson, minutesOf } from '../lab/lessons/schema.ts'
@@ -30,6 +31,9 @@ export function LessonMenu() {
         <Menu.Item onClick={() => showScreen('teach')}>
           <strong>{teachTexts.title}</strong>
           <span className="dim small">{teachTexts.summary}</span>
+        </Menu.Item>
+        <Menu.Item component="a" href="quadratic.html" target="_blank">
+          {pageTexts.quadratic}
         </Menu.Item>
         <Menu.Item onClick={() => showComposer(true)}>{lessonTexts.composer.menu}</Menu.Item>
         <Menu.Item onClick={openCheck}>{handInTexts.check.menu}</Menu.Item>

@@ -1,3 +1,4 @@
+import trackingRound from '../../../docs/figures/tracking-round.svg?no-inline'
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isSteered } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
@@ -79,6 +80,7 @@ function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject
           {paragraph}
         </p>
       ))}
+      {step.diagram && <img src={trackingRound} alt={lessonTexts.lessons.trackingRound} />}
       {step.links.map(({ label, page }) => (
         <a key={page} href={page} target="_blank" rel="noopener">
           {label}

@@ -39,7 +39,7 @@ export interface ComposedStep {
   /** at least one; the step begins with the first */
   runs: ComposedRun[]
   /** what the composer does not show of the lesson from which this one was made */
-  others?: Partial<Pick<LessonStep, 'seen' | 'axis' | 'charts' | 'tabs' | 'links'>>
+  others?: Partial<Pick<LessonStep, 'seen' | 'diagram' | 'axis' | 'charts' | 'tabs' | 'links'>>
 }
 
 /** A lesson that a teacher is writing. */
@@ -100,6 +100,7 @@ export const compositionOf = (lesson: Lesson): Composition => ({
       ...(trials[i]?.isDraft && { isDraft: true }),
     }))
     const others = {
+      ...(step.diagram && { diagram: step.diagram }),
       ...(seen && { seen }),
       ...(axis && { axis }),
       ...(charts && { charts }),
@@ -132,6 +133,8 @@ export function moveStep(index: number, by: -1 | 1): void {
 const FIRST_WITH_QUESTIONS = 4
 /** The same for a lesson's audience and the charts of its steps. */
 const FIRST_WITH_AUDIENCE = 5
+/** The same for the view “Compare”, and for diagrams. */
+const FIRST_WITH_COMPARE = 7
 
 /** Turns the composition into a lesson, which `parseLesson` must still check. */
 export function lessonOf({ title, summary, audience, conclusion, simulated, controls, steps }: Composition): LessonInput {
@@ -139,6 +142,7 @@ export function lessonOf({ title, summary, audience, conclusion, simulated, cont
   // Earlier releases open lessons that need nothing newer. About others they say that they have to be updated.
   const version = Math.max(
     isAssignment ? FIRST_WITH_QUESTIONS : 0,
+    steps.some(({ view, others }) => view === 'compare' || others?.diagram) ? FIRST_WITH_COMPARE : 0,
     audience || steps.some(({ others }) => others?.charts) ? FIRST_WITH_AUDIENCE : 0,
     ...steps.flatMap(({ runs }) => runs.map(({ config }) => versionOfNew(config))),
   )

@@ -148,3 +148,6 @@ export function showsText({ run, draft }: { run: ShownRun | null; draft: Draft }
   if (run && isText(run.config.dataset)) return true
   return run?.phase !== 'replay' && !isActive(run) && isText(draft.dataset)
 }
+
+/** For little room: the number of “Tab 2” or “Worker 2”, and otherwise the first letters. */
+export const shortName = (name: string): string => /^(?:Tab|Worker) (\d+)$/i.exec(name)?.[1] ?? [...name].slice(0, 2).join('')

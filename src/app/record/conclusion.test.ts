@@ -126,6 +126,7 @@ it('tells what workers have learned from each other', () => {
   expect(conclusion(ended({}, { own: [0.8, 0.8] }, { shards }), [])).toMatch(
     /Worker 0 never saw an image of “circle”, and still names 80 % of them right: it learned that from the others\.$/,
   )
+  expect(conclusion(ended({ ownModelTests: 250 }, { own: [0.8, 0.8] }, { shards }), []), '25 images of a class').not.toContain('circle')
   // Nobody is good at it, so the missing pictures explain nothing.
   const byClass = [tenClasses(0.8).with(0, 0.1), tenClasses(0.8).with(0, 0.2)]
   expect(conclusion(ended({}, { own: [0.8, 0.8], byClass }, { shards }), [])).not.toContain('never')

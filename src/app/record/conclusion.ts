@@ -85,9 +85,12 @@ const onAverage = (mean: number, examples = 'images') => `the workers name ${per
 
 const testedImages = ({ heldOutImages, testImages }: RunConfig) => heldOutImages || testImages
 
+/** A worker's own model may be tested on fewer. */
+export const ownTests = (config: RunConfig): number => Math.min(testedImages(config), config.ownModelTests || Number.POSITIVE_INFINITY)
+
 /** By how much the accuracies of equally good models differ in 19 of 20 cases, only because each is tested on so many images. */
-const chanceOf = (accuracy: number, config: RunConfig, other = config) =>
-  2 * Math.sqrt(accuracy * (1 - accuracy) * (1 / testedImages(config) + 1 / testedImages(other)))
+export const chanceAmong = (accuracy: number, images: number, others = images) =>
+  2 * Math.sqrt(accuracy * (1 - accuracy) * (1 / images + 1 / others))
 
 /** Whether the workers train one model together, which their averaged model stands for. */
 const haveCommonModel = (config: RunConfig) =>
@@ -99,7 +102,7 @@ const clientBytes = (metrics: MetricsStore) => figuresOf(metrics).serverBytes ??
 function result({ config, metrics }: EndedRun, { accuracy: { mean, worst, averaged }, sentBytes }: RunResult): string {
   const guessing = 1 / (latestByClass(metrics)?.workers[0].accuracies.length || 1)
   const best = Math.max(mean, averaged ?? 0)
-  if (best < guessing + chanceOf(guessing, config))
+  if (best < guessing + chanceAmong(guessing, testedImages(config)))
     return `Hardly anything has been learned yet: ${percent(best)} of new images are named right, and guessing gives ${percent(guessing)}.`
   if (hasClients(config))
     return `The common model names ${percent(best)} of new images right, for ${formatBytes(clientBytes(metrics))} that clients would send.`
@@ -151,6 +154,7 @@ function comparison(run: EndedRun, { accuracy, sentBytes }: RunResult, earlier: 
 
   const areCommon = haveCommonModel(config) && haveCommonModel(other.config)
   const accuracyOf = ({ accuracy }: Pick<RunFigures, 'accuracy'>) => (areCommon && accuracy?.averaged) || (accuracy?.mean ?? 0)
+  const testsOf = areCommon ? testedImages : ownTests
   const now = accuracyOf({ accuracy })
   const before = accuracyOf(other.figures)
   if (change.path === 'seed')
@@ -162,7 +166,7 @@ function comparison(run: EndedRun, { accuracy, sentBytes }: RunResult, earlier: 
     ...(onlyDifference(config, one.config)?.path === 'seed' ? [Math.abs(now - accuracyOf(one.figures))] : []),
     ...(onlyDifference(other.config, one.config)?.path === 'seed' ? [Math.abs(before - accuracyOf(one.figures))] : []),
   ])
-  const chance = Math.max(chanceOf((now + before) / 2, config, other.config), ...ofSeeds)
+  const chance = Math.max(chanceAmong((now + before) / 2, testsOf(config), testsOf(other.config)), ...ofSeeds)
   const points = Math.abs(Math.round(100 * now) - Math.round(100 * before))
   if (difference <= chance || points === 0)
     return `${changeText(change)}, accuracy is about the same${price}: ${percent(now)} and ${percent(before)}. Chance alone can make that difference.`
@@ -257,6 +261,9 @@ function served({ clientAccuracy }: RunResult): string | null {
   return `Half of the clients have at most ${percent(clientAccuracy.median)} of their own images named right, and a tenth at most ${percent(clientAccuracy.low)}.`
 }
 
+/** With fewer test images, chance moves the accuracy of one class by more than 14 points. */
+const MIN_TESTS_OF_CLASS = 50
+
 /** Classes of which a worker has no pictures are what it can only learn from others. Did it? */
 function missingClass({ config, workers, shards, metrics }: EndedRun): string | null {
   const latest = latestByClass(metrics)
@@ -268,6 +275,7 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
 
   // Workers test their models on what they bring, so nobody knows how well they name what they have none of.
   if (userDataOf(config)) return null
+  if (ownTests(config) / names.length < MIN_TESTS_OF_CLASS) return null
   const unseen = latest.workers.flatMap(({ rank, accuracies }) =>
     isAttacker(config, rank)
       ? []
@@ -287,7 +295,7 @@ function missingClass({ config, workers, shards, metrics }: EndedRun): string | 
 function gap({ config }: EndedRun, { accuracy: { mean, averaged } }: RunResult): string | null {
   // Workers test their own models on what they bring, but the averaged model on what all bring.
   if (averaged === null || !haveCommonModel(config) || userDataOf(config)) return null
-  if (averaged - mean <= chanceOf(mean, config)) return null
+  if (averaged - mean <= chanceAmong(mean, ownTests(config), testedImages(config))) return null
   if (config.steps % stepsPerRound(config) !== 0)
     return `The workers’ own models are at ${percent(mean)}, because the run ended in the middle of a round: they have drifted apart since their last exchange.`
   return `The workers’ own models are at ${percent(mean)} on average: together they know more than each of them.`

@@ -1,5 +1,5 @@
 import { userDataOf } from '../../engine/index.ts'
-import { isActive } from '../base/state.ts'
+import { isActive, isSteered } from '../base/state.ts'
 import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
 import { keptRuns, recordingOf, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
@@ -40,7 +40,7 @@ export async function greet(address: URL): Promise<void> {
     else tabStorage.removeItem(SHOWN_KEY)
   })
   const fragment = new URLSearchParams(address.hash.slice(1))
-  const asksForNothing = !fragment.has('room') && !fragment.has('lesson') && areUnchosen(address.search)
+  const asksForNothing = !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && areUnchosen(address.search)
   const goOnWith = (kept: readonly ArchivedRun[]) => {
     const shown = kept.find(({ id }) => id === shownId)
     // A room that teaches or writes with people's own data opens the screen for that.
@@ -65,10 +65,8 @@ export async function greet(address: URL): Promise<void> {
   if (isLaterVisit) return
   // A browser that stores nothing would show the first screen at each visit.
   if (keepsData()) showScreen('front')
-  const stop = useLab.subscribe(({ screen, room, run }, before) => {
-    // The screen should show who is really there. But a stranger who comes later changes nothing.
-    const hasCompany = room.tabs.some((tab) => !tab.self && (before.room.phase === 'connecting' || tab.browser === 'this'))
-    if (screen === 'front' && hasCompany && !isActive(run)) leaveFront()
+  const stop = useLab.subscribe(({ screen, room }) => {
+    if (screen === 'front' && isSteered(room)) leaveFront()
     if (screen === 'front') return
     stop()
     if (room.tabs.length > 1) return

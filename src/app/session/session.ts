@@ -17,6 +17,7 @@ import { keepsData, storageProblem, tabStorage, watchFullStorage } from '../base
 import { pageTexts } from '../base/texts/page.ts'
 import { Actions, NAME_KEY } from '../lab/actions.ts'
 import { keepClass } from '../lab/class/leading.ts'
+import { useComparison, watchComparison } from '../lab/comparison/store.ts'
 import { chooseEdition } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { ownExamplesFor } from '../lab/own-data/own-images.ts'
@@ -64,6 +65,7 @@ export async function startSession(): Promise<Session> {
   if (!keepsData()) addToLog('warning', pageTexts.keepsNothing)
   tellFullStorage()
   keepRuns()
+  watchComparison()
   watchInterrupted()
   keepScreenOn()
   keepTextSamples()
@@ -94,6 +96,8 @@ export async function startSession(): Promise<Session> {
   keepClassLesson((lesson) => actions.decide({ lesson }))
   keepClass(actions)
   keepSharedRows(tab, actions)
+  if (useComparison.getState().comparison?.isRunning)
+    void import('../lab/comparison/queue.ts').then(({ runComparison }) => runComparison(actions, { afterReload: true }))
   return { actions, tab }
 }
 

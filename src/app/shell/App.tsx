@@ -13,14 +13,11 @@ import { isActive } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { Look } from '../base/widgets/Look.tsx'
-import { Cluster } from '../dashboard/room/Cluster.tsx'
 import { ReachDialog } from '../dashboard/room/ReachDialog.tsx'
 import { RemovedDialog } from '../dashboard/room/RemovedDialog.tsx'
-import { Topology } from '../dashboard/room/Topology.tsx'
 import { RunForm } from '../dashboard/run/RunForm.tsx'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { teachTexts } from '../lab/own-data/teach-texts.ts'
-import { swarmTexts } from '../lab/room/texts.ts'
 import { NameDialog } from '../lessons/class/NameDialog.tsx'
 import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { useRowsUnderWay } from '../lessons/hand-in/run-rows.ts'
@@ -37,7 +34,7 @@ const Front = lazy(() => import('../front/Front.tsx'))
 const TableScreen = lazy(() => import('../own-data/table/TableScreen.tsx'))
 const Teach = lazy(() => import('../own-data/teach/Teach.tsx'))
 
-const areas = ['run', 'views', 'swarm'] as const
+const areas = ['run', 'views'] as const
 type Area = (typeof areas)[number]
 
 /** The whole page. Its component never changes, because every control on the page would be drawn again with Mantine's provider. */
@@ -113,13 +110,13 @@ function SkipButton() {
 
 const toDashboard = { label: teachTexts.close, go: () => showScreen('dashboard') }
 
-/** Three columns. On narrower screens, buttons choose which of them are shown. */
+/** The form and the views. On a phone, buttons choose one of them. */
 function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
   return (
     <>
       <nav className="area-tabs" aria-label={pageTexts.regions.areas}>
         {areas.map((name) => (
-          <button key={name} type="button" data-name={name} aria-pressed={area === name} onClick={() => onArea(name)}>
+          <button key={name} type="button" aria-pressed={area === name} onClick={() => onArea(name)}>
             {pageTexts.tabs[name]}
           </button>
         ))}
@@ -137,14 +134,6 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
         </div>
         <div className="column views-column">
           <Views />
-        </div>
-        <div className="column swarm-column">
-          <DashboardPart name={swarmTexts.topology}>
-            <Topology />
-          </DashboardPart>
-          <DashboardPart name={swarmTexts.title}>
-            <Cluster />
-          </DashboardPart>
         </div>
       </main>
     </>

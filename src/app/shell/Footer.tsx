@@ -2,16 +2,14 @@ import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
 import { isPersonalized, modalityOf, type TrainedModel, usesBackbone } from '../../engine/index.ts'
 import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
-import { showComposer } from '../lab/page-actions.ts'
 import './footer.css'
 import { useDisclosure } from '@mantine/hooks'
-import { CircleHelpIcon, DownloadIcon, EyeIcon, NetworkIcon, Share2Icon, TextAlignStartIcon } from 'lucide-react'
+import { CircleHelpIcon, DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { hasAdapters, peftZip, writeOnnx, writeSafetensors } from '../../cluster/index.ts'
 import { download } from '../base/download.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { type Exportable, ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
-import { lessonTexts } from '../lab/lessons/texts.ts'
 import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { savePage, useTrained } from '../lab/predictions/insight-store.ts'
@@ -24,20 +22,16 @@ import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import { reportTexts } from '../record/past-runs/report/texts.ts'
 
-/** What is happening and what to try next, with buttons for the quadratic experiment, the manual, the log, lessons to share and the export. */
+/** What is happening and what to try next, with buttons for the manual, the log and the export. */
 export function Footer() {
   return (
     <Group component="footer" className="bottom" gap={8} wrap="nowrap">
       <Sentence />
       <TogetherButton />
-      <Button variant="subtle" color="gray" component="a" href="quadratic.html" target="_blank" leftSection={<EyeIcon />}>
-        {pageTexts.quadratic}
-      </Button>
       <Button variant="subtle" color="gray" component="a" href={pageTexts.manual.href} target="_blank" leftSection={<CircleHelpIcon />}>
         {pageTexts.manual.label}
       </Button>
       <LogButton />
-      <ShareButton />
       <ExportButton />
     </Group>
   )
@@ -116,15 +110,6 @@ function LogButton() {
         )}
       </Drawer>
     </>
-  )
-}
-
-/** Opens the composer, in which the settings of the form become a lesson. */
-function ShareButton() {
-  return (
-    <Button variant="subtle" color="gray" leftSection={<Share2Icon />} onClick={() => showComposer(true)}>
-      {lessonTexts.composer.title}
-    </Button>
   )
 }
 

@@ -21,7 +21,7 @@ import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { showsText } from '../record/cluster-view.ts'
 import { DashboardPart } from './DashboardPart.tsx'
 
-/** The middle of the dashboard: the views and the tabs that choose one of them. Only the chosen view is mounted, so that the others cost nothing. */
+/** The results on the dashboard: the views and the tabs that choose one of them. Only the chosen view is mounted, so that the others cost nothing. */
 export function Views() {
   const isChecking = useHandedIn(({ checking }) => checking)
   const hasAssignment = useLab(({ lesson }) => lesson !== null && isAssignment(lesson.lesson)) || isChecking
@@ -88,6 +88,7 @@ interface View {
 /** The label and the component of each view. */
 const views = {
   charts: { label: pageTexts.views.charts, Content: Charts },
+  compare: { label: pageTexts.views.compare, Content: lazy(() => import('../dashboard/comparison/CompareView.tsx')) },
   predictions: { label: pageTexts.views.predictions, Content: Predictions },
   workers: { label: pageTexts.views.workers, Content: Workers },
   class: { label: pageTexts.views.class, Content: ClassView },

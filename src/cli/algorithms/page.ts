@@ -10,7 +10,7 @@ import {
   MUON_SGD_BOX,
 } from '../../engine/index.ts'
 import { type FieldSpec, fieldsOf } from '../../form/index.ts'
-import { markdownTable } from '../sweep/index.ts'
+import { markdownTable } from '../../sweep/index.ts'
 import { computedBytes, measuredBytes, setting } from './bytes.ts'
 
 const definitions = algorithms as readonly AlgorithmDefinition[]

@@ -5,6 +5,7 @@ import { peftFiles, writeOnnx, writePage, writeSafetensors } from '../../cluster
 import { ConfigError, usesBackbone } from '../../engine/index.ts'
 import { loadBackbone } from '../pictures/index.ts'
 import { ResultsError, writeWhole } from '../runs/results.ts'
+import { writeTensorBoard } from '../runs/tensorboard.ts'
 import { builtLabFolder } from '../system/paths.ts'
 import { readModel } from '../system/read-files.ts'
 import { makeReady } from '../system/set-up.ts'
@@ -14,13 +15,14 @@ interface ExportFlags {
   html?: string
   half?: string
   peft?: string
+  tensorboard?: string
 }
 
 /** `lab export model.safetensors --onnx FILE`: converts a model for other programs. */
 export function exportCommand(): Command {
   return new Command('export')
-    .description('Write the model that a run has left in another form')
-    .argument('<file>', 'model.safetensors')
+    .description('Write the model that a run has left in another form, or its metrics for TensorBoard')
+    .argument('<file>', 'model.safetensors; for --tensorboard, the folder of a run or a sweep, or a metrics.jsonl')
     .option('--onnx <file>', 'for onnxruntime and other programs')
     .option(
       '--html <file>',
@@ -28,9 +30,17 @@ export function exportCommand(): Command {
     )
     .option('--half <file>', 'as safetensors with 16-bit values: half as large, and rounded')
     .option('--peft <folder>', 'the LoRA adapter of dinov2-small, for Hugging Face’s PEFT')
-    .action(async (file: string, { onnx, html, half, peft }: ExportFlags) => {
+    .option('--tensorboard <folder>', 'event files for TensorBoard, with a folder in it for each run')
+    .action(async (file: string, { onnx, html, half, peft, tensorboard }: ExportFlags) => {
+      if (tensorboard && (onnx || html || half || peft))
+        throw new ConfigError([
+          { field: '--tensorboard', message: 'got a format for a model too; allowed: metrics or a model in one command' },
+        ])
+      if (tensorboard) return writeTensorBoard(file, tensorboard)
       if (!onnx && !html && !half && !peft)
-        throw new ConfigError([{ field: 'lab export', message: 'got no file to write; name one with --onnx, --html, --half or --peft' }])
+        throw new ConfigError([
+          { field: 'lab export', message: 'got no file to write; name one with --onnx, --html, --half, --peft or --tensorboard' },
+        ])
       const trained = await readModel(file)
       if (onnx) await write('--onnx', onnx, writeOnnx(trained))
       if (html) {

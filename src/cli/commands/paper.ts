@@ -1,6 +1,8 @@
 import path from 'node:path'
 import { Argument, Command, Option } from 'commander'
 import type { RunSpeed } from '../../engine/speed/index.ts'
+import type { Settings } from '../../export/index.ts'
+import { countRuns, tableText } from '../../sweep/index.ts'
 import { AliasedOption } from '../flags/aliased-option.ts'
 import { oneOf, parseOneOf, parseWholeFrom1 } from '../flags/flag-values.ts'
 import {
@@ -28,17 +30,7 @@ import {
   usualSeeds,
   verdictText,
 } from '../paper/index.ts'
-import {
-  addMachineFlags,
-  countRuns,
-  dryRunText,
-  durationText,
-  estimateSeconds,
-  type MachineFlags,
-  runSweep,
-  type Settings,
-  tableText,
-} from '../sweep/index.ts'
+import { addMachineFlags, dryRunText, durationText, estimateSeconds, type MachineFlags, runSweep } from '../sweep/index.ts'
 import { interruptSignal } from '../system/interrupt.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
 import { usualPlace } from '../system/user-paths.ts'

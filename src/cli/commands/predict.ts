@@ -10,9 +10,10 @@ import {
   modalityOfModel,
   pictureShapeOf,
 } from '../../engine/index.ts'
+import type { TableWords } from '../../form/index.ts'
 import { loadBackbone, readPictures, rowsOfFiles } from '../pictures/index.ts'
 import { readModel } from '../system/read-files.ts'
-import { addReadingFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
+import { addReadingFlags, refuseTableFlags } from '../tables/choice.ts'
 import { predictRows } from '../tables/predict-rows.ts'
 
 /** How many classes are named after the likeliest one. */

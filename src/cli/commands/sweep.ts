@@ -14,6 +14,7 @@ import {
   pdfOf,
   svgOf,
 } from '../../export/index.ts'
+import { tableText } from '../../sweep/index.ts'
 import { oneOf, parseNumber } from '../flags/flag-values.ts'
 import { sweepsIn } from '../report/files.ts'
 import { methodsIn } from '../report/page.ts'
@@ -30,7 +31,6 @@ import {
   readSweepFile,
   runSweep,
   SweepQueue,
-  tableText,
   work,
 } from '../sweep/index.ts'
 import { withUserData } from '../sweep/of-user-data.ts'

@@ -2,10 +2,11 @@ import { availableParallelism, hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Command, Option } from 'commander'
 import { ConfigError, imagesOf } from '../../engine/index.ts'
+import type { TableWords } from '../../form/index.ts'
 import { renewIceServers } from '../../p2p/index.ts'
 import { parseWholeFrom1 } from '../flags/flag-values.ts'
 import { interruptSignal } from '../system/interrupt.ts'
-import { addCellFlags, refuseTableFlags, type TableWords } from '../tables/choice.ts'
+import { addCellFlags, refuseTableFlags } from '../tables/choice.ts'
 
 interface WorkerFlags extends TableWords {
   dataset?: string

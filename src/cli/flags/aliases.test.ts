@@ -6,9 +6,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { aliases, CONFIG_VERSION, parseRunConfig, pathOfName, type RunConfig, resolve, resolveStored } from '../../engine/index.ts'
 import { allFields, asFlag, nameOf, repetitionOf, runFields } from '../../form/index.ts'
 import { type StrictSettings, withSettings } from '../../library/index.ts'
+import { planOfSweep, readSweep } from '../../sweep/index.ts'
 import { labProgram } from '../program.ts'
-import { planOfSweep } from '../sweep/plan.ts'
-import { readSweep } from '../sweep/sweep-file.ts'
 import { addConfigFlags, resolveFlags } from './config-flags.ts'
 
 type Written = Record<string, unknown>

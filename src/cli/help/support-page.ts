@@ -13,7 +13,7 @@ import {
   WRONG_VALUE,
   writtenName,
 } from '../../engine/index.ts'
-import { markdownTable } from '../sweep/table.ts'
+import { markdownTable } from '../../sweep/index.ts'
 
 const all: Modality[] = Object.values(modalities)
 

@@ -1,6 +1,7 @@
 /* What a claim of a paper consists of, the sizes at which it is tested, and the runs that follow from it. */
 
-import { planOfSweep, readSweep, type Settings, type SweepPlan } from '../sweep/index.ts'
+import type { Settings } from '../../export/index.ts'
+import { planOfSweep, readSweep, type SweepPlan } from '../../sweep/index.ts'
 
 /** How large the experiments are. All claims together take 15 minutes or 8 hours on two cores; `full` is as in the papers, for GPUs. */
 export const scales = ['minutes', 'night', 'full'] as const

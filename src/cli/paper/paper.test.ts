@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { SweepSummary } from '../../cluster/index.ts'
-import { keysIn } from '../sweep/index.ts'
+import { keysIn } from '../../sweep/index.ts'
 import { projectFolder } from '../system/paths.ts'
 import { issueOfOnly, isWanted, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
 import { type ClaimMap, isRow, placesOf, planOfClaim, type Scale, scalesOf } from './claim.ts'

@@ -1,7 +1,8 @@
 /* What others have published beside what the lab reaches with the same settings. */
 
 import type { SweepSummary } from '../../cluster/index.ts'
-import { durationText, type Estimate, estimateOf, estimateText } from '../sweep/index.ts'
+import { type Estimate, estimateOf, estimateText } from '../../sweep/index.ts'
+import { durationText } from '../sweep/index.ts'
 import { type Claim, isRow, type PublishedRow } from './claim.ts'
 
 /** A published row, and our runs of the same settings. */

@@ -2,6 +2,8 @@ import type { SweepSummary } from '../../cluster/index.ts'
 import { type RunConfig, stepsPerRound } from '../../engine/index.ts'
 import { drawFigure, figureOf, figureWidths, MAX_LINES, type Method, type MethodFigure, methodsOf, svgOf } from '../../export/index.ts'
 import { activeFields, draftOf, fieldValue, scriptDefault } from '../../form/index.ts'
+import type { TableRow } from '../../sweep/index.ts'
+import { estimateText, markdownTable, type SweepPlan, settingNames, settingsText, settingText } from '../../sweep/index.ts'
 import {
   besideCells,
   besideHeader,
@@ -24,7 +26,6 @@ import {
   verdictText,
   type WantedSettings,
 } from '../paper/index.ts'
-import { estimateText, markdownTable, type SweepPlan, settingNames, settingsText, settingText, type TableRow } from '../sweep/index.ts'
 import { drawDifferences, drawMap } from './drawings.ts'
 
 export interface ReportedSweep {

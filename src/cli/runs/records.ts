@@ -5,7 +5,7 @@ import path from 'node:path'
 import { GOAL, type RunRecord, readRecord, TASK, TOLERANCE, tables, verdictOfSettings, whyNoEntry } from '../../cluster/records/index.ts'
 import { ConfigError, findAlgorithm, messageOf, nameOfRule, parseJsonText, TextError } from '../../engine/index.ts'
 import { flagOf } from '../../form/index.ts'
-import { markdownTable } from '../sweep/table.ts'
+import { markdownTable } from '../../sweep/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { ResultsError } from './results.ts'
 

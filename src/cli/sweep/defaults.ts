@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { SweepSummary } from '../../cluster/index.ts'
 import { CONFIG_VERSION } from '../../engine/index.ts'
-import { keysIn, planOfSweep, type SweepPlan } from './plan.ts'
+import type { SweepFile } from '../../sweep/index.ts'
+import { keysIn, planOfSweep, type SweepPlan } from '../../sweep/index.ts'
 import type { SweepQueue } from './queue.ts'
-import type { SweepFile } from './sweep-file.ts'
 
 /*
  * Which defaults apply to what the file of a sweep leaves out: those of the version that the file names, or else those with which the sweep has

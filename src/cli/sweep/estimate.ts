@@ -1,8 +1,7 @@
 import { computingSeconds } from '../../cluster/index.ts'
 import { measureRunSpeed, type RunSpeed, speedKeyOf } from '../../engine/speed/index.ts'
+import { countRuns, type SweepPlan, settingsText } from '../../sweep/index.ts'
 import { inNode } from '../system/tunings.ts'
-import { countRuns, type SweepPlan } from './plan.ts'
-import { settingsText } from './table.ts'
 
 /**
  * Estimates how long a sweep takes on this machine, by measuring a few steps of each model. Time for sending and compressing is not included.

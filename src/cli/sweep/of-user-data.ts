@@ -1,31 +1,12 @@
 /* A sweep over a user's own images, texts or tables. They are read once, and all runs share them. */
 
 import { createHash } from 'node:crypto'
-import {
-  ConfigError,
-  type Dealt,
-  deal,
-  leavesModelOpen,
-  modalities,
-  prepare,
-  type ResolveOptions,
-  type RunConfig,
-  type Source,
-  valuesWhere,
-} from '../../engine/index.ts'
+import { ConfigError, deal, leavesModelOpen, modalities, prepare, type RunConfig, type Source, valuesWhere } from '../../engine/index.ts'
 import { asFlag, chosenIn, type Draft } from '../../form/index.ts'
+import type { SweepFile } from '../../sweep/index.ts'
+import { type DataOfSweep, keyOf } from '../../sweep/index.ts'
 import { findUserFiles } from '../runs/user-data.ts'
 import { meantInput } from '../system/user-paths.ts'
-import { keyOf } from './plan.ts'
-import type { SweepFile } from './sweep-file.ts'
-
-export interface DataOfSweep {
-  options: Pick<ResolveOptions, 'data' | 'found'>
-  /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
-  keyOf(config: RunConfig): string
-  /** @throws LabError */
-  dealtFor(config: RunConfig): Promise<Dealt>
-}
 
 /**
  * Reads the data that a sweep names, if it names any.

@@ -1,7 +1,6 @@
 import { imagesLearned } from '../../cluster/index.ts'
-import { countRuns, type PlannedRun, type SweepPlan } from './plan.ts'
+import { chosenOf, countRuns, type PlannedRun, type Records, type SweepPlan } from '../../sweep/index.ts'
 import type { JobState, Machine } from './queue.ts'
-import { chosenOf, type Records } from './table.ts'
 
 /** Predicts when a sweep will end, from the time that each model has taken per image so far. */
 export class Outlook {

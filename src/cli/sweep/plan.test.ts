@@ -7,10 +7,22 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { imagesLearned, readSweepSummary } from '../../cluster/index.ts'
 import { CONFIG_VERSION, parseRunConfig, type RunConfigInput, resolveStored } from '../../engine/index.ts'
 import { sweepOf } from '../../form/index.ts'
+import {
+  chosenOf,
+  countRuns,
+  estimateOf,
+  keyOf,
+  keysIn,
+  planOfSweep,
+  type RunRecord,
+  readSweep,
+  runsCsv,
+  type SweepPlan,
+  settingsText,
+  tableOf,
+} from '../../sweep/index.ts'
 import { begunIn, defaultsNote, planIn } from './defaults.ts'
-import { countRuns, keyOf, keysIn, planOfSweep, type SweepPlan } from './plan.ts'
-import { readSweep, readSweepFile } from './sweep-file.ts'
-import { chosenOf, estimateOf, type RunRecord, runsCsv, settingsText, tableOf } from './table.ts'
+import { readSweepFile } from './read.ts'
 
 let folder: string
 beforeAll(async () => {
@@ -133,7 +145,7 @@ describe('a sweep', () => {
 
   it.each([
     ['base: {\n', /sweep.yaml:2:1: is no YAML/],
-    ['axis: {}', /sweep.yaml:1:1 axis: unknown part; allowed: name, defaults, base, axes, tune. Did you mean axes\?$/],
+    ['axis: {}', /sweep.yaml:1:1 axis: unknown part; allowed: name, defaults, base, axes, tune, controls. Did you mean axes\?$/],
     ['defaults: 99', /sweep.yaml:1:11 defaults: got 99; allowed: whole numbers, 1 to \d+$/],
     ['axes: { alhpa: [1, 2] }', /^[^\n]*sweep.yaml:1:9 axes.alhpa: unknown field. Did you mean alpha\?$/],
     ['axes: { seed: 1, 2 }', /sweep.yaml:1:18 axes.2: unknown field; a list has brackets, as in \[1, 2, 3\]$/],

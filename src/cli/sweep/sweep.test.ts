@@ -7,10 +7,10 @@ import { createInterface } from 'node:readline'
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { type SweepSummary, simulate } from '../../cluster/index.ts'
 import { chooseBackend, openBackend } from '../../engine/index.ts'
+import { planOfSweep } from '../../sweep/index.ts'
 import { labScript } from '../system/paths.ts'
-import { planOfSweep } from './plan.ts'
 import { findPostgres, startPostgres } from './postgres.fixture.ts'
-import { readSweepFile } from './sweep-file.ts'
+import { readSweepFile } from './read.ts'
 
 const sweep = `
 base: { trainImages: 100, testImages: 10, workers: 2, steps: 60, batchSize: 4, evaluateEvery: 20 }

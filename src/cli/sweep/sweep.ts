@@ -1,15 +1,15 @@
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { averagedCurve, type Evaluation, type SweepSummary, sentByClients } from '../../cluster/index.ts'
+import { averagedCurve, type Evaluation, type SweepSummary } from '../../cluster/index.ts'
 import { notebookOfSweep } from '../../export/index.ts'
+import type { SweepPlan } from '../../sweep/index.ts'
+import { type RunRecord, resultsIn, runsCsv, tableCsv, tableOf, type WantedRun, wantedRuns } from '../../sweep/index.ts'
 import { evaluationsIn, jsonText, SAVE_MS, summaryIn, writeWhole } from '../runs/results.ts'
 import { labStart, projectFolder } from '../system/paths.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { Outlook } from './outlook.ts'
-import type { PlannedRun, SweepPlan } from './plan.ts'
 import type { JobState, Machine, SweepQueue } from './queue.ts'
-import { chosenOf, type RunRecord, runsCsv, tableCsv, tableOf } from './table.ts'
 
 export interface SweepOptions {
   plan: SweepPlan
@@ -23,12 +23,6 @@ export interface SweepOptions {
   onRun(record: RunRecord, summary: SweepSummary): void
   /** Called every `LOOK_MS`. @param fraction share of the work that is done */
   onProgress(summary: SweepSummary, fraction: number): void
-}
-
-interface WantedSweep extends PlannedRun {
-  purpose: RunRecord['purpose']
-  /** Trials come first, then all rows with the first seed, and so on. So a sweep that is stopped early has results for all rows. */
-  turn: number
 }
 
 const LOOK_MS = 500
@@ -91,17 +85,8 @@ class Collector {
   }
 
   /** Runs that are needed, as far as is known now, and have no results yet. */
-  private open(): WantedSweep[] {
-    return this.wanted().filter(({ key }) => !this.records.has(key))
-  }
-
-  private wanted(): WantedSweep[] {
-    const { rows } = this.options.plan
-    return rows.flatMap((row, i) => {
-      const trials = row.choices.length > 1 ? row.choices.map(({ trial }): WantedSweep => ({ ...trial, purpose: 'trial', turn: i })) : []
-      const runs = chosenOf(row, this.records)?.runs ?? []
-      return [...trials, ...runs.map((run, seed): WantedSweep => ({ ...run, purpose: 'result', turn: (seed + 1) * rows.length + i }))]
-    })
+  private open(): WantedRun[] {
+    return wantedRuns(this.options.plan, this.records).filter(({ key }) => !this.records.has(key))
   }
 
   /** Takes results of an earlier sweep from the folder, and puts the other runs into the queue. */
@@ -113,7 +98,7 @@ class Collector {
     if (added.length > 0) {
       const states = await queue.states()
       // Runs that failed in an earlier sweep are tried again, and those that were already collected are no longer needed in the queue.
-      const isDone = ({ key }: WantedSweep) => this.records.has(key) || states.get(key)?.outcome?.status === 'failed'
+      const isDone = ({ key }: WantedRun) => this.records.has(key) || states.get(key)?.outcome?.status === 'failed'
       await queue.forget(added.filter((run) => states.has(run.key) && isDone(run)).map(({ key }) => key))
     }
     const isLate = performance.now() - this.offeredMs > OFFER_AGAIN_MS
@@ -122,7 +107,7 @@ class Collector {
     for (const { key } of missing) this.offered.add(key)
   }
 
-  private async takeEarlier({ key, purpose, settings }: WantedSweep): Promise<void> {
+  private async takeEarlier({ key, purpose, settings }: WantedRun): Promise<void> {
     const earlier = this.earlier.get(key)
     const folder = path.join(runsFolder(this.options.folder), key)
     const own = earlier?.diverged
@@ -133,7 +118,7 @@ class Collector {
   }
 
   /** Records a run that is over. If its results are missing, it is put into the queue again. */
-  private async settle({ key, purpose, settings }: WantedSweep, { machine, steps, seconds, outcome }: JobState): Promise<void> {
+  private async settle({ key, purpose, settings }: WantedRun, { machine, steps, seconds, outcome }: JobState): Promise<void> {
     const { queue, artifacts, folder, onRun } = this.options
     const own = path.join(runsFolder(folder), key)
     if (artifacts) {
@@ -170,7 +155,7 @@ class Collector {
       expectedEnd: end?.toISOString() ?? null,
       machines,
       table: tableOf(plan, this.records),
-      runs: this.wanted().flatMap(({ key }) => this.records.get(key) ?? []),
+      runs: wantedRuns(this.options.plan, this.records).flatMap(({ key }) => this.records.get(key) ?? []),
     }
   }
 
@@ -197,26 +182,9 @@ async function readFinished(
 ): Promise<Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> | null> {
   const summary = await summaryIn(folder)
   if (summary?.status !== 'finished') return null
-  const { steps, wallSeconds, accuracy, consensusDistance, parametersSha256 } = summary
-  // With clients, this is what they would send to a server.
-  const clientBytes = summary.clientBytes ?? null
-  const { payload, framing, control } = clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
   const known =
     curve ?? averagedCurve(await evaluationsIn(path.join(folder, 'metrics.jsonl')), (seconds) => Math.max(...seconds), MAX_POINTS)
-  return {
-    status: 'finished',
-    message: null,
-    diverged: false,
-    steps,
-    seconds: wallSeconds,
-    accuracy,
-    ...(summary.personalizedAccuracy && { personalizedAccuracy: summary.personalizedAccuracy.mean }),
-    ...(summary.regression && { r2: summary.regression.r2 }),
-    consensusDistance,
-    sentBytes: { payload, framing, control },
-    parametersSha256,
-    curve: clientBytes === null ? known : sentByClients(known, clientBytes, steps),
-  }
+  return resultsIn(summary, known)
 }
 
 /** Accuracy of the averaged model at the last evaluation before a run diverged; null if there was none. */

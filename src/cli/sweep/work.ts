@@ -18,13 +18,13 @@ import {
   userDataOf,
   usesBackbone,
 } from '../../engine/index.ts'
+import type { DataOfSweep } from '../../sweep/index.ts'
 import { BACKBONE, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { savedIn } from '../runs/interrupted-run.ts'
 import { ResultsError, recordRun, summaryIn } from '../runs/results.ts'
 import { startThread } from '../threads/index.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
 import { QueueError } from './database.ts'
-import type { DataOfSweep } from './of-user-data.ts'
 import type { Job, Progress, RunOutcome, SweepQueue, TakenJob } from './queue.ts'
 
 export interface WorkOptions {

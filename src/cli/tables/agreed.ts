@@ -16,7 +16,8 @@ import {
   tableSource,
   tablesByOwner,
 } from '../../engine/index.ts'
-import { choiceOf, type TableWords, wishesOf } from './choice.ts'
+import type { TableWords } from '../../form/index.ts'
+import { choiceOf, wishesOf } from './choice.ts'
 import { exampleAt, readTables } from './files.ts'
 
 export interface Agreeing {

@@ -20,15 +20,10 @@ import {
   type Table,
   type TableLayout,
 } from '../../engine/index.ts'
-import { asFlag } from '../../form/index.ts'
+import { asFlag, type TableWords, tableWords } from '../../form/index.ts'
 import { offering } from '../flags/flag-values.ts'
 
 export const TABLE = modalities.tabular.user.prefix
-
-/** What was typed for each flag. */
-export type TableWords = Partial<Record<(typeof tableWords)[number], string>>
-
-export const tableWords = ['label', 'predict', 'owners', 'ignore', 'columns', 'types', 'missing', 'notMissing', 'sheet'] as const
 
 const GROUP = 'With --dataset table:FILE:'
 const PREDICTED = ['class', 'number']

@@ -1,7 +1,8 @@
 /* `lab predict` for the model of a table: an answer for each row of a file. */
 
 import { answersFor, auditNewRows, byNameIn, LabError, named, roundedFor, rowsAt, type TableModel, wishesFor } from '../../engine/index.ts'
-import { listIn, type TableWords } from './choice.ts'
+import type { TableWords } from '../../form/index.ts'
+import { listIn } from './choice.ts'
 import { readTableFile } from './files.ts'
 
 /** Rows that are answered at once, so that a million of them need little memory. */

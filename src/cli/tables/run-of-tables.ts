@@ -15,12 +15,13 @@ import {
   type TableModel,
   type TableScore,
 } from '../../engine/index.ts'
+import { type TableWords, tableWords } from '../../form/index.ts'
 import { givenSettings } from '../flags/config-flags.ts'
 import type { Earlier } from '../pictures/class-order.ts'
 import type { UserFiles } from '../pictures/index.ts'
 import { progressLine } from '../system/progress.ts'
 import { agreeOn } from './agreed.ts'
-import { refuseTableFlags, TABLE, type TableWords, tableWords, wordsOfLayout } from './choice.ts'
+import { refuseTableFlags, TABLE, wordsOfLayout } from './choice.ts'
 import { WHERE } from './files.ts'
 
 /** The error for `--dataset own-table` without a place. In tabs people add their own tables, but simulated workers need files. */

@@ -5,10 +5,11 @@ import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { agreeHere, encodeTable, exampleTables, parseRunConfig, readLayout, readTable, tableRecipe } from '../../engine/index.ts'
 import { repetitionOf, sweepOf } from '../../form/index.ts'
+import { keysIn, planOfSweep, type RunRecord, readSweep, tableOf, tableText } from '../../sweep/index.ts'
 import { simulateCommand } from '../commands/simulate.ts'
 import type { Earlier } from '../pictures/class-order.ts'
 import { preparedBy } from '../runs/user-data.fixture.ts'
-import { keysIn, planOfSweep, type RunRecord, readSweep, tableOf, tableText, withUserData } from '../sweep/index.ts'
+import { withUserData } from '../sweep/index.ts'
 import { runOfTables } from './index.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-tables-'))

@@ -2,9 +2,10 @@
 
 import { concatBytes } from '@noble/hashes/utils.js'
 import { ConfigError, pictureSizes, resolve, shown } from '../../engine/index.ts'
+import type { TableWords } from '../../form/index.ts'
 import type { OwnData } from '../../library/index.ts'
 import { findUserFiles } from '../runs/user-data.ts'
-import { choiceOf, readTables, TABLE, type TableWords, wishesOf } from '../tables/index.ts'
+import { choiceOf, readTables, TABLE, wishesOf } from '../tables/index.ts'
 
 /** @throws ConfigError, LabError `dataset` */
 export async function readOwnData(dataset: string, words: TableWords): Promise<OwnData> {

@@ -5,6 +5,7 @@ import {
   evaluationCount,
   hasClients,
   learningAtOnce,
+  partnersOf,
   type RunConfig,
   readLayout,
   roundsPerEpoch,
@@ -27,13 +28,30 @@ export const imagesLearned = (config: RunConfig): number =>
     ? (config.steps / roundsPerEpoch(config)) * (config.trainImages - config.heldOutImages)
     : (config.steps * learningAtOnce(config, config.workers) + config.fineTuneSteps * config.workers) * config.batchSize
 
-/** At each evaluation, every worker tests its own model, and all workers together test the averaged model once. */
+/** Every worker tests its own model, and all workers together test the averaged model. */
 function imagesEvaluated(config: RunConfig): number {
   const { workers, heldOutImages, ownModelTests, testViews } = config
   const layout = readLayout(config.table)
   // A worker tests on the fifth of its own rows that it has set aside.
   const all = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
-  return evaluationCount(config) * testViews * (all + workers * Math.min(all, ownModelTests || all))
+  return testViews * (averagedEvaluations(config) * all + evaluationCount(config) * workers * Math.min(all, ownModelTests || all))
+}
+
+/** In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round about three, as far as they are not compressed. */
+function averagedEvaluations(config: RunConfig): number {
+  if (config.evaluateAveraged === 'always' || partnersOf(config) !== 'neighbors') return evaluationCount(config)
+  const modelsSent = ((3 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
+  return Math.min(evaluationCount(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
+}
+
+/** The first steps also compile. */
+const FIRST_STEPS = 5
+
+/** How long a run will still take at its pace so far; null at its very beginning. The last evaluation is always ahead. */
+export function secondsLeft(config: RunConfig, step: number, seconds: number): number | null {
+  if (step < FIRST_STEPS) return null
+  const last = (config.steps * EVALUATING * imagesEvaluated({ ...config, evaluateEvery: 0 })) / imagesLearned(config)
+  return (seconds / step) * (config.steps - step + last)
 }
 
 /** The seconds that all workers together compute, on one core or on the GPU. */

@@ -9,6 +9,7 @@ import {
   type MetricEvent,
   type PayloadByKind,
   type Provenance,
+  partnersOf,
   type RefusedEvent,
   type RunConfig,
   type SelfTest,
@@ -19,7 +20,6 @@ import {
   type WaitedFor,
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
-import { partnersOf } from '../worker/partners.ts'
 import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
 import { warningsOf } from './warnings.ts'
 

@@ -16,7 +16,7 @@ import { stepsOf } from './fields/training.ts'
 import { derivedFrom, type Layer, type Merged, merge, type Stage, type StageInput, scriptDefaults, withDerived } from './layers.ts'
 import { dataRecipe, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
-import { namedChoices, namedTuning } from './recipes/named.ts'
+import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
 import { CONFIG_VERSION, editionOf, fixedBy, isComplete } from './versions/versions.ts'
 
@@ -137,6 +137,7 @@ const stages: readonly Stage[] = [
   namedTuning,
   implied,
   modelRecipe,
+  namedEvaluations,
   ({ edition, run, chosen, frontEnd, file }) => [
     {
       origin: 'version',

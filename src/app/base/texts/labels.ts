@@ -129,6 +129,7 @@ const optionLabels: Record<string, string> = {
 /** @param path the setting that has this value; only needed for numbers, whose unit it decides */
 export const optionLabel = (option: string, path?: string): string => {
   if (path === 'recipe') return namedRecipes[option as RecipeName]?.title ?? option
+  if (path === 'valueBits') return `${option}-bit values`
   if (path === 'pictureSize') return `${option} x ${option} pixels`
   return Object.hasOwn(optionLabels, option) ? optionLabels[option] : option
 }

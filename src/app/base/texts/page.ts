@@ -8,10 +8,11 @@ export const pageTexts = {
     workers: 'Workers',
     xAxis: 'Horizontal axis of the charts',
   },
-  tabs: { run: 'Run', views: 'Views', swarm: 'Swarm' },
+  tabs: { run: 'Run', views: 'Views' },
   views: {
-    label: 'What the middle shows',
+    label: 'Views',
     charts: 'Charts',
+    compare: 'Compare',
     predictions: 'Predictions',
     /** takes the place of predictions in runs that learn from text */
     writing: 'Writing',

@@ -1,7 +1,13 @@
+import { useEffect } from 'react'
+import { Part } from '../../base/widgets/Part.tsx'
 import { stepAt } from '../../lab/lessons/place.ts'
 import { tableTexts } from '../../lab/own-data/table-texts.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
+import { swarmTexts } from '../../lab/room/texts.ts'
+import { resetAxes } from '../../record/charts/drawing/shared-axis.ts'
+import { Cluster } from '../room/Cluster.tsx'
+import { Topology } from '../room/Topology.tsx'
 import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import './charts.css'
 import { Button, Group, Stack } from '@mantine/core'
@@ -54,6 +60,9 @@ export function Charts({ only }: { only?: readonly string[] }) {
     const first = (only ?? watched ?? []).flatMap((name) => namedChartsFor(task, hasMany).filter((chart) => chart.name === name))
     return only && first.length > 0 ? first : [...new Set([...first, ...all])]
   }, [task, hasMany, isPersonal, watched, only])
+  const id = useLab(({ run }) => run?.id)
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a zoom belongs to its run
+  useEffect(() => resetAxes, [id])
   const intro = useLab((state) => chartTexts.intro(nounsOf(shown(state).dataset)))
   const drawn = charts.map((chart, i) => (
     <LiveChart key={chart.name} chart={chart} workers={workers} earlier={earlier} intro={i === 0 && !only ? intro : undefined} />
@@ -70,12 +79,20 @@ export function Charts({ only }: { only?: readonly string[] }) {
   return (
     <Stack className="charts" gap={10}>
       <Conclusion />
-      <div className="chart-grid">{drawn.slice(0, 2)}</div>
+      <div className="chart-grid main-charts">{drawn.slice(0, 2)}</div>
       <EarlierRuns runs={earlier} />
       <ChartBar workers={workers} />
-      <TakeAlong />
+      <Part name={swarmTexts.title}>
+        <Cluster />
+      </Part>
       <OwnPart />
-      <Shards />
+      <div className="shards-and-topology">
+        <Shards />
+        <Part name={swarmTexts.topology}>
+          <Topology />
+        </Part>
+      </div>
+      <TakeAlong />
       <div className="chart-grid">
         {drawn.slice(2)}
         <Numbers />
@@ -103,7 +120,7 @@ function SmoothingControl() {
   )
 }
 
-/** With more workers than this, the legend shows ranks instead of names, as the drawing of the topology does. */
+/** With more workers than this, the legend shortens their names, as the drawing of the topology does. */
 const MAX_NAMED = 6
 
 function ChartBar({ workers }: { workers: ChartLine[] }) {

@@ -17,6 +17,7 @@ import { headerOf, type KeptRun, methodOf } from '../../record/past-runs/kept-ru
 import { chartPicturesOf } from '../../record/past-runs/report/pictures.ts'
 import { reportHtml } from '../../record/past-runs/report/report.ts'
 import { reportTexts } from '../../record/past-runs/report/texts.ts'
+import { saveTensorBoard } from '../../record/past-runs/tensorboard.ts'
 import { SheetForms, saveSheet } from './SheetForms.tsx'
 
 /** A run to export, with all its metrics. */
@@ -66,6 +67,9 @@ export function ExportItems({ find, load, children }: ExportItemsProps) {
       <Menu.Item onClick={() => void save(saveCsv)}>{reportTexts.exports.csv}</Menu.Item>
       <Menu.Item onClick={() => void save(saveNotebook)}>{reportTexts.exports.notebook}</Menu.Item>
       <Menu.Item onClick={() => void save(saveTrace)}>{reportTexts.exports.trace}</Menu.Item>
+      <Menu.Item onClick={() => void save(({ run, metrics }, name) => saveTensorBoard(name, [{ ...run, read: () => metrics }]))}>
+        {reportTexts.exports.tensorBoard}
+      </Menu.Item>
       <Menu.Label>{reportTexts.exports.pictures}</Menu.Label>
       <Pictures
         titles={titles}

@@ -1,5 +1,5 @@
 import { ActionIcon, Group, Menu, Tooltip } from '@mantine/core'
-import { ChartSplineIcon, DownloadIcon, PlayIcon, Trash2Icon } from 'lucide-react'
+import { ChartSplineIcon, DownloadIcon, GitCompareArrowsIcon, PlayIcon, Trash2Icon } from 'lucide-react'
 import { useState } from 'react'
 import { messageOf } from '../../../engine/index.ts'
 import { formatCount, formatDateTime } from '../../base/format.ts'
@@ -8,6 +8,7 @@ import { headerTexts } from '../../base/texts/header.ts'
 import { stepsText } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { typedKey } from '../../base/widgets/typed-key.ts'
+import { varyRun } from '../../lab/comparison/store.ts'
 import { toggleComparison } from '../../lab/past-runs/compare.ts'
 import { deleteRun, metricsOf, recordingOf, renameRun } from '../../lab/past-runs/kept-runs.ts'
 import { watchReplay } from '../../lab/past-runs/replay.ts'
@@ -16,13 +17,13 @@ import { addToLog, useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { MAX_COMPARED } from '../../record/past-runs/earlier-runs.ts'
-import { methodOf, resultText } from '../../record/past-runs/kept-run.ts'
+import { resultText } from '../../record/past-runs/kept-run.ts'
 import { showOpening } from '../../record/past-runs/opening.ts'
 import { ExportItems } from './ExportItems.tsx'
 
-export function RunRow({ run }: { run: ArchivedRun }) {
+export function RunRow({ run, difference }: { run: ArchivedRun; difference?: string }) {
   const { name, endedAtMs, end, config, simulated, figures } = run
-  const facts = [methodOf(config.algorithm), headerTexts.runPhase[end].toLowerCase(), stepsText(config, figures.steps)]
+  const facts = [difference, `seed ${config.seed}`, headerTexts.runPhase[end].toLowerCase(), stepsText(config, figures.steps)]
   if (simulated) facts.push(pageTexts.simulated)
   return (
     <tr>
@@ -102,6 +103,9 @@ function Buttons({ run }: { run: ArchivedRun }) {
         onClick={() => logFailure(toggleComparison(run))}
       >
         <ChartSplineIcon size={15} />
+      </Action>
+      <Action label={pastRunTexts.keptRuns.vary(name)} onClick={() => varyRun(run.config)}>
+        <GitCompareArrowsIcon size={15} />
       </Action>
       <Menu position="bottom-end">
         <Menu.Target>

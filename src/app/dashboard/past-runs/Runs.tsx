@@ -1,28 +1,19 @@
+import { useMemo, useState } from 'react'
+import { namesAmong } from '../../record/past-runs/difference.ts'
+import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 import './runs.css'
 import { Button, FileButton, Group, Stack, Tooltip } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
-import { Fragment, type ReactNode, useEffect, useRef } from 'react'
-import { hasClients } from '../../../engine/index.ts'
-import { formatBytes } from '../../base/format.ts'
-import { isActive, type ShownRun } from '../../base/state.ts'
+import { type ReactNode, useEffect, useRef } from 'react'
 import { forgetsAfterAWeek } from '../../base/storage.ts'
 import { Card } from '../../base/widgets/Card.tsx'
-import { HeadedTable } from '../../base/widgets/HeadedTable.tsx'
 import { Part } from '../../base/widgets/Part.tsx'
 import { deleteRun, listRuns, undoDelete, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
-import { wholeMetrics } from '../../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
-import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { useLab } from '../../lab/store.ts'
-import { chartTexts } from '../../record/charts/texts.ts'
-import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { differingFields } from '../../record/past-runs/difference.ts'
-import { comparedMethods, withChosen } from '../../record/past-runs/earlier-runs.ts'
-import { figuresOf, type RunFigures, resultText, runTitle } from '../../record/past-runs/kept-run.ts'
-import { byLetter } from '../../record/past-runs/looks.ts'
-import { RunSample } from '../../record/past-runs/RunSample.tsx'
-import { FigureButton } from './FigureButton.tsx'
 import { RunRow } from './RunRow.tsx'
+
+/** Runs that are listed at a time. */
+const PAGE = 40
 
 interface Opening {
   /** called with a file that may be a run or something else */
@@ -35,9 +26,11 @@ export function Runs({ onOpen }: Opening) {
   useEffect(() => void listRuns(), [])
   const runs = useKeptRuns((state) => state.runs)
   const refusal = useKeptRuns((state) => state.refusal)
+  const [count, setCount] = useState(PAGE)
+  const listed = useMemo(() => runs?.slice(0, count) ?? [], [runs, count])
+  const differences = useMemo(() => differencesOfNamesakes(listed), [listed])
   return (
     <Stack className="runs" gap={10}>
-      <Comparison />
       <Card title={pastRunTexts.keptRuns.title} help={pastRunTexts.keptRuns.help} legend={<OpenButtons onOpen={onOpen} />}>
         {refusal && <p className="problem">{pastRunTexts.keptRuns.refused(refusal)}</p>}
         {!refusal && runs && runs.length > 0 && forgetsAfterAWeek() && <p className="dim">{pastRunTexts.keptRuns.forgotten}</p>}
@@ -63,14 +56,14 @@ export function Runs({ onOpen }: Opening) {
               </tr>
             </thead>
             <tbody>
-              {runs.map((run) => (
+              {listed.map((run) => (
                 <Part
                   key={run.id}
                   name={run.name}
                   way={{ label: pastRunTexts.keptRuns.delete(run.name), go: () => void deleteRun(run) }}
                   wrap={inRow}
                 >
-                  <RunRow run={run} />
+                  <RunRow run={run} difference={differences.get(run.id)} />
                 </Part>
               ))}
             </tbody>
@@ -78,9 +71,20 @@ export function Runs({ onOpen }: Opening) {
         ) : (
           <p className="empty">{runs ? pastRunTexts.keptRuns.empty : pastRunTexts.keptRuns.loading}</p>
         )}
+        {runs && runs.length > count && (
+          <Button variant="subtle" onClick={() => setCount(count + PAGE)}>
+            {pastRunTexts.keptRuns.more(runs.length - count)}
+          </Button>
+        )}
       </Card>
     </Stack>
   )
+}
+
+/** What tells runs with the same name apart, by their ids. */
+function differencesOfNamesakes(runs: readonly KeptRun[]): Map<string, string> {
+  const groups = [...new Set(runs.map(({ name }) => name))].map((name) => runs.filter((run) => run.name === name))
+  return new Map(groups.flatMap((group) => namesAmong(group.map(({ config }) => config)).map((difference, i) => [group[i].id, difference])))
 }
 
 const inRow = (problem: ReactNode) => (
@@ -108,7 +112,7 @@ function OpenButton({ onOpen }: Opening) {
     if (file) onOpen(file)
   }
   return (
-    <FileButton onChange={open} resetRef={forget} accept=".npz,.jsonl,.gz,.html,.json">
+    <FileButton onChange={open} resetRef={forget} accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml">
       {(props) => (
         <Tooltip label={pastRunTexts.keptRuns.importHint}>
           <Button size="compact-xs" variant="default" leftSection={<FileUpIcon size={14} />} {...props}>
@@ -136,89 +140,3 @@ function Deleted() {
     </div>
   )
 }
-
-/** The settings in which the run on screen and the compared runs differ, side by side. Draws nothing without a comparison. */
-function Comparison() {
-  const run = useLab((state) => state.run)
-  const earlier = useLab((state) => state.earlier)
-  const kept = useKeptRuns((state) => state.runs)
-  // The others are at their ends, so a recording is too, whatever moment of it is on screen.
-  useLiveMetrics()
-  const metrics = useLab(wholeMetrics)
-  const others = earlier.filter(({ id }) => id !== run?.id).sort(byLetter)
-  if (others.length + (run ? 1 : 0) < 2) return null
-  const columns = [
-    ...(run ? [{ id: run.id, config: run.config, look: null, figures: figuresOf(metrics) }] : []),
-    ...others.map(({ id, config, look, figures }) => ({ id, config, look, figures })),
-  ].map((column) => ({ ...column, name: kept?.find(({ id }) => id === column.id)?.name ?? runTitle(column.config) }))
-  const fields = differingFields(columns.map(({ config }) => config))
-  const ofAll = (value: (figures: RunFigures) => string) => columns.map(({ id, figures }) => <td key={id}>{value(figures)}</td>)
-  return (
-    <Card
-      title={pastRunTexts.keptRuns.comparison}
-      help={pastRunTexts.keptRuns.comparisonHelp}
-      className="comparison"
-      legend={
-        <FigureButton
-          size="compact-xs"
-          name={pastRunTexts.keptRuns.comparison}
-          find={() => comparedMethods([...onScreen(run, metrics), ...others])}
-        />
-      }
-    >
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard */}
-      <section className="scroll" tabIndex={0} aria-label={pastRunTexts.keptRuns.comparisonTable}>
-        <HeadedTable
-          heads={[
-            pastRunTexts.keptRuns.field,
-            ...columns.map(({ id, name, look }) => (
-              <Fragment key={id}>
-                {look ? (
-                  <RunSample look={look} />
-                ) : (
-                  <span className="tag">{isActive(run) ? pastRunTexts.keptRuns.soFar : pastRunTexts.keptRuns.screen}</span>
-                )}{' '}
-                <bdi>{name}</bdi>
-              </Fragment>
-            )),
-          ]}
-        >
-          {fields.map(({ label, values }) => (
-            <tr key={label}>
-              <th scope="row">{label}</th>
-              {values.map((value, i) => (
-                <td key={columns[i].id}>{value ?? '–'}</td>
-              ))}
-            </tr>
-          ))}
-          {fields.length === 0 && (
-            <tr>
-              <td colSpan={columns.length + 1}>{pastRunTexts.keptRuns.same}</td>
-            </tr>
-          )}
-          <tr className="outcome">
-            <th scope="row">{pastRunTexts.keptRuns.averaged}</th>
-            {columns.map(({ id, config, figures }) => (
-              <td key={id}>{resultText(config, figures) ?? '–'}</td>
-            ))}
-          </tr>
-          <tr>
-            <th scope="row">{pastRunTexts.keptRuns.sent}</th>
-            {ofAll(({ sentBytes }) => formatBytes(sentBytes))}
-          </tr>
-          {columns.some(({ config }) => hasClients(config)) && (
-            <tr>
-              <th scope="row">{chartTexts.sentByClients}</th>
-              {columns.map(({ id, config, figures: { serverBytes } }) => (
-                <td key={id}>{hasClients(config) && serverBytes ? formatBytes(serverBytes) : '–'}</td>
-              ))}
-            </tr>
-          )}
-        </HeadedTable>
-      </section>
-    </Card>
-  )
-}
-
-/** The run on screen as the others are kept, if it has a curve. */
-const onScreen = (run: ShownRun | null, metrics: MetricsStore) => (run && metrics.evaluationCount > 0 ? withChosen([], run, metrics) : [])

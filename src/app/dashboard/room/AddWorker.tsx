@@ -1,22 +1,21 @@
-import { Box, Button, SimpleGrid, Stack } from '@mantine/core'
-import { setDraft, setSimulated } from '../../lab/page-actions.ts'
+import { Box, Button, Group, Stack } from '@mantine/core'
+import { setSimulated } from '../../lab/page-actions.ts'
 import { unlessHome } from '../../lab/room/home.ts'
 import { isGreeting } from '../../lab/run/first-settings.ts'
 import './add-worker.css'
-import { FolderPlusIcon, LayoutGridIcon, LinkIcon, SmartphoneIcon } from 'lucide-react'
+import { FolderPlusIcon, LinkIcon, SmartphoneIcon } from 'lucide-react'
 import { memo, useId, useMemo, useState } from 'react'
 import { encode } from 'uqr'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import { type Invitation, invitationTo } from '../../lab/room/invitation.ts'
 import { canReachOthers } from '../../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { checkRun, simulatedWorkers } from '../../lab/run/check-run.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { writeUrl } from '../../lab/url-state.ts'
 
 /**
- * Ways to add workers: another tab, simulated workers, another device, or a link for somebody else.
- * @param others leaves out simulated workers, which bring no pictures of their own
+ * Ways to add workers: another tab, another device, or a link for somebody else.
+ * @param others always invites to the room, because simulated workers bring no data of their own
  */
 export const AddWorker = memo(function AddWorker({ others = false }: { others?: boolean }) {
   const link = useRoomLink(false)
@@ -34,14 +33,15 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
   }
   return (
     <section className="add-worker" aria-label={title}>
-      <h3>{title}</h3>
-      <SimpleGrid cols={2} spacing={6} mt={6}>
+      <Group gap={6}>
+        <Box component="h3" mr={6}>
+          {title}
+        </Box>
         {canReachOthers && (
           <Button variant="light" leftSection={<FolderPlusIcon />} onClick={openTab}>
             {swarmTexts.add.tab}
           </Button>
         )}
-        {!others && <SimulateButton />}
         {canReachOthers && (
           <Button
             variant="default"
@@ -60,7 +60,7 @@ export const AddWorker = memo(function AddWorker({ others = false }: { others?: 
             </Button>
           )}
         </CopyButton>
-      </SimpleGrid>
+      </Group>
       {/* The note for other devices says the same. */}
       {canReachOthers && through !== null && !showsDevices && (
         <Box component="p" className="dim small" mt={6}>
@@ -83,23 +83,6 @@ function useRoomLink(simulated: boolean): string {
   const draft = useLab((state) => state.draft)
   const place = simulated ? unlessHome(room) : { room: room.name, secret: room.secret }
   return writeUrl(new URL(location.href), { draft, simulated, lesson: null, ...place }).href
-}
-
-function SimulateButton() {
-  const draft = useLab((state) => state.draft)
-  const planned = useLab(simulatedWorkers)
-  const more = { ...draft, workers: String((planned ?? 0) + 1) }
-  const full = planned !== null && 'workers' in checkRun(more, null).issues
-  return (
-    <Button
-      variant="default"
-      leftSection={<LayoutGridIcon />}
-      disabled={full}
-      onClick={() => (planned === null ? setSimulated(true) : setDraft(more))}
-    >
-      {planned === null ? swarmTexts.add.simulate : swarmTexts.add.oneMore}
-    </Button>
-  )
 }
 
 /** A code to scan and an address for other devices, or why they cannot reach this room. */

@@ -1,6 +1,7 @@
 import { Tooltip } from '@mantine/core'
 import { memo } from 'react'
 import { type BackendChoice, isOnGpu } from '../../../engine/index.ts'
+import { capitalized } from '../../base/format.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 
 interface Props {
@@ -15,14 +16,15 @@ export const BackendLine = memo(function BackendLine({ backend, cores }: Props) 
   const why = selfTest
     ? `${reason}. ${swarmTexts.selfTest(selfTest.gradient)}${selfTest.kernels ? `. Kernels: ${selfTest.kernels}` : ''}`
     : reason
+  const facts = [hardwareText(backend), selfTest && swarmTexts.selfTestPassed, cores && cores > 1 && swarmTexts.cores(cores)]
+    .filter(Boolean)
+    .join(' · ')
   return (
-    <Tooltip label={why} w={280} events={{ hover: true, focus: true, touch: true }}>
+    <Tooltip label={`${facts}. ${capitalized(why)}`} w={280} events={{ hover: true, focus: true, touch: true }}>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: focus shows why this backend was taken */}
       <div className="member-backend dim" tabIndex={0}>
         <span className="backend-name">{name}</span>
-        {selfTest && <span>{swarmTexts.selfTestPassed}</span>}
-        <span className="cut">{hardwareText(backend)}</span>
-        {cores && cores > 1 && <span>{swarmTexts.cores(cores)}</span>}
+        <span className="cut">{facts}</span>
       </div>
     </Tooltip>
   )
@@ -30,7 +32,7 @@ export const BackendLine = memo(function BackendLine({ backend, cores }: Props) 
 
 /** The hardware in use, and the graphics adapter even if it is not used. */
 function hardwareText({ name, adapter, hardware }: BackendChoice): string {
-  if (isOnGpu(name)) return adapter ?? 'graphics adapter'
+  if (isOnGpu(name)) return `${name === 'webgl' ? 'WebGL' : 'WebGPU'}: ${adapter ?? 'unknown GPU'}`
   if (!adapter) return 'CPU, no WebGPU here'
   return hardware ? `CPU, as chosen; GPU: ${adapter}` : `CPU, GPU is software: ${adapter.replace(/ \(software\)$/, '')}`
 }

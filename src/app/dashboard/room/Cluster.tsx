@@ -1,3 +1,4 @@
+import { Group } from '@mantine/core'
 import type { SimulationState } from '../../../cluster/index.ts'
 import { isAttacker, isOnGpu } from '../../../engine/index.ts'
 import { isSteered, type ShownRun } from '../../base/state.ts'
@@ -23,7 +24,10 @@ import { reachTexts } from './reach-words.ts'
 import { TabRow } from './TabRow.tsx'
 import { WhyButton } from './WhyButton.tsx'
 
-/** The room's tabs, and what each is doing. Ranks, engines and simulated workers, which the topology draws already, are for those who ask. */
+/** More simulated workers than these are only listed on request. */
+const MAX_SIMULATED_TILES = 8
+
+/** The strip below the main charts: a tile for each worker or tab, and the ways to add more. */
 export function Cluster() {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
@@ -41,21 +45,35 @@ export function Cluster() {
   const workers = all.filter(({ rank }) => rank !== null)
   const [expanded, setExpanded] = useState(false)
   const standsOut = (rank: number) => run && (isAttacker(run.config, rank) || metrics.refusalOf(rank))
-  const shown = all.filter(({ simulated, rank }) => expanded || !simulated || (rank !== null && standsOut(rank)))
+  const shown = all.filter(
+    ({ simulated, rank }) =>
+      expanded ||
+      (simulated ? workers.length <= MAX_SIMULATED_TILES : !run?.simulation || room.tabs.length > 1) ||
+      (rank !== null && standsOut(rank)),
+  )
   return (
     <Card
       title={swarmTexts.title}
       help={swarmTexts.cardHelp.swarm}
       unit={`${headerTexts.tabCount(room.tabs.length)} · ${headerTexts.inRoom(room.name)}`}
-      legend={<LockButton />}
+      className="swarm-strip"
+      legend={
+        <Group gap={14}>
+          {!message && <WhyButton />}
+          <UnstyledButton className="more" aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>
+            {swarmTexts.details}
+          </UnstyledButton>
+          <LockButton />
+        </Group>
+      }
     >
       {message && (
         <p className="problem" role="alert">
           {message} <WhyButton plain />
         </p>
       )}
-      {run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} detailed={expanded} />}
-      <Stack component="ul" gap={8} mt={8}>
+      {run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />}
+      <ul className="swarm-tiles">
         {shown.map((participant) => (
           <TabRow
             key={participant.id}
@@ -66,13 +84,11 @@ export function Cluster() {
             waiting={waitingText(participant, run, metrics, workers)}
           />
         ))}
-      </Stack>
-      <UnstyledButton className="more" aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>
-        {swarmTexts.details}
-      </UnstyledButton>
-      <AddWorker />
-      {!message && <WhyButton />}
-      {!run?.simulation && !steered && <FaultInjection />}
+      </ul>
+      <Group justify="space-between" align="baseline" gap="0 12px">
+        <AddWorker />
+        {!run?.simulation && !steered && <FaultInjection />}
+      </Group>
     </Card>
   )
 }
@@ -84,21 +100,13 @@ function waitingText({ rank, lost }: Participant, run: ShownRun | null, metrics:
 }
 
 /** What all simulated workers of the run or recording on screen have in common. */
-function SimulationNote({
-  simulation: { backend, preparing },
-  recorded,
-  detailed,
-}: {
-  simulation: SimulationState
-  recorded: boolean
-  detailed: boolean
-}) {
+function SimulationNote({ simulation: { backend, preparing }, recorded }: { simulation: SimulationState; recorded: boolean }) {
   // A GPU does the work of all cores.
   const cores = useLab((state) => (backend && isOnGpu(backend.name) ? null : state.coresInUse))
   return (
-    <Stack gap={4} mt={6} className="small">
+    <Stack gap={2} className="small">
       <p>{recorded ? pastRunTexts.replay.simulationNote : swarmTexts.simulationNote(cores === null ? null : swarmTexts.cores(cores))}</p>
-      {detailed && backend && <BackendLine backend={backend} />}
+      {backend && <BackendLine backend={backend} />}
       {preparing && <Progress size={3} value={100 * preparing.fraction} aria-label={stageText(preparing.stage)} />}
     </Stack>
   )

@@ -1,8 +1,9 @@
 import { ActionIcon, Group, Progress, TextInput, UnstyledButton } from '@mantine/core'
 import { PencilIcon } from 'lucide-react'
 import { memo, useId, useState } from 'react'
-import { type BackendChoice, imagesPerStep, isAttacker } from '../../../engine/index.ts'
-import { formatBytes } from '../../base/format.ts'
+import { type BackendChoice, hasClients, imagesPerStep, isAttacker, type RunConfig, sum } from '../../../engine/index.ts'
+import { classNamesOf } from '../../base/datasets.ts'
+import { formatBytes, isolated } from '../../base/format.ts'
 import { isRelayed } from '../../base/reach.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { stageText } from '../../base/texts/header.ts'
@@ -20,20 +21,23 @@ import { statusOf } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
 import type { Participant } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+import { stepTimes } from '../../record/metrics/step-times.ts'
 import { BackendLine } from './BackendLine.tsx'
 import { reachTexts } from './reach-words.ts'
 import { TabLines, TabName, Tags } from './TabLines.tsx'
+
+const RECENT_STEPS = 20
 
 interface RowProps {
   participant: Participant
   run: ShownRun | null
   metrics: MetricsStore
   waiting: string | null
-  /** with its rank, and what it computes with */
+  /** with its rank and its bytes */
   detailed: boolean
 }
 
-/** A worker or a tab, with its rank, name, backend, speed, and what it is doing. */
+/** A worker or a tab, with its name, classes, backend, speed, and what it is doing. */
 export function TabRow({ participant, run, metrics, waiting, detailed }: RowProps) {
   const { rank, name, tab, lost, simulated } = participant
   const rateText = useRateText()
@@ -41,11 +45,12 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
   const status = statusOf(participant, run, waiting)
   const refusal = rank === null || !run ? undefined : metrics.refusalOf(rank)
-  const rate = worker && run?.phase === 'running' ? worker.imagesPerSecond(imagesPerStep(run.config)) : null
-  const numbers =
-    run && worker && worker.step > 0
-      ? [atStep(run.config, worker.step), ...(rate === null || lost ? [] : [rateText(rate)]), formatBytes(worker.sentBytes)]
-      : []
+  const rate = worker && run && !lost ? worker.imagesPerSecond(imagesPerStep(run.config)) : null
+  // Simulated workers take turns, which is no waiting.
+  const times = worker && !simulated && !lost ? stepTimes(worker, RECENT_STEPS) : null
+  const pace = [rate && rateText(rate), times?.totalMs && swarmTexts.waits(times.parts.wait / times.totalMs)].filter(Boolean)
+  const numbers = run && worker && detailed ? [atStep(run.config, worker.step), formatBytes(worker.sentBytes)] : []
+  const shard = rank === null || !run || hasClients(run.config) ? undefined : run.shards?.[rank]
   return (
     <li className="member" data-lost={lost || undefined} style={rank === null ? undefined : { borderLeftColor: workerColor(rank) }}>
       <TabLines
@@ -71,13 +76,15 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
           </span>
         }
         status={status}
-        figures={numbers.join(' · ')}
+        figures={pace.join(' · ')}
       />
+      {numbers.length > 0 && <p className="dim">{numbers.join(' · ')}</p>}
+      {run && shard && <MainClasses shard={shard} config={run.config} />}
       {refusal && <p className="status lost">{swarmTexts.refused.status(swarmTexts.refused.reasons[refusal.reason])}</p>}
-      {detailed && tab?.backend && (
+      {tab?.backend && (
         <Group gap={8} wrap="nowrap" className="small">
           <BackendLine backend={tab.backend} cores={tab.self ? cores : null} />
-          {tab.self && (
+          {detailed && tab.self && (
             <a href="device.html" target="_blank" rel="noreferrer">
               {swarmTexts.howFast}
             </a>
@@ -91,6 +98,21 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
     </li>
   )
 }
+
+/** The classes of which a worker has most, with their shares of its shard. */
+const MainClasses = memo(function MainClasses({ shard, config }: { shard: number[]; config: RunConfig }) {
+  const [names, all] = [classNamesOf(config, shard.length), sum(shard)]
+  const labels = [...shard.keys()].filter((label) => shard[label] > 0).sort((a, b) => shard[b] - shard[a])
+  const text = labels
+    .slice(0, 10)
+    .map((label) => `${isolated(names[label] ?? '')} ${Math.round((100 * shard[label]) / all)} %`)
+    .join(', ')
+  return (
+    <p className="cut" title={text}>
+      {text}
+    </p>
+  )
+})
 
 const OwnName = memo(function OwnName({ name }: { name: string }) {
   const actions = useActions()

@@ -1,5 +1,6 @@
 import { Box } from '@mantine/core'
 import { plannedIn } from '../../../form/index.ts'
+import { shortName } from '../../record/cluster-view.ts'
 import './topology.css'
 import { useEffect, useMemo, useRef, useState } from 'react'
 import { exchangeGraph, isChanging, partnersOf, type RunConfig } from '../../../engine/index.ts'
@@ -205,7 +206,7 @@ interface NodeProps {
 
 function Node({ worker, color, at, count, letters }: NodeProps) {
   const radius = count <= 8 ? 14 : count <= 20 ? 10 : count <= 40 ? 6 : 3
-  const { rank, name, tab, lost, simulated } = worker
+  const { name, tab, lost, simulated } = worker
   return (
     <g className="node" data-lost={lost} transform={`translate(${at.x} ${at.y})`}>
       <title>{`${name}${tab?.self ? ' (you)' : ''}${tab?.host ? ', host' : ''}${simulated ? ` (${pageTexts.simulated})` : ''}${lost ? ', lost' : ''}`}</title>
@@ -213,7 +214,7 @@ function Node({ worker, color, at, count, letters }: NodeProps) {
       <circle r={radius} className="node-body" style={{ stroke: color }} />
       {count <= 20 && (
         <text className="node-rank" dy="0.35em">
-          {rank}
+          {shortName(name)}
         </text>
       )}
       {count <= 8 && (

@@ -1,3 +1,4 @@
+import { shortName } from '../../record/cluster-view.ts'
 import './worker-name.css'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Marker } from '../../base/widgets/Marker.tsx'
@@ -9,7 +10,7 @@ interface Props {
   name: string
   /** it belongs to this tab */
   self: boolean
-  /** where there is no room for names, the rank takes their place */
+  /** where there is no room for names, they are shortened */
   short?: boolean
 }
 
@@ -17,7 +18,7 @@ interface Props {
 export const WorkerName = ({ rank, name, self, short = false }: Props) => (
   <span className="worker-name" title={self ? `${name} (${pageTexts.tags.you})` : name}>
     {rank !== null && <Marker rank={rank} />}
-    {short ? <span className="number">{rank}</span> : <bdi className="cut">{name}</bdi>}
+    {short ? <span className="number">{shortName(name)}</span> : <bdi className="cut">{name}</bdi>}
     <Tags of={{ self }} />
   </span>
 )

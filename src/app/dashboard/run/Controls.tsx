@@ -10,7 +10,7 @@ import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
 import { useLab } from '../../lab/store.ts'
 
 /**
- * The buttons that control a run. Only those that are possible now are enabled. During a run, the others look disabled but keep the keyboard's focus,
+ * The buttons that control a run. Only those that are possible now are enabled, and those for a run under way appear with it. During a run, the others look disabled but keep the keyboard's focus,
  * because they are needed again soon.
  */
 export function Controls() {
@@ -29,7 +29,7 @@ export function Controls() {
   }
 
   return (
-    <div ref={toolbar} className="controls" role="toolbar" aria-label={pageTexts.regions.controls}>
+    <div ref={toolbar} className="controls" data-active={active} role="toolbar" aria-label={pageTexts.regions.controls}>
       <Tooltip label={startHint} disabled={!startHint}>
         <Button ref={startButton} leftSection={<PlayIcon />} disabled={!start} onClick={() => start?.()}>
           {headerTexts.controls.start}
@@ -62,7 +62,14 @@ export function Controls() {
         {headerTexts.controls.stop}
       </Button>
       <Tooltip label={headerTexts.controls.resetHint}>
-        <Button variant="subtle" color="gray" leftSection={<RotateCcwIcon />} disabled={active || follows} onClick={actions.reset}>
+        <Button
+          className="reset"
+          variant="subtle"
+          color="gray"
+          leftSection={<RotateCcwIcon />}
+          disabled={active || follows}
+          onClick={actions.reset}
+        >
           {headerTexts.controls.reset}
         </Button>
       </Tooltip>

@@ -28,6 +28,9 @@ interface Props {
   issue?: string
 }
 
+/** These share a line, so that the main settings are in sight together. */
+const narrowChoices = new Set(['dataset', 'compressor.id', 'valueBits', 'topology'])
+
 /** One field of a run, with its label, its help and an error if the value is invalid. */
 export const FieldInput = memo(function FieldInput({ field, value, issue }: Props) {
   const { path } = field
@@ -68,7 +71,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     case 'choice':
     case 'variant':
       return (
-        <div className="field wide">
+        <div className={!issue && narrowChoices.has(path) ? 'field' : 'field wide'}>
           {mark}
           {path === 'algorithm.id' ? (
             <AlgorithmSelect {...choice} />
@@ -76,6 +79,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
             <LazySelect
               {...choice}
               maxDropdownHeight={320}
+              comboboxProps={{ width: 290, position: 'bottom-start' }}
               data={field.options.map((option) => ({ value: option, label: optionLabel(option, field.path) }))}
             />
           )}

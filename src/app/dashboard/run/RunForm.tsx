@@ -1,13 +1,14 @@
-import { Button, Group, Progress, Stack } from '@mantine/core'
-import { ChevronDownIcon, ChevronUpIcon } from 'lucide-react'
-import { useEffect, useMemo } from 'react'
+import { Button, Group, Progress, Stack, TextInput } from '@mantine/core'
+import { ChevronDownIcon, ChevronUpIcon, SearchIcon } from 'lucide-react'
+import { useEffect, useMemo, useState } from 'react'
 import { isSameConfig } from '../../../engine/index.ts'
-import { fieldAt, plannedIn, recipeField } from '../../../form/index.ts'
+import { askedFields, fieldAt, plannedIn, recipeField } from '../../../form/index.ts'
 import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
+import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { SettingsNotes } from './Origins.tsx'
 import './form.css'
-import { datasetFormats, findAlgorithm, groupNames, isFormatName, publishedFilesOf, settings } from '../../../engine/index.ts'
-import { activeFields, type Draft, type FieldSpec, fieldAdvice, fieldValue, isAsked, issueText } from '../../../form/index.ts'
+import { datasetFormats, groupNames, isFormatName, publishedFilesOf, settings } from '../../../engine/index.ts'
+import { type FieldSpec, fieldAdvice, fieldValue, isAsked, issueText } from '../../../form/index.ts'
 import { isActive } from '../../base/state.ts'
 import { fieldLabel } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -20,7 +21,6 @@ import { lessonTexts } from '../../lab/lessons/texts.ts'
 import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
-import { updateRuleTexts } from '../update-rule/texts.ts'
 import { FieldInput } from './FieldInput.tsx'
 import { RunLength } from './RunLength.tsx'
 
@@ -32,17 +32,27 @@ export function RunForm() {
   const controls = useLab(({ lesson }) => lesson?.lesson.controls)
   const { issues } = useMemo(() => checkRun(draft, tabs), [draft, tabs])
   const unplaced = Object.entries(issues).filter(([path]) => !fieldAt.has(path) || !isAsked(path, draft, simulated))
-  const fields = activeFields(draft).filter(({ path }) => isAsked(path, draft, simulated))
-  const isFirst = ({ path }: FieldSpec) =>
-    controls?.includes(settingNameOf(path)) ?? (settings[settingNameOf(path)].isBasic && /^\w+(\.id|\.rule)?$/.test(path))
+  const fields = askedFields(draft, simulated)
+  const isFirst = ({ path }: FieldSpec) => controls?.includes(settingNameOf(path)) ?? isBasicField(path)
   const asksWhere = controls?.includes('where') ?? true
   const others = fields.filter((field) => !isFirst(field))
-  const entry = (field: FieldSpec) => <Field key={field.path} field={field} draft={draft} issue={issues[field.path]} />
+  const entry = (field: FieldSpec) => (
+    <FieldInput key={field.path} field={field} value={fieldValue(draft, field)} issue={issues[field.path]} />
+  )
   const isWrong = others.some(({ path }) => issues[path])
   const isOpen = useLab((state) => state.allControls) || isWrong
   // They stay open, so that a field does not vanish while somebody corrects it.
   useEffect(() => void (isWrong && showAllControls(true)), [isWrong])
   const changed = others.filter(({ path }) => path in draft).length
+  const [search, setSearch] = useState('')
+  const found =
+    search.trim() === ''
+      ? null
+      : findFields(
+          [...fields, ...[...fieldAt.values()].filter(({ path }) => path !== 'recipe' && !fields.some((field) => field.path === path))],
+          search,
+        )
+  const unused = [...new Set(found?.filter((field) => !fields.includes(field)).map(({ path }) => fieldLabel(path)))]
   const { allControls, fewControls } = lessonTexts.lessons
   return (
     <form className="run-form" aria-label={pageTexts.regions.form} onSubmit={(event) => event.preventDefault()}>
@@ -53,24 +63,47 @@ export function RunForm() {
           {fieldLabel(path)}: {fieldAdvice(path, message)}
         </p>
       ))}
-      <div className="fields">
-        {asksWhere && <WhereToRun />}
-        {!controls && entry(recipeField)}
-        {fields.filter(isFirst).map(entry)}
-        <RunLength />
-      </div>
+      {(!controls || isOpen || found) && (
+        <TextInput
+          type="search"
+          mb={8}
+          leftSection={<SearchIcon size={14} />}
+          aria-label={runTexts.search}
+          placeholder={runTexts.search}
+          value={search}
+          onChange={({ currentTarget }) => setSearch(currentTarget.value)}
+        />
+      )}
+      {found ? (
+        <div key="found" className="fields">
+          {found.filter((field) => fields.includes(field)).map(entry)}
+          <p className="wide small dim" role="status">
+            {runTexts.found(found.filter((field) => fields.includes(field)).length, unused)}
+          </p>
+        </div>
+      ) : (
+        <div className="fields">
+          {asksWhere && <WhereToRun />}
+          {!controls && entry(recipeField)}
+          {fields.filter(isFirst).map(entry)}
+          <RunLength />
+        </div>
+      )}
       <SettingsNotes />
       <Datasets />
-      <Button
-        variant="default"
-        my={10}
-        rightSection={isOpen ? <ChevronUpIcon /> : <ChevronDownIcon />}
-        aria-expanded={isOpen}
-        onClick={() => showAllControls(!isOpen)}
-      >
-        {controls ? (isOpen ? fewControls : allControls) : runTexts.advanced(changed)}
-      </Button>
+      {!found && (
+        <Button
+          variant="default"
+          my={10}
+          rightSection={isOpen ? <ChevronUpIcon /> : <ChevronDownIcon />}
+          aria-expanded={isOpen}
+          onClick={() => showAllControls(!isOpen)}
+        >
+          {controls ? (isOpen ? fewControls : allControls) : runTexts.advanced(changed)}
+        </Button>
+      )}
       {isOpen &&
+        !found &&
         groupNames.map((group) => (
           <fieldset key={group}>
             <legend className="caption">{group}</legend>
@@ -78,13 +111,16 @@ export function RunForm() {
               {group === 'Workers' && !asksWhere && <WhereToRun />}
               {group === 'Workers' && <Cores />}
               {group === 'Training' && controls && entry(recipeField)}
-              {others.filter(({ path }) => settings[settingNameOf(path)].group === group).map(entry)}
+              {others.filter(({ path }) => groupOf(path) === group).map(entry)}
             </div>
           </fieldset>
         ))}
     </form>
   )
 }
+
+/** An algorithm's momentum is looked for beside the learning rate. */
+const groupOf = (path: string) => (/^algorithm\.(beta|s|nesterov)$/.test(path) ? 'Training' : settings[settingNameOf(path)].group)
 
 const settingNameOf = (path: string) => path.split('.')[0] as ControlName
 
@@ -111,37 +147,27 @@ function ForLater() {
   )
 }
 
-function Field({ field, draft, issue }: { field: FieldSpec; draft: Draft; issue?: string }) {
-  const value = fieldValue(draft, field)
-  const algorithm = field.path === 'algorithm.id' && findAlgorithm({ id: String(value), rule: String(draft['algorithm.rule'] ?? '') })
-  return (
-    <>
-      <FieldInput field={field} value={value} issue={issue} />
-      {algorithm && (
-        <p className="wide small">
-          <strong>{updateRuleTexts.sent}</strong> {Number(draft.clients) > 0 ? updateRuleTexts.sentByClients : algorithm.whatIsSent}
-          {algorithm.compressible && plannedIn(draft).compressUpdates && updateRuleTexts.sentCompressed}{' '}
-          <span className="dim">{algorithm.source}</span>
-        </p>
-      )}
-    </>
-  )
-}
-
 /** Chooses the workers of the next run: the room's tabs, or simulated ones in this tab. */
 function WhereToRun() {
   const simulated = useLab((state) => state.simulated)
-  const { label, tabs, help } = runTexts.where
+  const { label, help } = runTexts.where
   return (
     <div className="field wide row">
-      <Choice
-        label={label}
-        options={{ tabs, simulated: runTexts.where.simulated }}
-        value={simulated ? 'simulated' : 'tabs'}
-        onChange={(value) => setSimulated(value === 'simulated')}
-      />
+      <WhereChoice simulated={simulated} onChange={setSimulated} />
       <HelpMark label={label} help={help} />
     </div>
+  )
+}
+
+export function WhereChoice({ simulated, onChange }: { simulated: boolean; onChange(simulated: boolean): void }) {
+  const { label, tabs } = runTexts.where
+  return (
+    <Choice
+      label={label}
+      options={{ tabs, simulated: runTexts.where.simulated }}
+      value={simulated ? 'simulated' : 'tabs'}
+      onChange={(value) => onChange(value === 'simulated')}
+    />
   )
 }
 

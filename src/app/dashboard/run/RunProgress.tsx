@@ -1,23 +1,23 @@
 import { Progress } from '@mantine/core'
-import { imagesPerStep, learnedIn } from '../../../engine/index.ts'
+import { secondsLeft } from '../../../cluster/index.ts'
+import { learnedIn } from '../../../engine/index.ts'
 import { formatCount, formatDuration } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { headerTexts, stageText } from '../../base/texts/header.ts'
 import { stepsText } from '../../base/texts/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { useInsight } from '../../lab/predictions/insight-store.ts'
-import { useLiveMetrics, useRateText, useStaleSeconds } from '../../lab/run/live-metrics.ts'
+import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'
+import { runTexts } from '../../lab/run/texts.ts'
 import { startSummary } from '../../lab/sentence.ts'
 import { useLab } from '../../lab/store.ts'
-import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { PhoneNote } from './PhoneNote.tsx'
 
-/** Phase, steps, speed and time of the run. */
+/** Phase, steps and time of the run. */
 export function RunProgress() {
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
   const staleSeconds = useStaleSeconds()
-  const rateText = useRateText()
   const next = useLab(startSummary)
   const clients = useInsight(({ run: of, clients }) => (of === run?.id ? clients : none))
   const example = useLab(({ replay }) => replay?.example)
@@ -25,14 +25,14 @@ export function RunProgress() {
   const step = metrics.maxStep
   const { steps } = run.config
   const round = roundUnderWay(run, clients, step)
-  const rate = run.phase === 'running' ? totalRate(metrics, run) : null
+  const left = run.phase === 'running' ? secondsLeft(run.config, step, metrics.seconds) : null
   const preparing = run.phase === 'preparing' ? run.simulation?.preparing : null
   const facts = preparing
     ? [`${stageText(preparing.stage)} ${Math.floor(100 * preparing.fraction)} %`]
     : [`${formatCount(step)} of ${stepsText(run.config, steps)}`]
   if (round) facts.push(headerTexts.clients(formatCount(round.learned), formatCount(round.of), run.simulation === null))
   if (metrics.seconds > 0 && staleSeconds === null) facts.push(formatDuration(metrics.seconds))
-  if (rate !== null && staleSeconds === null) facts.push(rateText(rate))
+  if (left !== null && staleSeconds === null) facts.push(runTexts.length.left(left))
   if (run.simulation) facts.push(pageTexts.simulated)
   return (
     <div className="progress" data-phase={run.phase}>
@@ -61,14 +61,6 @@ const none: Clients = new Map()
 function roundUnderWay({ phase, simulation, config }: ShownRun, clients: Clients, step: number) {
   const round = phase === 'running' ? learnedIn(step, clients.values()) : null
   return round && simulation ? { ...round, of: config.clientsPerRound } : round
-}
-
-function totalRate(metrics: MetricsStore, run: ShownRun): number | null {
-  const rates = metrics
-    .ranked()
-    .flatMap((worker) => (run.workers[worker.rank]?.lost ? [] : [worker.imagesPerSecond(imagesPerStep(run.config)) ?? 0]))
-  const total = rates.reduce((sum, rate) => sum + rate, 0)
-  return total > 0 ? total : null
 }
 
 function barColor({ phase }: ShownRun): string {

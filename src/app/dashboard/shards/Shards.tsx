@@ -1,5 +1,6 @@
 import { hasClients, isText, taskOf } from '../../../engine/index.ts'
 import { plannedIn } from '../../../form/index.ts'
+import { shortName } from '../../record/cluster-view.ts'
 import './shards.css'
 import { Slider } from '@mantine/core'
 import { useEffect, useState } from 'react'
@@ -118,10 +119,10 @@ function ShardTable({ deal, shards, classes, latest }: ShardTableProps) {
     return {
       key: rank,
       header: numbered ? (
-        <WorkerName rank={rank} name={whose} self={rank === deal.own} short />
+        <WorkerName rank={rank} name={whose} self={rank === deal.own} short={shards.length > 4} />
       ) : (
         <span className="number" title={whose} data-self={rank === deal.own || undefined}>
-          {rank}
+          {shortName(whose)}
         </span>
       ),
       fractions: latest ? (accuracies ?? classes.map(() => 0)) : shard.map((count) => count / most),
@@ -151,25 +152,25 @@ const percent = (fraction: number) => String(Math.round(100 * fraction))
 
 /** Limits of the slider, as powers of ten. */
 const [LEAST, MOST] = [-2, 2]
-const alphaAt = (power: number) => Number((10 ** power).toPrecision(2))
+const alphaAt = (power: number) => Number((10 ** -power).toPrecision(2))
 
-/** A slider for the Dirichlet parameter, from strong label skew on the left to nearly IID shards on the right. */
+/** A slider for the Dirichlet parameter, with more label skew to the right, as on the first screen. */
 function AlphaSlider({ alpha, onSlide }: { alpha: number; onSlide(alpha: number): void }) {
   return (
     <div className="alpha-slider">
       <span className="number">{words.alpha(formatNumber(alpha))}</span>
-      <span className="dim">{words.skewed}</span>
+      <span className="dim">{words.even}</span>
       <Slider
         min={LEAST}
         max={MOST}
         step={0.1}
         scale={alphaAt}
-        value={Math.min(MOST, Math.max(LEAST, Math.log10(alpha)))}
+        value={Math.min(MOST, Math.max(LEAST, -Math.log10(alpha)))}
         onChange={(power) => onSlide(alphaAt(power))}
         thumbLabel={words.slider}
         thumbValueText={formatNumber(alpha)}
       />
-      <span className="dim">{words.even}</span>
+      <span className="dim">{words.skewed}</span>
     </div>
   )
 }

@@ -62,6 +62,8 @@ const stepSchema = z.strictObject({
   title: text(80),
   /** paragraphs, with a few sentences in total */
   text: listOf(text(1_000), 6, 'paragraphs'),
+  /** a drawing of the lab's own, below the text */
+  diagram: z.enum(['tracking']).optional(),
   /** what to look at during the run */
   watch: text(300).optional(),
   /** the result to expect, as seen when the lesson was tried; shown on demand */

@@ -20,6 +20,8 @@ export const lessonTexts = {
     missing: (label: string) => `Run “${label}” first: it is what this lesson compares.`,
     toMissing: (step: number) => `Go to step ${step}`,
     conclusion: 'What this lesson has shown',
+    trackingRound:
+      'One round of gossip with tracking. Each worker steps along its gradient plus its correction. Neighbors exchange models and trackers. Each averages both, and its correction grows by the difference between the averaged tracker and its own.',
     conclusionAnyway: 'Read the conclusion anyway',
     previous: 'Previous',
     next: 'Next',

@@ -6,13 +6,17 @@ import { useLab } from '../store.ts'
 import { keepRun, listRuns } from './kept-runs.ts'
 import { leaveRun } from './left-run.ts'
 
+let done: Promise<void> = Promise.resolve()
+
+/** Resolves when the runs that have ended so far are stored. */
+export const allRunsKept = (): Promise<void> => done
+
 /**
  * Stores every run of this page when it ends, and again if metrics of other tabs or texts of its models arrive later. A simulated run is also stored
  * while it trains, whenever its workers are, because it ends with the page. Returns a function that stops it.
  */
 export function keepRuns(): () => void {
   void listRuns()
-  let done: Promise<void> = Promise.resolve()
   /** the last run that has ended, until it is stored */
   let waiting: Parameters<typeof keepRun> | null = null
   let kept = ''

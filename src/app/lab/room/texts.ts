@@ -9,11 +9,14 @@ export const swarmTexts = {
     topology:
       'Who exchanges with whom: neighbors when gossiping, everyone when the algorithm averages over all workers. The spectral gap, under “Latest numbers”, says how fast information spreads: with 1 it reaches everyone in one round, near 0 it takes many rounds. If the links change, it is the mean over the rounds, and 1 means that everyone agrees after a few of them.',
     swarm:
-      'The workers in the run, and every tab in this room. The rank is a worker’s number in the run. The host is the first tab that joined, unless it has made another tab host; it manages the room’s runs.',
+      'The workers in the run, and every tab in this room. Each shows the classes of which it has most, what it computes with, and for its last 20 steps its speed and the share of the time that it waited for others. The host is the first tab that joined, unless it has made another tab host; it manages the room’s runs.',
   },
   topologyOf: (label: string, workers: number) => `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
   /** the graph of a global average */
-  averagedOver: { complete: 'average of all', star: 'average through worker 0', ring: 'average around a ring' } as Record<string, string>,
+  averagedOver: { complete: 'average of all', star: 'average through the first worker', ring: 'average around a ring' } as Record<
+    string,
+    string
+  >,
   noExchange: 'no communication',
   noExchangeHint: 'Each worker learns only from its own shard.',
   linkHint: 'Links light up when data is sent. Point at one to see how many bytes.',
@@ -43,6 +46,7 @@ export const swarmTexts = {
     to: (name: string) => `to ${name}`,
     from: (name: string) => `from ${name}`,
   },
+  waits: (share: number) => `waits ${Math.round(100 * share)} %`,
   howFast: 'How fast?',
   selfTestPassed: 'self-test passed',
   selfTest: (gradient: number) => `Self-test passed: the GPU’s gradient differs from the CPU’s by at most ${gradient.toExponential(0)}`,
@@ -73,8 +77,6 @@ export const swarmTexts = {
     title: 'Add a worker',
     invite: 'Invite others',
     tab: 'Another tab',
-    simulate: 'Simulate here',
-    oneMore: 'One more here',
     device: 'Phone or laptop',
     onlyHere: (host: string) => `${host} only works on this computer. Phones and other computers cannot reach it.`,
     startLan: 'To let other devices in, stop the lab (Ctrl-C) and start it with',

@@ -4,8 +4,7 @@
  */
 
 import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
-import { leaveFront } from '../page-actions.ts'
-import { type LabState, useLab } from '../store.ts'
+import { type LabState, untilLab, useLab } from '../store.ts'
 import { isRace } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
 
@@ -32,17 +31,7 @@ export function freeOwnTabs(): Promise<void> {
   const channel = new BroadcastChannel(CHANNEL)
   channel.postMessage(busyTabs(useLab.getState()).map(({ id }) => id))
   channel.close()
-  return new Promise((resolve) => {
-    const end = () => {
-      stop()
-      clearTimeout(timer)
-      resolve()
-    }
-    const check = (state: LabState) => busyTabs(state).length === 0 && end()
-    const stop = useLab.subscribe(check)
-    const timer = setTimeout(end, STOP_LIMIT_MS)
-    check(useLab.getState())
-  })
+  return untilLab((state) => busyTabs(state).length === 0, AbortSignal.timeout(STOP_LIMIT_MS))
 }
 
 /** Lets the simulated run of this page give way to the other tabs of its browser. */
@@ -57,7 +46,6 @@ export function giveWayToOwnTabs(simulation: SimulatedRun): void {
     if (!race || race.id !== run?.id) return
     if (ownTabs(room).length > ownTabs(before.room).length && isRace(race.config)) {
       givenUp = race.id
-      leaveFront()
       if (simulation.active) return simulation.stop()
     }
     // The screen should show who is really there. Those who keep runs hear of this one's end first.

@@ -15,6 +15,8 @@ export const runTexts = {
   },
   algorithms: {
     groups: {
+      papers: 'The lab’s three papers',
+      recommended: 'Recommended',
       neighbors: 'Gossip with neighbors',
       neighborsCompressed: 'Gossip, compressed',
       everybody: 'Average over all workers',
@@ -42,6 +44,7 @@ export const runTexts = {
     full: (epochs: number) => `Full (${epochs} epochs)`,
     help: (epochs: number) =>
       `A short run shows that the model learns: a tenth of a recipe’s length, one epoch of CIFAR for ResNets, ViTs and the fast CNNs, and otherwise 200 steps. A full run goes ${epochs} times through the training images. For any other length, set the epochs under “Advanced”, or the steps`,
+    left: (seconds: number) => `${roughly(seconds)} left`,
     compress: 'Send 2 bits per value',
     measuring: 'Measuring how long this run takes here…',
     takes: (seconds: number, isOnGpu: boolean, hasOtherDevices: boolean) =>
@@ -51,6 +54,9 @@ export const runTexts = {
     label: (tabs: number) => `Train in ${tabs} tabs`,
     help: 'Ends the simulated runs in the tabs of this browser, and starts a run with these settings in which every tab is a worker',
   },
+  search: 'Find a setting',
+  found: (count: number, unused: readonly string[]) =>
+    `${count || 'No'} ${count === 1 ? 'setting' : 'settings'} found.${unused.length > 0 ? ` The chosen data, model and algorithm do not use: ${unused.join(', ')}.` : ''}`,
   nextStart: 'Changes apply to the next run.',
   advanced: (changed: number) => (changed === 0 ? 'Advanced' : `Advanced (${changed} changed)`),
   batchTooLarge: (most: number, { example, examples }: Nouns) =>
@@ -68,7 +74,7 @@ function inWords(names: string[]): string {
 }
 
 /** A duration with no more digits than an estimate has. */
-function roughly(seconds: number): string {
+export function roughly(seconds: number): string {
   if (seconds < 8) return 'a few seconds'
   if (seconds < 85) return `about ${10 * Math.round(seconds / 10)} seconds`
   const minutes = seconds / 60

@@ -1,3 +1,6 @@
+import { overSeeds } from '../../../export/index.ts'
+import { SweepPlots } from '../../record/comparison/SweepPlots.tsx'
+import { linesOf } from './results.ts'
 import './hand-in.css'
 import type { LessonPlace } from '../../lab/lessons/place.ts'
 import { isAssignment } from '../../lab/lessons/schema.ts'
@@ -5,7 +8,6 @@ import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { CheckCard } from './CheckCard.tsx'
 import { openCheck, useHandedIn } from './handed-in.ts'
-import { RowCurves } from './RowCurves.tsx'
 import { RowShards } from './RowShards.tsx'
 import { RowTable } from './RowTable.tsx'
 import { useResults } from './results.ts'
@@ -37,7 +39,10 @@ function OwnWork({ place }: { place: LessonPlace }) {
   return (
     <>
       <RowTable place={place} rows={rows} results={results} />
-      <RowCurves rows={rows} results={results} />
+      <SweepPlots
+        name={place.lesson.title}
+        curves={linesOf(rows, results).map((method, rank) => ({ rank, method, points: overSeeds(method.runs) }))}
+      />
       <RowShards rows={rows} results={results} />
       <SaveCard place={place} rows={rows} results={results} />
     </>

@@ -5,8 +5,8 @@ import { backendNames, hasClients, type RunConfig, readPastConfig, storedConfig 
 import type { Method } from '../../../export/index.ts'
 import { metricsOf, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
-import { averagedCurveOf, resultText } from '../../record/past-runs/kept-run.ts'
-import { hasDiverged, type Row, runOf } from './rows.ts'
+import { averagedCurveOf, hasDiverged, resultText } from '../../record/past-runs/kept-run.ts'
+import { type Row, runOf } from './rows.ts'
 import { handInTexts } from './texts.ts'
 
 /*

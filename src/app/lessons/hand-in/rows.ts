@@ -1,10 +1,11 @@
-import { DIVERGED, hasClients, type RunConfig } from '../../../engine/index.ts'
+import { hasClients, type RunConfig } from '../../../engine/index.ts'
 import { fieldLabel } from '../../base/texts/index.ts'
 import type { Lesson } from '../../lab/lessons/schema.ts'
 import { runsAt, type Variant } from '../../lab/lessons/variants.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { type ComparedField, differingFields } from '../../record/past-runs/difference.ts'
+import { hasDiverged } from '../../record/past-runs/kept-run.ts'
 import { handInTexts } from './texts.ts'
 
 /** A row of an assignment's table: one of the runs that its lesson compares. */
@@ -55,10 +56,6 @@ export const sentIn = (rows: readonly Pick<Row, 'config'>[]): string =>
   rows.every(({ config }) => hasClients(config)) ? chartTexts.sentByClients : handInTexts.table.sent
 
 const differentIn = ({ values }: ComparedField) => new Set(values.filter((value) => value !== null)).size
-
-/** Whether the run has diverged. With the same settings, it always will, so that is its result. Browsers keep only the reason of a failure, which says so. */
-export const hasDiverged = ({ end, message }: Pick<ArchivedRun, 'end' | 'message'>): boolean =>
-  end === 'failed' && message.includes(DIVERGED)
 
 /** The newest run with exactly these settings that has a result of all its workers. */
 export const runOf = ({ key }: Pick<Row, 'key'>, kept: readonly ArchivedRun[]): ArchivedRun | undefined =>

@@ -4,7 +4,7 @@ import type { LabActions } from '../../lab/actions.ts'
 import type { Lesson } from '../../lab/lessons/schema.ts'
 import { chooseTrial } from '../../lab/lessons/visit.ts'
 import { keptRuns, useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
-import { useLab } from '../../lab/store.ts'
+import { untilLab, useLab } from '../../lab/store.ts'
 import { type Row, rowsOf, runOf } from './rows.ts'
 
 interface RowsUnderWay {
@@ -73,18 +73,9 @@ export function freeRow(missing: readonly Row[], { tabs, sharedRows }: Pick<Show
 }
 
 /** Resolves with the phase in which the run on screen has ended, or will end. */
-function endOfRun(): Promise<ShownRun['phase']> {
-  return new Promise((resolve) => {
-    const check = () => {
-      const { run }: { run: ShownRun | null } = useLab.getState()
-      const active: boolean = isActive(run)
-      if (active) return
-      stop()
-      resolve(run?.phase ?? 'stopped')
-    }
-    const stop = useLab.subscribe(check)
-    check()
-  })
+async function endOfRun(): Promise<ShownRun['phase']> {
+  await untilLab(({ run }) => !isActive(run))
+  return useLab.getState().run?.phase ?? 'stopped'
 }
 
 /** Resolves when another tab has begun or finished a row, or has left, and when this one is not to go on. */

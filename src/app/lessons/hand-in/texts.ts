@@ -30,13 +30,6 @@ export const handInTexts = {
     hostShares: (host: string) => `${isolated(host)}, the host, can share them among all tabs.`,
     inTab: (name: string) => `in ${isolated(name)}`,
   },
-  curves: {
-    title: 'Curves',
-    axis: 'Horizontal axis',
-    axes: { steps: 'Steps', megabytes: 'MB' },
-    empty: 'The curves of all rows appear here, one over the other.',
-    first: (drawn: number, all: number) => `The first ${drawn} of ${all} runs, because more could not be told apart.`,
-  },
   /** above the names of the classes */
   shardsHead: 'worker',
   save: {

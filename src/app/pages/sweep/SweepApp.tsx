@@ -1,27 +1,25 @@
+import { useLabCommand } from '../../record/comparison/CopyCommand.tsx'
+import { curvesOf } from '../../record/comparison/curves.ts'
+import { SweepResults } from '../../record/comparison/SweepResults.tsx'
+import { resultTexts } from '../../record/comparison/texts.ts'
 import './sweep.css'
 import { Button, FileButton, Group, Progress } from '@mantine/core'
 import { FileUpIcon, NotebookTextIcon } from 'lucide-react'
-import { lazy, Suspense, useMemo, useRef, useState } from 'react'
+import { useMemo, useRef } from 'react'
 import type { SweepSummary } from '../../../cluster/index.ts'
-import { countedByAll, notebookOfSweep } from '../../../export/index.ts'
+import { notebookOfSweep } from '../../../export/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { formatDateTime } from '../../base/format.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Part } from '../../base/widgets/Part.tsx'
 import { Page } from '../../base/widgets/page.tsx'
-import { FigureButton } from '../../dashboard/past-runs/FigureButton.tsx'
-import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
-import { useLabCommand } from './CopyCommand.tsx'
-import { chartOf, curvesOf, sorted } from './curves.ts'
-import { columnsOf, SweepTable } from './SweepTable.tsx'
 import { texts } from './texts.ts'
 import { useSweepFile } from './use-sweep-file.ts'
-
-const BytesCard = lazy(() => import('./BytesCard.tsx'))
 
 /** The page with the results of a sweep, from its summary.json. */
 export function SweepApp() {
   const { opened, problem, open } = useSweepFile()
+  const curves = useMemo(() => (opened ? curvesOf(opened.summary) : []), [opened])
   const forget = useRef<() => void>(null)
   const choose = (file: File | null) => {
     if (file) void open(file)
@@ -38,6 +36,7 @@ export function SweepApp() {
             </Button>
           )}
         </FileButton>
+        {opened && <NotebookButton summary={opened.summary} />}
         {!opened && (
           <p>
             {texts.drop} {texts.stays}
@@ -52,55 +51,10 @@ export function SweepApp() {
       {opened && (
         <Part name={opened.summary.name} shows={[opened]}>
           <StatusCard summary={opened.summary} writtenMs={opened.writtenMs} />
-          <Results summary={opened.summary} />
+          <SweepResults name={opened.summary.name} curves={curves} />
         </Part>
       )}
     </Page>
-  )
-}
-
-/** Most lines in a chart. More would be impossible to tell apart. */
-const MAX_DRAWN = 12
-
-const percent = (value: number) => `${value.toFixed(1)} %`
-const percentTick = (value: number) => `${value} %`
-
-function Results({ summary }: { summary: SweepSummary }) {
-  const [order, setOrder] = useState({ column: 'row', descending: false })
-  const curves = useMemo(() => curvesOf(summary), [summary])
-  const columns = columnsOf(summary.table)
-  // Another file may not have the column by which the table was sorted.
-  const { sortBy } = columns.find(({ key }) => key === order.column) ?? columns[0]
-  const shown = sorted(curves, sortBy, order.descending)
-  const drawn = shown.slice(0, MAX_DRAWN)
-  const unit = texts.firstRows(drawn.length, shown.length)
-  const counted = countedByAll(drawn.map(({ method }) => method))
-  return (
-    <>
-      <SweepTable columns={columns} curves={shown} order={order} onOrder={setOrder} />
-      <Group gap={8}>
-        <FigureButton name={summary.name} find={() => drawn.map(({ method }) => method)} />
-        <NotebookButton summary={summary} />
-      </Group>
-      <div className="plots">
-        <LineChartCard
-          title={summary.table.some(({ r2 }) => r2) ? texts.r2Curves : texts.curves}
-          unit={unit}
-          help={texts.curvesHelp}
-          xUnit={`${counted}s`}
-          counted={counted}
-          {...chartOf(drawn)}
-          format={percent}
-          formatTick={percentTick}
-          fromZero
-          empty={texts.empty}
-          stale={false}
-        />
-        <Suspense>
-          <BytesCard curves={drawn} unit={unit} />
-        </Suspense>
-      </div>
-    </>
   )
 }
 
@@ -112,7 +66,7 @@ function NotebookButton({ summary }: { summary: SweepSummary }) {
       variant="default"
       leftSection={<NotebookTextIcon size={14} />}
       disabled={notebook === null}
-      title={notebook === null ? texts.command.unknown : undefined}
+      title={notebook === null ? resultTexts.command.unknown : undefined}
       onClick={() => notebook && download(`${fileNameOf(summary.name, Date.now())}.ipynb`, new Blob([notebook]))}
     >
       {texts.notebook}

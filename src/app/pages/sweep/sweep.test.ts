@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { readSweepSummary } from '../../../cluster/index.ts'
-import { chartOf, curvesOf, sorted } from './curves.ts'
+import { chartOf, curvesOf, sorted } from '../../record/comparison/curves.ts'
 import { sweepUnderWay } from './sweep.fixture.ts'
 
 it('a curve is the mean over the seeds, with a band from the worst to the best; trials do not count', () => {

@@ -16,6 +16,4 @@ export const bytes: Chart = {
   rows: (metrics, axis) => stepRows(metrics, axis, 'off', { columns: ['payloadBytes', 'framingBytes'], factor: 1e-6 }),
   lines: (workers) => workers,
   summary: 'mean',
-  // Over megabytes, every line would be the diagonal.
-  axisOf: (chosen) => (chosen === 'megabytes' ? 'steps' : chosen),
 }

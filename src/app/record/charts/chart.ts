@@ -35,8 +35,8 @@ export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'for
   summary?: string
   /** the name of the chart that keeps this line */
   summaryOf?: string
-  /** the x axis when the user chooses `chosen`; absent: the chosen one */
-  axisOf?(chosen: XAxis): XAxis
+  /** the x axis whatever the user chooses */
+  axis?: XAxis
   /** what makes it worth drawing again */
   follows: 'steps' | 'evaluations'
   /** its lines can be smoothed */
@@ -53,8 +53,7 @@ export const axisFor = (chosen: XAxis, counted: StepOrRound): XAxis => (counted 
  * @param counted in its run
  */
 export function drawnAs(chart: Chart, chosen: { axis: XAxis; smoothing: Smoothing }, counted: StepOrRound) {
-  const wanted = axisFor(chosen.axis, counted)
-  const axis = chart.axisOf?.(wanted) ?? wanted
+  const axis = chart.axis ?? axisFor(chosen.axis, counted)
   const smoothing = chart.noisy ? chosen.smoothing : 'off'
   const units = [...(chart.unit ? [chart.unit] : []), ...(smoothing === 'off' ? [] : [chartTexts.smoothing[smoothing]])]
   const xUnit = axis === 'steps' ? `${counted}s` : chartTexts.xAxisUnits[axis]

@@ -11,7 +11,7 @@ const priceOf = (results: Chart, texts: Pick<Chart, 'name' | 'title' | 'help' | 
   // A single worker sends nothing, so its accuracy has no price.
   rows: (metrics, axis, smoothing) => (metrics.workers.size > 1 ? results.rows(metrics, axis, smoothing) : []),
   lines: (workers) => (workers.length > 1 ? overall(workers) : workers),
-  axisOf: () => 'megabytes',
+  axis: 'megabytes',
   summary: undefined,
   summaryOf: results.name,
   whyEmpty: ({ workers, simulation }) =>

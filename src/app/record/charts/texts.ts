@@ -11,7 +11,10 @@ export const chartTexts = {
   emptyEvaluation: (at: string) => `Next evaluation after ${at}`,
   emptyOver: 'This run ended before there was any data',
   emptyAtEnd: 'Evaluated once, at the end of the run',
-  readValues: (chart: string) => `${chart}: use the arrow keys to read the values`,
+  readValues: (chart: string) => `${chart}: use the arrow keys to read the values, plus to zoom in, and minus to see all`,
+  zoomHelp: 'Drag over the plot to zoom.',
+  zoomOut: 'Reset zoom',
+  fill: (chart: string) => `Fill the window with “${chart}”`,
   sentByClients: 'Clients would send',
   numbersHelp: 'From the last evaluation. The averaged model is the mean of all workers’ models.',
   /** instead of the above in runs that learn from text */

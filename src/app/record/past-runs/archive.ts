@@ -147,7 +147,7 @@ export function orInMemory(archive: RunArchive, onRefused: (run: ArchivedRun, er
 }
 
 /** Most runs and bytes in an archive. */
-export const LIMITS = { runs: 100, bytes: 100_000_000 }
+export const LIMITS = { runs: 300, bytes: 100_000_000 }
 
 /**
  * The oldest runs beyond the limits, which must be deleted. The newest run always stays.

@@ -152,7 +152,7 @@ function ruleChange(now: string, before: string): string {
 const lowerFirst = (text: string) => text.charAt(0).toLowerCase() + text.slice(1)
 
 /** The text for a field's value. @param others what other runs have there: of a rule, only what these do not say is shown */
-function fieldText(path: string, value: string, others: readonly string[] = []): string {
+export function fieldText(path: string, value: string, others: readonly string[] = []): string {
   if (path === 'algorithm.id') return methodOf(value)
   if (path === RULE) return (others.length > 0 && ruleLabel(value, others)) || value
   return value === 'true' || value === 'false' ? chartTexts.runs.switch[value] : optionLabel(value, path)

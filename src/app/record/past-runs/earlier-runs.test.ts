@@ -7,9 +7,8 @@ import { loss } from '../charts/loss.ts'
 import { type ChartRow, rawKey, type XAxis, xAxes } from '../charts/rows.ts'
 import { MetricsStore } from '../metrics/metrics-store.ts'
 import { storeOf } from '../metrics/store.fixture.ts'
-import { comparedMethods, curveOf, type EarlierRun, withChosen, withPrevious } from './earlier-runs.ts'
+import { curveOf, type EarlierRun, withChosen, withPrevious } from './earlier-runs.ts'
 import { finishedRun } from './finished-run.fixture.ts'
-import { runLooks } from './looks.ts'
 
 const evaluated = () => storeOf([evaluationEvent(0, 10, { consensusDistance: 0.1, payloadBytes: 0, seconds: 1 })])
 
@@ -66,28 +65,4 @@ it('keeps what was measured beside the smoothed line, which is that of the run o
 
 it('leaves out a run that was never evaluated', () => {
   expect(withPrevious([], finishedRun('a'), new MetricsStore())).toEqual([])
-})
-
-const runOf = (settings: object): EarlierRun => ({
-  id: JSON.stringify(settings),
-  config: parseRunConfig({ workers: 4, ...settings }),
-  look: runLooks[0],
-  chosen: true,
-  curves: new Map(),
-  curve: [],
-  figures: { steps: 10, seconds: 3, accuracy: null, sentBytes: 2e6 },
-})
-
-it('compared runs that differ only in their seeds are one method, named by what sets it apart', () => {
-  const methods = comparedMethods([
-    runOf({ seed: 1 }),
-    runOf({ seed: 2 }),
-    runOf({ algorithm: { id: 'gt-dsum' }, alpha: 0.1, testImages: 100 }),
-    runOf({ dataset: 'speeches', partition: 'iid' }),
-  ])
-  expect(methods.map(({ name, runs }) => [name, runs.length])).toEqual([
-    ['D-SUM, Dirichlet α 0.5', 2],
-    ['GT-DSUM, Dirichlet α 0.1', 1],
-  ])
-  expect(comparedMethods([runOf({ seed: 1 })])[0].name).toBe('D-SUM')
 })

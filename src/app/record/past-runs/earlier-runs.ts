@@ -1,6 +1,4 @@
-import type { Evaluation } from '../../../cluster/index.ts'
 import { hasClients, type RunConfig, type Task, taskOf } from '../../../engine/index.ts'
-import type { Method } from '../../../export/index.ts'
 import type { ShownRun } from '../../base/state.ts'
 import type { Chart } from '../charts/chart.ts'
 import { chartsFor } from '../charts/index.ts'
@@ -8,8 +6,8 @@ import { type XAxis, xAxes } from '../charts/rows.ts'
 import { chartTexts } from '../charts/texts.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../metrics/smoothing.ts'
-import { differenceText, namesAmong } from './difference.ts'
-import { averagedCurveOf, figuresOf, type RunFigures, runTitle } from './kept-run.ts'
+import { differenceText } from './difference.ts'
+import { runTitle } from './kept-run.ts'
 import { byLetter, freeLook, type RunLook, runLooks } from './looks.ts'
 
 /** A point of the line that stands for a whole run in a chart, for every axis and smoothing. */
@@ -44,9 +42,6 @@ export interface EarlierRun {
   chosen: boolean
   /** by the name of the chart */
   curves: ReadonlyMap<string, KeptPoint[]>
-  /** the evaluations of its averaged model, for figures */
-  curve: readonly Evaluation[]
-  figures: RunFigures
 }
 
 /** Most runs that can be compared with the one on screen. */
@@ -82,8 +77,6 @@ const earlierRun = ({ id, config }: Identified, metrics: MetricsStore, look: Run
   look,
   chosen,
   curves: curvesOf(metrics, config),
-  curve: averagedCurveOf(metrics, config),
-  figures: figuresOf(metrics),
 })
 
 function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'] {
@@ -107,19 +100,8 @@ function curvesOf(metrics: MetricsStore, config: RunConfig): EarlierRun['curves'
 const mapOf = <K extends string, V>(keys: readonly K[], value: (key: K) => V) =>
   Object.fromEntries(keys.map((key) => [key, value(key)])) as Record<K, V>
 
-/** The compared runs for a figure. Those that differ only in their seeds are one algorithm. Runs of text are left out if the first is of images. */
-export function comparedMethods(runs: readonly EarlierRun[]): Method[] {
-  const task = taskOf(runs[0]?.config ?? {})
-  const alike = runs.filter(({ config }) => taskOf(config) === task)
-  const names = namesAmong(alike.map(({ config }) => config))
-  return [...new Set(names)].map((name) => {
-    const own = alike.filter((_, i) => names[i] === name)
-    return { name, config: own[0].config, runs: own }
-  })
-}
-
 /** A compared run with the name that the charts show. */
-export interface NamedRun extends Omit<EarlierRun, 'config' | 'figures' | 'chosen'> {
+export interface NamedRun extends Omit<EarlierRun, 'config' | 'chosen'> {
   name: string
 }
 
@@ -131,7 +113,7 @@ export const namedRuns = (earlier: readonly EarlierRun[], run: Pick<ShownRun, 'i
   earlier
     .filter(({ id, config }) => id !== run?.id && taskOf(config) === task)
     .sort(byLetter)
-    .map(({ config, figures: _, chosen: __, ...other }) => ({
+    .map(({ config, chosen: _, ...other }) => ({
       ...other,
       name: run ? differenceText(config, run.config) : runTitle(config),
     }))

@@ -14,6 +14,7 @@ import {
   type BackendChoice,
   budgetOf,
   caveatsOf,
+  DIVERGED,
   findAlgorithm,
   hasClients,
   meanOf,
@@ -207,3 +208,6 @@ export function moreMetrics({ regression, classification }: Partial<Pick<RunResu
   const errors = regression ? Object.entries({ RMSE: regression.rmse, MAE: regression.mae }) : []
   return errors.flatMap(([name, { averaged }]): [string, string][] => (averaged === null ? [] : [[name, formatNumber(averaged)]]))
 }
+
+/** Whether the run has diverged. With the same settings, it always will, so that is its result. Browsers keep only the reason of a failure, which says so. */
+export const hasDiverged = ({ end, message }: Pick<KeptRun, 'end' | 'message'>): boolean => end === 'failed' && message.includes(DIVERGED)

@@ -54,6 +54,7 @@ export const communication = {
   topology: {
     schema: z.enum(topologyNames).default('ring'),
     help: 'Who gossips with whom; the last three change every round, and base-2 reaches the exact mean in a few of them',
+    isBasic: true,
   },
   participation: {
     schema: z.number().positive().max(1).default(1),

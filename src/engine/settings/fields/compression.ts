@@ -13,6 +13,7 @@ export const compression = {
   compressor: {
     schema: compressorSchema.prefault({ id: 'top-k' }),
     help: 'Gradient compression: what is kept of a vector before it is sent',
+    isBasic: true,
   },
   resetCompressor: {
     schema: resetCompressorSchema.prefault({ id: 'matching' }),
@@ -21,7 +22,8 @@ export const compression = {
   valueBits: {
     schema: z.literal(valueBitCounts).default(32),
     help: 'Quantization: bits for each value that is sent; 1 sends only its sign. Fewer than 32 turn on compressed updates, with all values unless a compressor is chosen',
-    label: 'Bits per value',
+    label: 'Compression',
+    isBasic: true,
     off: 32,
   },
   compressDownlink: {

@@ -60,6 +60,7 @@ export const training = {
     help: 'Examples in each mini-batch',
   },
   learningRate: {
+    isBasic: true,
     schema: z.number().positive().max(100).default(0.01),
     help: 'Base learning rate',
   },

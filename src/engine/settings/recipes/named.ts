@@ -3,6 +3,7 @@
 import { findAlgorithm } from '../../algorithms/index.ts'
 import { chosenOf, writtenName } from '../chosen.ts'
 import type { RunConfigInput } from '../fields/index.ts'
+import { stepsOf } from '../fields/training.ts'
 import type { Layer, Stage, StageInput } from '../layers.ts'
 
 interface NamedRecipe {
@@ -12,6 +13,8 @@ interface NamedRecipe {
   choices: RunConfigInput
   /** for algorithms whose updates can be compressed */
   compression?: RunConfigInput
+  /** how often a run is evaluated, however long it is */
+  evaluations?: number
   /** what was tuned for its own model and algorithm, and holds only for these */
   tuned?: RunConfigInput
   /** Each of these gives way if it does not go with the user's choices. */
@@ -38,21 +41,25 @@ export const namedRecipes = {
   'cifar10-resnet20': {
     title: 'CIFAR-10: ResNet20',
     help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
-    choices: { ...mainJob, model: 'resnet20-bn', epochs: 6, evaluateEvery: 390, freezeBatchNorm: 0.85, preferInt16: true },
+    choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, freezeBatchNorm: 0.75, preferInt16: true },
     compression: { ...twoBits, valueBits: 4 },
-    extras: { calibrationImages: 512 },
+    tuned: { schedule: 'linear' },
+    evaluations: 7,
+    extras: { calibrationImages: 512, calibrateEvaluations: true },
   },
   'cifar10-vit': {
     title: 'CIFAR-10: ViT',
     help: 'a ViT on the same shards',
-    choices: { ...mainJob, model: 'vit', epochs: 2, evaluateEvery: 130 },
+    choices: { ...mainJob, model: 'vit', epochs: 2 },
+    evaluations: 5,
     extras: { topology: 'one-peer-exponential', float16: true },
   },
   'cifar10-lora': {
     title: 'CIFAR-10: LoRA on DINOv2',
     help: 'LoRA on a pretrained ViT, which is by far the most accurate',
-    choices: { ...mainJob, model: 'dinov2-small', epochs: 0.5, batchSize: 32, evaluateEvery: 65, evaluateAveraged: 'always' },
+    choices: { ...mainJob, model: 'dinov2-small', epochs: 0.5, batchSize: 32, evaluateAveraged: 'always' },
     compression: twoBits,
+    evaluations: 3,
   },
   fast: {
     title: 'Fast CNN',
@@ -98,6 +105,12 @@ export const namedChoices: Stage = (input) => {
   // The user's own data takes the place of the recipe's.
   const own = input.data && { dataset: undefined, trainImages: undefined }
   return [choices && { origin: 'recipe', values: chosenOf({ ...choices, ...own }) }]
+}
+
+/** This comes after the stages that decide how long the run is. */
+export const namedEvaluations: Stage = (input) => {
+  const { evaluations } = recipeIn(input)
+  return [evaluations !== undefined && { origin: 'recipe', values: { evaluateEvery: Math.ceil(stepsOf(input.run) / evaluations) } }]
 }
 
 export const namedTuning: Stage = (input) => {

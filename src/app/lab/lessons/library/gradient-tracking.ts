@@ -2,10 +2,10 @@ import type { LessonInput } from '../schema.ts'
 import { onCifar } from './on-cifar.ts'
 
 const dSum = (localSteps = 6) => ({ algorithm: { id: 'd-sum', localSteps } })
-const gtDsum = { algorithm: { id: 'gt-dsum', localSteps: 6, momentumChanges: 'each-step' } }
+const gtDsum = { algorithm: { id: 'gt-dsum', localSteps: 6 } }
 
 export const gradientTracking: LessonInput = {
-  id: 'gradient-tracking',
+  id: 'gradient-tracking-2',
   title: 'Gradient tracking',
   summary: 'GT-DSUM and D-SUM compared: what happens when each worker corrects its gradient with the help of the others?',
   audience: 'researchers',
@@ -39,6 +39,7 @@ export const gradientTracking: LessonInput = {
     },
     {
       title: 'Add a gradient tracker',
+      diagram: 'tracking',
       charts: ['consensus'],
       text: [
         'GT-DSUM gives each worker a correction c_i, and steps along g_i + c_i. In each round, c_i ← c_i − v̄_i + Σ_j W_ij v̄_j, where v̄ is the mean corrected gradient since the last round. So c_i learns how the neighbors’ gradients differ from the worker’s own.',
@@ -46,7 +47,7 @@ export const gradientTracking: LessonInput = {
       ],
       watch:
         'the consensus distance, compared with the lettered line of D-SUM, and how close the mean of the workers (bold, black or white) gets to the averaged model (thick, blue).',
-      seen: 'The workers come within 3 points of the averaged model. Without the tracker, they are 3 to 11 points behind it. The averaged model itself ends at 83 to 95 %, sometimes ahead of D-SUM and sometimes behind. The consensus distance ends a little lower, at about 0.1.',
+      seen: 'The workers come within 3 points of the averaged model. Without the tracker, they are 3 to 11 points behind it. The averaged model itself ends at 81 to 93 %, sometimes ahead of D-SUM and sometimes behind. The consensus distance ends lower, at 0.04 to 0.09.',
       trials: [{ label: 'Add the tracker: GT-DSUM', config: gtDsum }],
     },
     {
@@ -64,47 +65,49 @@ export const gradientTracking: LessonInput = {
       title: 'What it costs',
       charts: ['price'],
       text: [
-        'GT-DSUM sends three vectors where D-SUM sends one: the model, the momentum and the tracker. They are listed below the charts. For the same bytes, D-SUM can communicate three times as often.',
+        'GT-DSUM sends two vectors where D-SUM sends one: the model and the tracker. They are listed below the charts. For the same bytes, D-SUM can communicate twice as often.',
       ],
       watch: 'the chart of accuracy against MB. Which method is the better deal here?',
-      seen: 'For the same 5.9 MB per worker, the averaged model reaches 90 to 96 % with D-SUM and K = 2, and 83 to 95 % with GT-DSUM. Neither method always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
+      seen: 'For the same 4 MB per worker, the averaged model reaches 88 to 95 % with D-SUM and K = 3, and 81 to 93 % with GT-DSUM. Neither algorithm always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
       axis: 'megabytes',
-      trials: [{ label: 'D-SUM, three times as often', config: dSum(2) }],
+      trials: [{ label: 'D-SUM, twice as often', config: dSum(3) }],
     },
     {
       title: 'Tracking in a small dose',
       text: [
-        'QGT-DSUM needs no tracker from its neighbors. It measures how gossip has moved its model, adds that movement to its momentum (quasi-global momentum), and a twentieth of it to a correction that slowly decays. With K = 2, it sends exactly as much as the previous run.',
+        'QGT-DSUM needs no tracker from its neighbors. It measures how gossip has moved its model, adds that movement to its momentum (quasi-global momentum), and a twentieth of it to a correction that slowly decays. With the same K, it sends exactly as much as the previous run.',
       ],
       watch: 'the averaged model and the mean of the workers, compared with the previous run.',
-      seen: '96 to 98 %, the best run of this lesson with every seed, for the same 5.9 MB. The workers are within a point of the averaged model, and the consensus distance is a third of that before.',
+      seen: '89 to 96 %, the best run of this lesson with every seed, for the same 4 MB. The workers are within a point of the averaged model, and the consensus distance is about a third of that before.',
       axis: 'steps',
-      trials: [{ label: 'Damped tracking: QGT-DSUM', config: { algorithm: { id: 'qgt-dsum', localSteps: 2 } } }],
+      trials: [{ label: 'Damped tracking: QGT-DSUM', config: { algorithm: { id: 'qgt-dsum', localSteps: 3 } } }],
     },
   ],
   conclusion:
-    'Full gradient tracking brings the workers close to the averaged model, for three times the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model: by 1 to 7 points over D-SUM with the same bytes, and the workers by 3 to 16.',
+    'Full gradient tracking brings the workers close to the averaged model, for twice the bytes. Quasi-global momentum with a small dose of tracking also improves the averaged model: by 1 to 5 points over D-SUM with the same bytes, and the workers by 5 to 10. The “Compare” view has all four runs in one table.',
 }
 
-export const gradientTrackingOnCifar = onCifar(gradientTracking, {
+export const trackingOnCifar = {
   config: { workers: 8, batchSize: 8, steps: 312, evaluateEvery: 78 },
   steps: [
     {
       seen: 'With five different seeds, the averaged model ends at 32 to 38 % on CIFAR-10, and the workers 2 to 5 points lower. The consensus distance ends at 0.10 to 0.14.',
     },
     {
-      seen: 'The models stay closer together: the consensus distance ends at 0.07 to 0.08. But the averaged model is no better, at 31 to 36 %. The last step of this lesson does better.',
+      seen: 'The models stay closer together: the consensus distance ends at 0.03 to 0.04. But the averaged model is no better, at 27 to 36 %. The last step of this lesson does better.',
     },
     {
       seen: 'Below 1e-7 during the whole run, which is just rounding. No matter how different the pictures are, no worker’s step changes the mean.',
     },
     {
-      seen: 'For the same 9.6 MB per worker, the averaged model reaches 30 to 41 % with D-SUM and K = 2, and 31 to 36 % with GT-DSUM. D-SUM had the better workers with all five seeds.',
+      seen: 'For the same 6.4 MB per worker, the averaged model reaches 33 to 40 % with D-SUM and K = 3, and 27 to 36 % with GT-DSUM. D-SUM had the better workers with all five seeds.',
     },
     {
-      seen: '39 to 42 % for the same 9.6 MB: 2 to 8 points ahead of D-SUM with four seeds, and level with the fifth. The workers gain 3 to 7 points with every seed, and the consensus distance is a quarter of that before.',
+      seen: '35 to 41 % for the same 6.4 MB: 1 to 2 points ahead of D-SUM with each of five seeds. The workers gain 3 to 4 points, and the consensus distance is a quarter of that before.',
     },
   ],
   conclusion:
-    'Full gradient tracking keeps the models together, but in a short run it is not worth three times the bytes. Quasi-global momentum with a small dose of tracking sends no extra vector, and for the same bytes, its averaged model ends 6 to 9 points ahead of GT-DSUM.',
-})
+    'Full gradient tracking keeps the models together, but in a short run it is not worth twice the bytes. Quasi-global momentum with a small dose of tracking sends no extra vector, and for the same bytes, its averaged model ends 2 to 9 points ahead of GT-DSUM. The “Compare” view has all four runs in one table.',
+}
+
+export const gradientTrackingOnCifar = onCifar(gradientTracking, trackingOnCifar)

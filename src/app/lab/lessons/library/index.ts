@@ -6,6 +6,7 @@ import { federatedAssignment } from './federated-assignment.ts'
 import { goodStart } from './good-start.ts'
 import { gossip } from './gossip.ts'
 import { gradientTracking, gradientTrackingOnCifar } from './gradient-tracking.ts'
+import { firstTrackingLessons } from './gradient-tracking-1.ts'
 import { inventGossip } from './invent-gossip.ts'
 import { megabyte } from './megabyte.ts'
 import { misbehavingTabs } from './misbehaving-tabs.ts'
@@ -58,7 +59,10 @@ export const allLessons = parsedLater(library)
 /** These take the place of their lessons where CIFAR-10 is at hand. */
 export const cifarEditions = parsedLater([nonIidOnCifar, skewAndCureOnCifar, clientDriftOnCifar, momentumOnCifar, gradientTrackingOnCifar])
 
-export const findLesson = (id: string): Lesson | undefined => [...allLessons(), ...cifarEditions()].find((lesson) => lesson.id === id)
+const onlyInLinks = parsedLater(firstTrackingLessons)
+
+export const findLesson = (id: string): Lesson | undefined =>
+  [...allLessons(), ...cifarEditions(), ...onlyInLinks()].find((lesson) => lesson.id === id)
 
 /** Returns the lesson's edition for CIFAR-10 if it has one and the data set is at hand, and otherwise the lesson. */
 export const editionOf = (lesson: Lesson, hasCifar: boolean): Lesson => (hasCifar && findLesson(cifarIdOf(lesson.id))) || lesson

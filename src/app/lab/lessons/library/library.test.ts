@@ -1,8 +1,9 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
 import { compositionOf, lessonOf } from '../../../lessons/composition.ts'
 import { namedChartsFor } from '../../../record/charts/index.ts'
-import { configsOf, isAssignment, parseLesson } from '../schema.ts'
+import { configsOf, isAssignment, type Lesson, minutesOf, parseLesson } from '../schema.ts'
 import { allLessons, cifarEditions, editionOf, findLesson, storyLesson } from './index.ts'
 
 it('has nineteen lessons, each with an address of its own', () => {
@@ -72,4 +73,18 @@ it.each(allLessons())('$id says for whom it is, and puts only charts first that 
   expect(audience).toBeDefined()
   const names = (Object.keys(scores) as Task[]).flatMap((task) => namedChartsFor(task).map(({ name }) => name))
   expect(names).toEqual(expect.arrayContaining(steps.flatMap(({ charts = [] }) => charts)))
+})
+
+it.each(['', '-cifar10'])('the tracking lesson%s has today’s GT-DSUM, and stored links keep theirs', (edition) => {
+  const algorithmIn = (lesson?: Lesson) => lesson && configsOf(lesson, lesson.steps[1])[0].algorithm
+  expect(algorithmIn(findLesson(`gradient-tracking-2${edition}`))).toEqual(
+    parseRunConfig({ algorithm: { id: 'gt-dsum', localSteps: 6 } }).algorithm,
+  )
+  expect(algorithmIn(findLesson(`gradient-tracking${edition}`))).toMatchObject({ momentumChanges: 'each-step' })
+})
+
+it('the manual gives each lesson the minutes that the menu does', () => {
+  const manual = readFileSync('docs/guides/teaching.md', 'utf8')
+  for (const lesson of allLessons())
+    expect(manual).toContain(`\`${lesson.id}\` | ${lesson.audience} | ${lesson.steps.length} | ${minutesOf(lesson)} |`)
 })

@@ -59,5 +59,5 @@ const propsOf = ({ domain, ticks, log }: ChartAxis) =>
     interval: 0,
     tickLine: false,
     // With a width, Recharts would measure the words of each number, to break lines.
-    tick: { width: undefined },
+    tick: { width: undefined, fill: 'var(--dim)' },
   }) as const

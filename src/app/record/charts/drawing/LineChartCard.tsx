@@ -1,3 +1,9 @@
+import { ActionIcon } from '@mantine/core'
+import { MaximizeIcon } from 'lucide-react'
+import { useState } from 'react'
+import { Dialog } from '../../../base/widgets/Dialog.tsx'
+import { chartTexts } from '../texts.ts'
+import { setZoom, useSharedAxes } from './shared-axis.ts'
 import './line-chart.css'
 import { lazy, memo, Suspense, useEffect } from 'react'
 import { Card } from '../../../base/widgets/Card.tsx'
@@ -40,26 +46,69 @@ export const LineChartCard = memo(function LineChartCard({
   useEffect(() => void loadDrawing().catch(() => {}), [])
   const filled = rows.some((row) => lines.some(({ key }) => row[key] !== undefined))
   const drawn = filled || earlier.some(({ points }) => points.length > 0)
+  const zoom = useSharedAxes(({ zooms }) => zooms[xUnit])
+  const [fillsWindow, setFillsWindow] = useState(false)
+  const plot = drawn && (
+    <Suspense fallback={<div className="plot" />}>
+      <Plot {...{ title, xUnit, counted, rows, lines, earlier, format, formatTick, log, logX, references, fromZero, zoom }} />
+    </Suspense>
+  )
+  const zoomOut = zoom && (
+    <button type="button" className="plain small" onClick={() => setZoom(xUnit)}>
+      {chartTexts.zoomOut}
+    </button>
+  )
+  // The title already names a single line, and the legend of the workers is below the charts.
+  const named = filled && lines.length > 1 ? lines.filter(({ rank }) => rank === null) : []
+  const legend = drawn && (
+    <span className="plot-tools">
+      <LineLegend lines={named} />
+      {zoomOut}
+      <ActionIcon
+        variant="subtle"
+        color="gray"
+        size="sm"
+        aria-label={chartTexts.fill(title)}
+        title={chartTexts.fill(title)}
+        onClick={() => setFillsWindow(true)}
+      >
+        <MaximizeIcon size={14} />
+      </ActionIcon>
+    </span>
+  )
   return (
-    <Card title={title} unit={unit} help={help} legend={filled && <LineLegend lines={lines} />} className={stale ? 'chart stale' : 'chart'}>
-      {drawn && (
-        <Suspense fallback={<div className="plot" />}>
-          <Plot {...{ title, xUnit, counted, rows, lines, earlier, format, formatTick, log, logX, references, fromZero }} />
-        </Suspense>
-      )}
+    <Card title={title} unit={unit} help={`${help} ${chartTexts.zoomHelp}`} legend={legend} className={stale ? 'chart stale' : 'chart'}>
+      {plot}
       {!filled && <p className={drawn ? 'empty beside-earlier' : 'empty'}>{empty}</p>}
+      <Dialog
+        opened={fillsWindow}
+        onClose={() => setFillsWindow(false)}
+        title={unit ? `${title} (${unit})` : title}
+        fullScreen
+        className="full-plot"
+      >
+        <span className="plot-tools">
+          <LineLegend
+            lines={[
+              ...(lines.length > MAX_NAMED ? named : lines),
+              ...earlier.map(({ id, name, look }) => ({ ...look, key: id, name, width: 2 })),
+            ]}
+          />
+          {zoomOut}
+        </span>
+        {plot || <p className="empty">{empty}</p>}
+      </Dialog>
     </Card>
   )
 })
 
-/** Legend of the lines over all workers. The workers' own legend is above the charts. */
-function LineLegend({ lines }: { lines: ChartLine[] }) {
-  const overall = lines.filter(({ rank }) => rank === null)
-  // The title already names a single line.
-  if (lines.length === 1) return null
+/** A longer legend would take the room of the plot. */
+const MAX_NAMED = 16
+
+function LineLegend({ lines }: { lines: Omit<ChartLine, 'rank'>[] }) {
   return (
     <span className="line-legend">
-      {overall.map(({ key, name, color, width, dash }) => (
+      {lines.map(({ key, name, color, width, dash }) => (
         <span key={key}>
           <svg width="18" height="8" aria-hidden="true">
             <line x1="0" x2="18" y1="4" y2="4" stroke={color} strokeWidth={width} strokeDasharray={dash} />

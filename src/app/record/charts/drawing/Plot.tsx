@@ -5,6 +5,7 @@ import { ChartLines, EarlierLines } from './ChartLines.tsx'
 import type { ChartFrame } from './frame.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
 import { ReferencePoints } from './ReferencePoints.tsx'
+import type { Zoom } from './shared-axis.ts'
 
 interface Props extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit' | 'format' | 'references'> {
   width: number
@@ -14,14 +15,22 @@ interface Props extends Pick<ChartProps, 'rows' | 'lines' | 'xUnit' | 'format' |
   formatTick: ChartProps['format']
   /** drawn in front of the lines */
   children?: ReactNode
+  zoom?: Zoom
 }
 
 /** Axes and lines of a chart, on the screen and in files. */
-export const Plot = ({ width, height, frame, xUnit, formatTick, rows, lines, earlier, format, references = [], children }: Props) => (
+export const Plot = ({ width, height, frame, xUnit, formatTick, rows, lines, earlier, format, references = [], children, zoom }: Props) => (
   <Axes width={width} height={height} x={frame.x} formatX={formatPlace} y={frame.y} formatY={formatTick} xUnit={xUnit}>
-    <EarlierLines earlier={earlier} frame={frame} />
-    <ChartLines rows={rows} lines={lines} frame={frame} />
+    <g style={zoom && { clipPath: `polygon(0 -4px, ${frame.width}px -4px, ${frame.width}px 100%, 0 100%) view-box` }}>
+      <EarlierLines earlier={earlier} frame={frame} />
+      <ChartLines rows={rows} lines={lines} frame={frame} />
+    </g>
     {children}
-    <ReferencePoints points={references} frame={frame} xUnit={xUnit} format={format} />
+    <ReferencePoints
+      points={references.filter(({ x }) => !zoom || (x >= zoom[0] && x <= zoom[1]))}
+      frame={frame}
+      xUnit={xUnit}
+      format={format}
+    />
   </Axes>
 )

@@ -8,39 +8,63 @@ import { type ChartPlace, ChartTooltip, valuesText } from './ChartTooltip.tsx'
 import { type ChartFrame, type FrameOf, frameOf } from './frame.ts'
 import { Plot } from './Plot.tsx'
 import type { ChartProps, EarlierLine } from './props.ts'
+import { setCursor, setZoom, useSharedAxes } from './shared-axis.ts'
 
 /** Between the line at the position that is read and the tooltip, in pixels. */
 const TOOLTIP_GAP = 10
+/** A shorter drag, in pixels, is a click. */
+const MIN_DRAG = 8
+/** The labels of an axis have four digits, which could not tell the ends of a smaller share apart. */
+const MIN_ZOOM = 0.005
 
 type Props = FrameOf & Pick<ChartProps, 'title' | 'xUnit' | 'counted' | 'format'> & { formatTick: ChartProps['format'] }
 
-/** A chart as large as its card, with the exact values at the pointer, or at a position chosen with the arrow keys. */
+/** A chart as large as its card, with the exact values at the pointer, or at a position chosen with the arrow keys. Dragging zooms. */
 export function ReadablePlot(props: Props) {
-  const { title, xUnit, counted = 'step', format, rows, lines, earlier } = props
+  const { title, xUnit, counted = 'step', format, rows, lines, earlier, zoom } = props
   const { ref, ...size } = useElementSize()
   const area = lineArea(size)
   const frame = area && frameOf(props, area)
-  // A position and not an index, because rows come and go under a resting pointer.
-  const [readAt, setReadAt] = useState<number | null>(null)
-  const place = readAt === null ? undefined : nearest(placesOf(rows, earlier), readAt)
-  const stop = () => setReadAt(null)
+  const readAt = useSharedAxes(({ cursor }) => (cursor?.xUnit === xUnit ? cursor.x : null))
+  const [draggedFrom, setDraggedFrom] = useState<number | null>(null)
+  const places = placesOf(rows, earlier).filter(({ x }) => !zoom || (x >= zoom[0] && x <= zoom[1]))
+  const place = readAt === null ? undefined : nearest(places, readAt)
+  const stop = () => setCursor(null)
   const last = rows.at(-1)
   const current = place ?? last
+  const dragged = frame && draggedFrom !== null && readAt !== null ? [draggedFrom, readAt].map(frame.placeOf).sort((a, b) => a - b) : null
 
-  const point = ({ clientX, currentTarget }: PointerEvent) => {
+  const point = ({ type, button, clientX, currentTarget, pointerId, pointerType }: PointerEvent) => {
     const { left, width } = currentTarget.getBoundingClientRect()
-    if (frame) setReadAt(frame.placeAt((clientX - left) / width))
+    const x = frame?.placeAt(Math.min(1, Math.max(0, (clientX - left) / width))) ?? 0
+    setCursor({ xUnit, x })
+    // A finger that moves along the plot reads it.
+    if (type !== 'pointerdown' || button !== 0 || pointerType === 'touch') return
+    currentTarget.setPointerCapture(pointerId)
+    setDraggedFrom(x)
+  }
+  /** @param pixels the two ends */
+  const zoomTo = (pixels: number[]) => {
+    const [from, to] = pixels.map((at) => frame?.placeAt(at / frame.width) ?? 0)
+    if (to - from > MIN_ZOOM * to) setZoom(xUnit, [from, to])
+  }
+  const endDrag = () => {
+    if (dragged && dragged[1] - dragged[0] > MIN_DRAG) zoomTo(dragged)
+    setDraggedFrom(null)
   }
   const press = (event: KeyboardEvent) => {
-    const places = placesOf(rows, earlier)
-    const from = place ? places.findIndex(({ x }) => x === place.x) : places.length
-    const to = { ArrowLeft: from - 1, ArrowRight: from + 1, Home: 0, End: places.length - 1 }[event.key]
-    if (to === undefined && event.key !== 'Escape') return
+    const from = place ? places.indexOf(place) : places.length
+    const { key, ctrlKey, metaKey, altKey } = event
+    const to = { ArrowLeft: from - 1, ArrowRight: from + 1, Home: 0, End: places.length }[key]
+    // With these, the keys are the browser's.
+    if (!frame || ctrlKey || metaKey || altKey) return
+    if (to !== undefined && places.length > 0) setCursor({ xUnit, x: places[Math.min(places.length - 1, Math.max(0, to))].x })
+    else if (key === '+' || key === '=') zoomTo([0, frame.width].map((end) => (end + (place ? frame.placeOf(place.x) : frame.width)) / 2))
+    else if (key === '-') setZoom(xUnit)
+    else if (key === 'Escape') stop()
+    else return
     event.preventDefault()
-    if (to === undefined) stop()
-    else setReadAt(places[Math.min(places.length - 1, Math.max(0, to))].x)
   }
-
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset cannot be drawn on
     <div
@@ -52,6 +76,7 @@ export function ReadablePlot(props: Props) {
       {frame && (
         <Plot {...props} {...size} frame={frame}>
           {place && <ValuesAt place={place} lines={lines} frame={frame} />}
+          {dragged && <rect x={dragged[0]} width={dragged[1] - dragged[0]} height={frame.height} fill="var(--accent)" opacity={0.15} />}
           <rect
             width={frame.width}
             height={frame.height}
@@ -65,6 +90,8 @@ export function ReadablePlot(props: Props) {
             aria-valuetext={current && `${formatNumber(current.x)} ${xUnit}: ${valuesText(current, lines, earlier, format)}`}
             onPointerDown={point}
             onPointerMove={point}
+            onLostPointerCapture={endDrag}
+            onDoubleClick={() => setZoom(xUnit)}
             // Lifting a finger fires this event too. Then the values stay until something else is touched.
             onPointerLeave={({ pointerType }) => pointerType === 'mouse' && stop()}
             onBlur={stop}

@@ -2,10 +2,14 @@ import { type AxisTicks, niceTicks, placeOn } from '../../../../export/index.ts'
 import { roundPixels } from '../../../base/format.ts'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import type { ChartProps, EarlierLine } from './props.ts'
+import type { Zoom } from './shared-axis.ts'
 
 export type ChartPoint = readonly [x: number, y: number]
 
-export type FrameOf = Pick<ChartProps, 'rows' | 'lines' | 'log' | 'logX' | 'references' | 'fromZero'> & { earlier: readonly EarlierLine[] }
+export type FrameOf = Pick<ChartProps, 'rows' | 'lines' | 'log' | 'logX' | 'references' | 'fromZero'> & {
+  earlier: readonly EarlierLine[]
+  zoom?: Zoom
+}
 
 export interface ChartAxis extends AxisTicks {
   log: boolean
@@ -31,24 +35,24 @@ export interface ChartFrame {
 const ZERO_FOOT = 1 / 7
 
 export function frameOf(
-  { rows, lines, earlier, log = false, logX = false, references = [], fromZero }: FrameOf,
+  { rows, lines, earlier, log = false, logX = false, references = [], fromZero, zoom }: FrameOf,
   { width, height }: { width: number; height: number },
 ): ChartFrame {
-  const { hasZero, ...values } = extent(rows, lines, [...earlier, { points: references }], log)
+  const { hasZero, ...values } = extent(rows, lines, [...earlier, { points: references }], log, zoom)
   const {
     domain: [low, high],
     ticks,
-  } = niceTicks(values, { log, count: fromZero ? 5 : 4, fromZero })
+  } = niceTicks(values, { log, count: fromZero ? 5 : 4, fromZero: fromZero && !zoom })
   const foot = hasZero ? low * (low / high) ** (ZERO_FOOT / (1 - ZERO_FOOT)) : low
-  const x = xAxisOf([rows, references, ...earlier.map(({ points }) => points)], logX)
+  const x = zoom ? zoomedAxis(zoom, logX) : xAxisOf([rows, references, ...earlier.map(({ points }) => points)], logX)
   const [start, end] = x.domain
   // What has sent nothing lies at the left end of a log axis.
-  const placeOf = (place: number) => (x.log ? width * placeOn(x.domain, true, Math.max(place, start)) : (width * place) / end)
+  const placeOf = (place: number) => (x.log ? width * placeOn(x.domain, true, place || start) : (width * (place - start)) / (end - start))
   return {
     width,
     height,
     placeOf,
-    placeAt: (share) => (x.log ? start * (end / start) ** share : share * end),
+    placeAt: (share) => (x.log ? start * (end / start) ** share : start + share * (end - start)),
     x,
     y: { domain: [foot, high], ticks: hasZero ? [foot, ...ticks] : ticks, log, zeroAt: hasZero ? foot : undefined },
     point: (place, value) => {
@@ -57,6 +61,16 @@ export function frameOf(
     },
   }
 }
+
+function zoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
+  const log = isLog && min > 0
+  const { ticks } = niceTicks({ min, max }, { log: log && max > 10 * min, count: 5 })
+  return { domain: [min, max], ticks: ticks.filter((tick) => tick >= min && tick <= max), log }
+}
+
+/** The points of a line within a zoom, and the next one on each side, toward which it leaves the plot. */
+const within = <Point extends { x: number }>(line: readonly Point[], zoom?: Zoom) =>
+  zoom ? line.filter(({ x }, i) => (line[i + 1]?.x ?? x) >= zoom[0] && (line[i - 1]?.x ?? x) <= zoom[1]) : line
 
 /** @param lines each ascending */
 function xAxisOf(lines: readonly (readonly { x: number }[])[], log: boolean): ChartAxis {
@@ -73,8 +87,9 @@ function xAxisOf(lines: readonly (readonly { x: number }[])[], log: boolean): Ch
 function extent(
   rows: ChartRow[],
   lines: FrameOf['lines'],
-  earlier: readonly { points: readonly { y: number; raw?: number }[] }[],
+  earlier: readonly { points: readonly { x: number; y: number; raw?: number }[] }[],
   log: boolean,
+  zoom?: Zoom,
 ) {
   let hasZero = false
   let min = Number.POSITIVE_INFINITY
@@ -90,10 +105,14 @@ function extent(
   }
   for (const { key, ofSeeds } of lines) {
     const keys = ofSeeds ? [lowKey(key), highKey(key)] : [key, rawKey(key)]
-    for (const row of rows) for (const one of keys) take(row[one])
+    for (const row of within(
+      rows.filter((row) => row[key] !== undefined),
+      zoom,
+    ))
+      for (const one of keys) take(row[one])
   }
   for (const { points } of earlier)
-    for (const { y, raw } of points) {
+    for (const { y, raw } of within(points, zoom)) {
       take(y)
       take(raw)
     }

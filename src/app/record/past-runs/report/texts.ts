@@ -21,6 +21,7 @@ export const reportTexts = {
     sheetForm: 'Numbers in tables',
     sheetForms: { '0.5,1.5': '0.5, 1.5', '0,5;1,5': '0,5; 1,5', '0.5;1.5': '0.5; 1.5' },
     csv: 'CSV with settings in line 1 (.csv)',
+    tensorBoard: 'TensorBoard (.zip)',
     trace: 'Timeline for Perfetto',
     notebook: 'Notebook for Python (.ipynb)',
     pictures: 'Images',

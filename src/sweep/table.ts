@@ -1,7 +1,8 @@
-import type { SweepSummary } from '../../cluster/index.ts'
-import { isPersonalized, meanOf, ruleInOneLine, storedConfig } from '../../engine/index.ts'
-import { csvOf } from '../../export/index.ts'
-import type { PlannedRow, Settings, SweepPlan } from './plan.ts'
+import type { SweepSummary } from '../cluster/index.ts'
+import { type Evaluation, type RunSummary, sentByClients } from '../cluster/index.ts'
+import { isPersonalized, meanOf, ruleInOneLine, storedConfig } from '../engine/index.ts'
+import { csvOf } from '../export/index.ts'
+import type { PlannedRow, PlannedRun, Settings, SweepPlan } from './plan.ts'
 
 /** A row of the table in a sweep's `summary.json`. */
 export type TableRow = SweepSummary['table'][number]
@@ -25,7 +26,22 @@ export function chosenOf({ choices }: PlannedRow, records: Records): PlannedRow[
   return Number.isFinite(best) ? choices[scores.indexOf(best)] : null
 }
 
-export function tableOf({ rows }: SweepPlan, records: Records): TableRow[] {
+export interface WantedRun extends PlannedRun {
+  purpose: RunRecord['purpose']
+  /** Trials come first, then all rows with the first seed, and so on. So a sweep that is stopped early has results for all rows. */
+  turn: number
+}
+
+/** The runs that a plan needs, as far as its trials have decided. */
+export function wantedRuns({ rows }: SweepPlan, records: Records): WantedRun[] {
+  return rows.flatMap((row, i) => {
+    const trials = row.choices.length > 1 ? row.choices.map(({ trial }): WantedRun => ({ ...trial, purpose: 'trial', turn: i })) : []
+    const runs = chosenOf(row, records)?.runs ?? []
+    return [...trials, ...runs.map((run, seed): WantedRun => ({ ...run, purpose: 'result', turn: (seed + 1) * rows.length + i }))]
+  })
+}
+
+export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): TableRow[] {
   const isPersonal = rows.some(({ choices }) => isPersonalized(choices[0].runs[0].config))
   return rows.map((row) => {
     const chosen = chosenOf(row, records)
@@ -68,6 +84,37 @@ export function estimateOf(values: number[]): Estimate | null {
   const deviation = Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1))
   const margin = (studentT(count - 1) * deviation) / Math.sqrt(count)
   return { mean, interval: [mean - margin, mean + margin] }
+}
+
+/** By how much the first runs beat the others. Runs with the same seed have the same shards, so they are compared in pairs. */
+export function pairedDifference(runs: readonly RunRecord[], others: readonly RunRecord[]): (Estimate & { seeds: number }) | null {
+  const scoreOf = (run?: RunRecord) => (run?.r2 ?? run?.accuracy)?.averaged ?? Number.NaN
+  const bySeed = new Map(others.map((run) => [run.settings.seed, run]))
+  const differences = runs.map((run) => scoreOf(run) - scoreOf(bySeed.get(run.settings.seed))).filter(Number.isFinite)
+  const estimate = estimateOf(differences)
+  return estimate && { ...estimate, seeds: differences.length }
+}
+
+/** What a sweep keeps of a run, from its summary and the evaluations of its averaged model. */
+export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> {
+  const { steps, wallSeconds, accuracy, consensusDistance, parametersSha256 } = summary
+  // With clients, this is what they would send to a server.
+  const clientBytes = summary.clientBytes ?? null
+  const { payload, framing, control } = clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
+  return {
+    status: 'finished',
+    message: null,
+    diverged: false,
+    steps,
+    seconds: wallSeconds,
+    accuracy,
+    ...(summary.personalizedAccuracy && { personalizedAccuracy: summary.personalizedAccuracy.mean }),
+    ...(summary.regression && { r2: summary.regression.r2 }),
+    consensusDistance,
+    sentBytes: { payload, framing, control },
+    parametersSha256,
+    curve: clientBytes === null ? curve : sentByClients(curve, clientBytes, steps),
+  }
 }
 
 /** The 0.975 quantiles of Student's t for 1, 2, ... degrees of freedom. */

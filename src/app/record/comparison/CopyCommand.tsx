@@ -6,7 +6,7 @@ import type { Method } from '../../../export/index.ts'
 import { commandOf, repetitionOf } from '../../../form/index.ts'
 import { SETTINGS_FILE } from '../../../p2p/index.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
-import { texts } from './texts.ts'
+import { resultTexts as texts } from './texts.ts'
 
 /** A button that copies the command with which `lab simulate` repeats the first run of a row. */
 export function CopyCommand({ method: { name, config } }: { method: Method }) {

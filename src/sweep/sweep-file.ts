@@ -1,4 +1,3 @@
-import path from 'node:path'
 import { CST, type Document, isAlias, isMap, isScalar, isSeq, Lexer, LineCounter, type Node, parseDocument, Scalar, visit } from 'yaml'
 import {
   allowedNames,
@@ -6,6 +5,7 @@ import {
   ConfigError,
   type ConfigIssue,
   choosableNames,
+  type Dealt,
   didYouMean,
   isChoosable,
   isPrivacySwitch,
@@ -13,14 +13,14 @@ import {
   joinNames,
   modalities,
   pathOfName,
+  type ResolveOptions,
+  type RunConfig,
   shortened,
   storedValue,
   TextError,
-} from '../../engine/index.ts'
-import { allFields, checkDraft, type Draft, fieldAt, numberIn, numberNote, runFields } from '../../form/index.ts'
-import { readTextFile } from '../system/read-files.ts'
-import { type TableWords, tableWords } from '../tables/choice.ts'
-import type { DataOfSweep } from './of-user-data.ts'
+} from '../engine/index.ts'
+import { allFields, checkDraft, type Draft, fieldAt, numberIn, numberNote, runFields, type TableWords, tableWords } from '../form/index.ts'
+import { type ControlId, controlIds } from './controls.ts'
 import { isRuleNumber } from './rule-numbers.ts'
 
 /** The settings at one place in the file, by their paths in a draft. */
@@ -30,6 +30,8 @@ export interface SweepEntry {
   place: string
   /** the settings inside an algorithm or compressor, each with its own place */
   inner?: SweepEntry[]
+  /** the control run that these settings make */
+  control?: ControlId
 }
 
 /** A setting with the values that the sweep tries. */
@@ -44,6 +46,7 @@ export interface SweepFile {
   base: SweepEntry[]
   axes: Axis[]
   tune: Axis[]
+  controls: { id: ControlId; place: string }[]
   /** the version whose defaults apply to everything that the file leaves out, if it names one */
   defaults?: number
   /** sentences for the user about numbers that could be read in two ways */
@@ -57,7 +60,7 @@ export interface SweepFile {
 /** Reading stops after this many errors, because nobody reads more at once. */
 const MAX_ISSUES = 10
 
-const PARTS = ['name', 'defaults', 'base', 'axes', 'tune']
+const PARTS = ['name', 'defaults', 'base', 'axes', 'tune', 'controls']
 const fieldNames = [...new Set([...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableNames))]
 /** As people write it: `algorithm`, not `algorithm.id` */
 const nameIn = (written: string) => (fieldAt.has(`${written}.id`) ? written : pathOfName(written))
@@ -71,18 +74,18 @@ const unknownField = (name: string) =>
     ? 'allowed only in base, beside dataset: table:FILE'
     : `unknown field${/^\d/.test(name) ? '; a list has brackets, as in [1, 2, 3]' : didYouMean(name, [...fieldNames, ...tableWords])}`
 
-/** Reads a sweep from a file. @throws ConfigError naming the places in the file, their values and what is allowed */
-export async function readSweepFile(file: string): Promise<SweepFile> {
-  const text = await readTextFile(file, MAX_BYTES).catch((error: unknown) => {
-    throw noSweep(file, error)
-  })
-  return readSweep(file, text)
+export interface DataOfSweep {
+  options: Pick<ResolveOptions, 'data' | 'found'>
+  /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
+  keyOf(config: RunConfig): string
+  /** @throws LabError */
+  dealtFor(config: RunConfig): Promise<Dealt>
 }
 
 /** Reads a sweep from its text. @param file names the text in errors @throws ConfigError like `readSweepFile` */
 export const readSweep = (file: string, text: string): SweepFile => new SweepReader(file, text).read()
 
-const noSweep = (file: string, error: unknown) =>
+export const noSweep = (file: string, error: unknown) =>
   error instanceof TextError ? new ConfigError([{ field: file, message: `${error.message}; expected a sweep in YAML` }]) : error
 
 class SweepReader {
@@ -120,11 +123,12 @@ class SweepReader {
     const name = parts.get('name')
     const { source, others } = this.sourceIn(this.pairsOf('base', parts))
     const sweep = {
-      name: isScalar(name) ? String(name.value) : path.basename(this.file).replace(/\.ya?ml$/, ''),
+      name: isScalar(name) ? String(name.value) : this.file.replace(/^.*[\\/]|\.ya?ml$/g, ''),
       ...(source && { source }),
       base: others.flatMap(({ name, place, value }) => this.entry(name, place, value) ?? []),
       axes: this.axesOf('axes', parts),
       tune: this.axesOf('tune', parts),
+      controls: this.controlsIn(parts.get('controls')),
       defaults: this.defaultsOf(parts),
       notes: this.said,
     }
@@ -156,6 +160,15 @@ class SweepReader {
     const place = node?.range ? `${this.at(node.range[0])} defaults` : 'defaults'
     this.complain(place, `got ${node ? this.source(node) : 'nothing'}; allowed: whole numbers, 1 to ${CONFIG_VERSION}`)
     return undefined
+  }
+
+  private controlsIn(listed?: Node | null): SweepFile['controls'] {
+    return (isSeq(listed) ? (listed.items as Node[]) : listed ? [listed] : []).flatMap((node) => {
+      const place = `${this.at(node.range?.[0] ?? 0)} controls`
+      const id = controlIds.find((known) => isScalar(node) && node.value === known)
+      if (!id) this.complain(place, `got ${this.source(node) || 'nothing'}; allowed: ${controlIds.join(', ')}`)
+      return id ? { id, place } : []
+    })
   }
 
   private axesOf(part: string, parts: ReadonlyMap<string, Node | null>): Axis[] {
@@ -362,7 +375,7 @@ function settingOf(name: string, value: unknown): string | boolean {
 /** As many runs as a sweep can have. */
 const MAX_LISTED = 20_000
 /** The largest file to read. The seeds of 20,000 runs, the most that a sweep can have, take about half of it. */
-const MAX_BYTES = 250_000
+export const MAX_SWEEP_BYTES = 250_000
 /** A sweep needs 5 levels. The parser's time grows with the square of the depth, and in the end its stack overflows. */
 const MAX_DEPTH = 50
 /** The number of aliases is limited, because each can stand for much text. */

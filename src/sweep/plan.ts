@@ -1,4 +1,7 @@
-import { createHash } from 'node:crypto'
+/* Turns the file of a sweep into the rows of its table, each with the runs that it needs. */
+
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import {
   CONFIG_VERSION,
   ConfigError,
@@ -15,8 +18,9 @@ import {
   resolve,
   tryResolve,
   valuesWhere,
-} from '../../engine/index.ts'
-import { chosenIn, type Draft, draftOf, issueText } from '../../form/index.ts'
+} from '../engine/index.ts'
+import { chosenIn, type Draft, draftOf, issueText } from '../form/index.ts'
+import { controls } from './controls.ts'
 import { ruleSettings, withRuleNumbers } from './rule-numbers.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 
@@ -65,12 +69,17 @@ const HELD_OUT_SHARE = 0.1
  * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile, defaults = file.defaults ?? CONFIG_VERSION): SweepPlan {
+export function planOfSweep(
+  { name, base, axes, tune, data, ...file }: SweepFile,
+  defaults = file.defaults ?? CONFIG_VERSION,
+  maxRuns = MAX_RUNS,
+): SweepPlan {
   const isSeed = ({ options }: Axis) => options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
   const others = axes.filter((axis) => !isSeed(axis))
-  const count = [...others, ...tune].reduce((product, { options }) => product * options.length, Math.max(1, seeds.length))
-  if (count > MAX_RUNS) throw new ConfigError([{ field: name, message: `these are ${count} runs; at most ${MAX_RUNS} are allowed` }])
+  const sizeOf = (some: Axis[]) => some.reduce((product, { options }) => product * options.length, 1)
+  const count = (sizeOf(others) + file.controls.length) * sizeOf(tune) * Math.max(1, seeds.length)
+  if (count > maxRuns) throw new ConfigError([{ field: name, message: `these are ${count} runs; at most ${maxRuns} are allowed` }])
 
   const complaints = new Complaints(name)
   const corrected = new Map<string, CorrectedDefault>()
@@ -85,20 +94,33 @@ export function planOfSweep({ name, base, axes, tune, data, ...file }: SweepFile
     const resolved = complaints.check(entries, { ...baseline, ...draftIn(entries), ...extra }, options)
     if (!resolved) return null
     const { config } = resolved
-    // Trials differ from the runs only in what the lab itself has chosen.
-    if (!Number(extra.heldOutImages)) for (const { text } of resolved.notes) notes.add(text)
+    // Trials and controls differ from the runs only in what the lab itself has chosen.
+    if (!Number(extra.heldOutImages) && !entries.some(({ control }) => control)) for (const { text } of resolved.notes) notes.add(text)
     const ofRule = ruleSettings(config)
-    const isActive = (path: string) => isKept(resolved, path) || path in ofRule || path === 'recipe' || isPrivacySwitch(path)
+    // Among rows with fewer bits, that of an uncompressed run is named by its 32.
+    const isDense = (path: string) =>
+      path === 'valueBits' && defaults > 6 && resolved.chosen.valueBits === 32 && !('compressUpdates' in baseline)
+    const isActive = (path: string) =>
+      isKept(resolved, path) || isDense(path) || path in ofRule || path === 'recipe' || isPrivacySwitch(path)
     for (const path of Object.keys(draftIn(entries)).filter(isActive)) used.add(path)
-    const varied = Object.keys(draftIn(entries.slice(base.length))).filter(isActive)
-    return { key: (data?.keyOf ?? keyOf)(config), config, settings: settingsAt(resolved, varied) }
+    const control = entries.find((entry) => entry.control)?.control
+    const varied = Object.keys(draftIn(entries.slice(base.length).filter((entry) => !entry.control))).filter(isActive)
+    return { key: (data?.keyOf ?? keyOf)(config), config, settings: { ...(control && { control }), ...settingsAt(resolved, varied) } }
   }
 
-  for (const combination of product(others)) {
+  /** A control changes the run of `base`, with the first value of each axis that this leaves open. */
+  const controlled = file.controls.flatMap(({ id, place }) => {
+    const open = others.map(({ options }) => options[0]).filter(({ draft }) => Object.keys(draft).every((path) => !(path in draftIn(base))))
+    const plain = planned([...base, ...open])
+    return plain ? [[{ place, control: id, draft: { ...draftIn(open), ...controls[id](plain.config) } }]] : []
+  })
+  const rowKeys = new Set<string>()
+  for (const combination of [...product(others), ...controlled]) {
     const own = [...base, ...combination]
     const row = planned(own)
     // Combinations that only differ in settings that the algorithm does not use are the same run.
-    if (!row || rows.has(JSON.stringify(row.settings))) continue
+    if (!row || rows.has(JSON.stringify(row.settings)) || (row.settings.control && rowKeys.has(row.key))) continue
+    rowKeys.add(row.key)
     const choices = new Map<string, Choice>()
     for (const choice of product(tune)) {
       const entries = [...own, ...choice]
@@ -143,10 +165,7 @@ export function countRuns({ rows }: SweepPlan): number {
  * @param ofRows a hash of the rows of people's own tables
  */
 export function keyOf(config: RunConfig, ofRows?: string): string {
-  return createHash('sha256')
-    .update(sortedJson(identityOf(config, ofRows)))
-    .digest('hex')
-    .slice(0, 32)
+  return bytesToHex(sha256(utf8ToBytes(sortedJson(identityOf(config, ofRows))))).slice(0, 32)
 }
 
 function sortedJson(value: unknown): string {

@@ -1,0 +1,186 @@
+import { readdir, readFile } from 'node:fs/promises'
+import type { Page } from '@playwright/test'
+import { unzipSync } from 'fflate'
+import { violations } from './axe.ts'
+import { hasCifar, runLab } from './command-line.ts'
+import { expect, quickRun, Tab, test } from './lab-fixture.ts'
+
+test.use({ viewport: { width: 1440, height: 900 } })
+
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
+
+/** Counts the clicks on a page from now on. */
+async function countClicks(page: Page): Promise<() => Promise<number>> {
+  const counter = await page.evaluateHandle(() => {
+    const counter = { clicks: 0 }
+    window.addEventListener('pointerdown', () => counter.clicks++, true)
+    return counter
+  })
+  return () => counter.evaluate(({ clicks }) => clicks)
+}
+
+async function shared(page: Page, item: RegExp): Promise<string> {
+  await button(page, 'Share').press('Enter')
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).press('Enter')])
+  await expect(page.getByRole('menu')).toHaveCount(0)
+  return download.path()
+}
+
+test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-10', async ({ browser, server }) => {
+  test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
+  expect((await runLab('datasets', 'cifar10')).code).toBe(0)
+  const context = await browser.newContext()
+  const tabs = [new Tab(await context.newPage()), new Tab(await context.newPage())]
+  for (const { page } of tabs) await page.goto(server.url)
+  const { page } = tabs[1]
+  const door = page.getByRole('region', { name: 'ResNet20 on CIFAR-10 in your tabs' })
+  await expect(door.getByRole('listitem')).toHaveCount(2)
+  await expect(door.getByRole('radio', { name: /^Full: about \d+ (minutes|hours)/ })).toBeAttached()
+  expect(await violations(page)).toEqual([])
+  const clicks = await countClicks(page)
+  await button(page, 'Train in 2 tabs').click()
+  for (const tab of tabs) await tab.waitForStep(6)
+  expect(await clicks()).toBe(1)
+  expect(await tabs[0].summary()).toMatchObject({
+    simulated: false,
+    config: { dataset: 'cifar10', model: 'resnet20-bn', workers: 2, alpha: 0.1, compressUpdates: true },
+  })
+  await expect(tabs[0].page.getByRole('banner')).toContainText(/about .* left/)
+  await expect(page.getByRole('region', { name: 'Swarm' }).getByRole('listitem')).toHaveText(
+    [1, 2].map((n) => new RegExp(`Tab ${n}.*images/s · waits \\d+ %[a-z]+ \\d+ %.*CPU`)),
+  )
+  expect(tabs.flatMap(({ problems }) => problems)).toEqual([])
+  await context.close()
+})
+
+test('the door waits for a download, and when that fails, trains on the built-in images and says so', async ({ browser, server }) => {
+  const tab = new Tab(await browser.newPage())
+  const { page } = tab
+  let state = 'preparing'
+  await page.route('**/api/datasets', (route) =>
+    route.fulfill({ json: { cifar10: { title: 'CIFAR-10', state, fraction: 0.4, message: 'no network' } } }),
+  )
+  await page.goto(server.url)
+  await expect(page.getByText('Getting CIFAR-10: 40 %')).toBeVisible()
+  await button(page, 'Train 4 workers here').press('Enter')
+  await expect(button(page, 'Waiting for the data. Cancel')).toBeFocused()
+  state = 'unavailable'
+  await tab.waitForStep(1)
+  expect((await tab.summary())?.config).toMatchObject({ dataset: 'shapes10', model: 'resnet20-bn' })
+  await expect(page.getByText(/CIFAR-10 is not available here, so the model learns drawn shapes/).first()).toBeVisible()
+  await page.close()
+})
+
+test('the main settings and both plots are in sight; these share zoom and cursor, and fill the window', async ({ openTabs }) => {
+  const [tab] = await openTabs(1, '?simulated=true&v=7')
+  const { page } = tab
+  await tab.start({ ...quickRun, workers: 4, steps: 40 }, { simulated: true })
+  await tab.waitForPhase('finished')
+  for (const name of ['Data set', 'Model', 'Dirichlet α', 'Algorithm', 'Topology', 'Compression', 'Steps per worker', 'Learning rate'])
+    await expect(page.locator('input').and(page.getByLabel(name, { exact: true }))).toBeInViewport({ ratio: 1 })
+  const [accuracy, bytes] = [/^Test accuracy/, /^Bytes sent/].map((name) => page.getByRole('slider', { name }))
+  for (const plot of [accuracy, bytes]) await expect(plot).toBeInViewport({ ratio: 1 })
+  await expect(page.locator('.conclusion')).not.toBeEmpty()
+  const { x = 0, y = 0, width = 0, height = 0 } = (await accuracy.boundingBox()) ?? {}
+  expect(width).toBeGreaterThanOrEqual(600)
+  expect(height).toBeGreaterThanOrEqual(320)
+
+  await page.mouse.move(x + (15.5 / 40) * width, y + 50)
+  await page.mouse.down()
+  await page.mouse.move(x + (30.5 / 40) * width, y + 50, { steps: 3 })
+  await page.mouse.up()
+  await page.mouse.move(0, 0)
+  await bytes.press('Home')
+  await expect(bytes).toHaveAttribute('aria-valuenow', '16')
+  await expect(accuracy).toHaveAttribute('aria-valuenow', '20')
+  for (const key of ['-', 'End', '+', 'Home']) await accuracy.press(key)
+  await expect(bytes).toHaveAttribute('aria-valuenow', '20')
+
+  const fill = button(page, 'Fill the window with “Test accuracy”')
+  await fill.press('Enter')
+  await expect.poll(async () => (await page.getByRole('dialog').getByRole('slider').boundingBox())?.height).toBeGreaterThan(600)
+  await page.keyboard.press('Escape')
+  await expect(fill).toBeFocused()
+
+  await page.getByRole('searchbox', { name: 'Find a setting' }).fill('--weight-decay')
+  await page.getByRole('textbox', { name: 'Weight decay' }).fill('0.002')
+  await expect(page).toHaveURL(/weightDecay=0.002/)
+})
+
+test('three clicks compare two algorithms with three seeds in real tabs; it survives a reload, and lab sweep gives the same table', async ({
+  openTabs,
+}) => {
+  const [first, second] = await openTabs(2)
+  const { page } = first
+  await first.start({ ...quickRun, steps: 20 })
+  await first.waitForPhase('finished')
+  await second.slowDown(1_000)
+  const clicks = await countClicks(page)
+  await page.getByRole('tab', { name: 'Compare' }).click()
+  await page.getByRole('checkbox', { name: 'GT-DSUM' }).click()
+  expect(await violations(page)).toEqual([])
+  await first.showsNextRun(() => button(page, 'Start 6 runs').click())
+  expect(await clicks()).toBe(3)
+  await first.waitForStep(2)
+  expect((await second.state()).run).toMatchObject({ simulated: false, phase: 'running' })
+  await page.reload()
+  await second.slowDown(0)
+  await expect(page.getByText('6 of 6 runs done')).toBeVisible({ timeout: 180_000 })
+  await expect(page.getByText(/over 3 paired seeds/)).toBeVisible()
+  expect(await violations(page)).toEqual([])
+
+  const [out, events] = ['sweep', 'events'].map((name) => test.info().outputPath(name))
+  expect((await runLab('sweep', await shared(page, /sweep file/), '--out', out)).code).toBe(0)
+  const { table } = JSON.parse(await readFile(`${out}/summary.json`, 'utf8'))
+  const rows = page.getByRole('region', { name: 'Results by row' }).locator('tbody tr')
+  for (const i of [0, 1]) {
+    const [mean, low, high] = [table[i].accuracy.mean, ...table[i].accuracy.interval].map((value) => (100 * value).toFixed(1))
+    await expect(rows.nth(i)).toContainText(`${mean} %${low} to ${high}`)
+  }
+  expect((await runLab('export', out, '--tensorboard', events)).code).toBe(0)
+  const zipped = Object.keys(unzipSync(await readFile(await shared(page, /TensorBoard/)))).map((file) => file.split('/')[0])
+  expect(zipped).toHaveLength(6)
+  expect(zipped.sort()).toEqual((await readdir(events)).sort())
+  await page.getByRole('searchbox', { name: 'Filter the rows' }).fill('gt-')
+  await expect(rows).toHaveText([/GT-DSUM/])
+})
+
+test('a comparison with controls is made by keyboard, cancelled, and finished by whoever gets its link', async ({
+  openTabs,
+  context,
+  browser,
+}) => {
+  const [tab] = await openTabs(1, '?simulated=true&workers=2&steps=40&batchSize=8&trainImages=400&testImages=50&v=7')
+  const { page } = tab
+  await page.getByRole('tab', { name: 'Charts' }).press('ArrowRight')
+  await page.getByRole('combobox', { name: 'Setting to vary' }).selectOption('Dirichlet α')
+  const typed = page.getByRole('textbox', { name: /^Other values/ })
+  await typed.fill('-2')
+  await expect(page.getByRole('alert').filter({ hasText: 'alpha: got -2' })).toBeVisible()
+  await typed.fill('0.2')
+  for (const name of ['IID', 'Centralized', 'No communication']) await page.getByRole('checkbox', { name }).press('Space')
+  await page.getByRole('radio', { name: '3' }).press('ArrowLeft')
+  await button(page, 'Start 10 runs').press('Enter')
+  await button(page, 'Cancel').press('Enter')
+  await expect(page.getByRole('button', { name: /^Start \d+ runs/ })).toBeFocused()
+  await expect(button(page, 'Start')).toBeEnabled()
+
+  await context.grantPermissions(['clipboard-read', 'clipboard-write'])
+  await button(page, 'Share').press('Enter')
+  await page.getByRole('menuitem', { name: 'Copy link' }).press('Enter')
+  await expect(page.getByRole('menuitem', { name: 'Link copied' })).toBeVisible()
+  const other = await browser.newPage()
+  await other.goto(await page.evaluate(() => navigator.clipboard.readText()))
+  await button(other, 'Start 10 runs').press('Enter')
+  await expect(other.getByText(/^[1-9] of 10 runs done/)).toBeVisible()
+  await other.reload()
+  await expect(other.getByText('10 of 10 runs done')).toBeVisible({ timeout: 120_000 })
+  await expect(other.getByRole('rowheader')).toHaveText([
+    'alpha 0.5',
+    'alpha 0.2',
+    'Control: IID',
+    'Control: centralized',
+    'Control: no communication',
+  ])
+  await other.close()
+})

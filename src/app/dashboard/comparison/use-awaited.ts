@@ -1,0 +1,14 @@
+import { useEffect, useState } from 'react'
+
+/** The value of a promise, and until it has one, that of the promise before. */
+export function useAwaited<Value>(promise: Promise<Value>): Value | null {
+  const [value, setValue] = useState<Value | null>(null)
+  useEffect(() => {
+    let isCurrent = true
+    void promise.then((now) => isCurrent && setValue(now))
+    return () => {
+      isCurrent = false
+    }
+  }, [promise])
+  return value
+}

@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest'
+import { askedFields, flagOf } from '../../../form/index.ts'
+import { fieldLabel } from '../../base/texts/labels.ts'
+import { findFields } from './find-fields.ts'
+
+const fields = askedFields({}, true)
+const found = (search: string) => findFields(fields, search).map(({ path }) => path)
+
+it('finds every setting by its label and by its flag', () => {
+  for (const field of fields) for (const search of [fieldLabel(field.path), flagOf(field)]) expect(found(search)).toContain(field.path)
+})
+
+it.each([
+  ['LR', 'learningRate'],
+  ['momentum', 'algorithm.beta'],
+  ['weight_decay', 'weightDecay'],
+  ['cosine', 'schedule'],
+  ['quantization', 'valueBits'],
+])('finds “%s”', (search, path) => {
+  expect(found(search)).toContain(path)
+  expect(found(search).length).toBeLessThan(5)
+})

@@ -1,0 +1,74 @@
+/* How long a run will take on this device, from a short measurement of its model. */
+
+import { useWindowEvent } from '@mantine/hooks'
+import { useEffect, useState } from 'react'
+import { computingSeconds } from '../../../cluster/index.ts'
+import type { RunConfig } from '../../../engine/index.ts'
+import { speedKeyOf } from '../../../engine/speed/index.ts'
+import { isActive } from '../../base/state.ts'
+import { freeTabs } from '../../record/cluster-view.ts'
+import { useLab } from '../store.ts'
+import { inThread } from '../threads/job-thread.ts'
+import type { DevicePace } from '../threads/jobs.ts'
+
+/** Whoever is still typing or clicking does not start a measurement with every change. */
+const MEASURE_AFTER_MS = 600
+/** A batch has few parts, so one worker gains little from more cores than these. */
+const CORES_PER_WORKER = 2
+
+/** @param waitsForUse The thread's code is a fifth of the page. With this, a class that only opens the address does not load it. */
+export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse: boolean) {
+  const cores = useLab((state) => state.cores)
+  const inThisBrowser = useLab(({ room }) => freeTabs(room).filter(({ self, browser }) => self || browser === 'this').length)
+  const here = isSimulated ? config.workers : Math.min(config.workers, Math.max(1, inThisBrowser))
+  return {
+    pace: usePace(config, isSimulated, waitsForUse),
+    hasOtherDevices: here < config.workers,
+    /** @param run the same with any length */
+    secondsOf(run: RunConfig, { speed, exchangeSecondsPerStep }: DevicePace): number {
+      const computing = computingSeconds(run, speed) / (speed.isOnGpu ? 1 : Math.min(cores, CORES_PER_WORKER * here))
+      return (here / run.workers) * (computing + run.steps * exchangeSecondsPerStep)
+    },
+  }
+}
+
+/** `unknown`: it cannot be measured, or not now. */
+type Pace = DevicePace | 'measuring' | 'unknown'
+
+const paces = new Map<string, Pace>()
+
+/** Measures in a thread of its own, but not beside a run or in a hidden tab. */
+function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean): Pace {
+  const { algorithm, compressor, aggregation, topology, float16, links, workers } = config
+  const compression = [compressor, config.compressUpdates, config.valueBits, config.compressDownlink]
+  const key = JSON.stringify([speedKeyOf(config), isSimulated || [algorithm, compression, aggregation, topology, float16, links, workers]])
+  const isBusy = useLab(({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden))
+  const isUsed = useIsUsed()
+  const waits = isBusy || (waitsForUse && !isUsed)
+  const [, setMeasured] = useState('')
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all of the configuration that matters
+  useEffect(() => {
+    if (waits || paces.has(key)) return
+    const ending = new AbortController()
+    const measure = async () => {
+      // Start will say why a backend does not work.
+      paces.set(key, await inThread((jobs) => jobs.measurePace(config, isSimulated), ending.signal).catch(() => 'unknown' as const))
+      setMeasured(key)
+    }
+    const timer = setTimeout(measure, MEASURE_AFTER_MS)
+    return () => {
+      clearTimeout(timer)
+      ending.abort()
+    }
+  }, [key, waits])
+  return paces.get(key) ?? (waits ? 'unknown' : 'measuring')
+}
+
+/** Whether somebody has pointed, clicked or typed on this screen. */
+function useIsUsed(): boolean {
+  const [isUsed, setIsUsed] = useState(false)
+  useWindowEvent('mousemove', () => setIsUsed(true))
+  useWindowEvent('click', () => setIsUsed(true))
+  useWindowEvent('keydown', () => setIsUsed(true))
+  return isUsed
+}

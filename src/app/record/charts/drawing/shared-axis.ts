@@ -1,0 +1,18 @@
+/* Plots whose horizontal axes have the same unit share a zoom and a cursor. */
+
+import { create } from 'zustand'
+
+export type Zoom = readonly [from: number, to: number]
+
+interface SharedAxes {
+  /** by the unit of the axis */
+  zooms: Readonly<Record<string, Zoom | undefined>>
+  /** A position and not an index, because rows come and go under a resting pointer. */
+  cursor: { xUnit: string; x: number } | null
+}
+
+export const useSharedAxes = create<SharedAxes>()(() => ({ zooms: {}, cursor: null }))
+
+export const setZoom = (xUnit: string, zoom?: Zoom): void => useSharedAxes.setState(({ zooms }) => ({ zooms: { ...zooms, [xUnit]: zoom } }))
+export const setCursor = (cursor: SharedAxes['cursor']): void => useSharedAxes.setState({ cursor })
+export const resetAxes = (): void => useSharedAxes.setState({ zooms: {}, cursor: null })

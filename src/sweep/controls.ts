@@ -1,0 +1,24 @@
+/* Control runs, which a sweep adds as rows of their own. Each takes one thing away from a run: the label skew, the workers, or their messages. */
+
+import { optimizerOf, type RunConfig } from '../engine/index.ts'
+import { type Draft, draftOf } from '../form/index.ts'
+
+/** The local optimizer and the schedule stay, even if the algorithm has brought them. */
+const alone = (id: string, config: RunConfig): Draft =>
+  draftOf({
+    algorithm: { id },
+    schedule: config.schedule,
+    ...(optimizerOf(config).id !== 'sgd' && { optimizer: optimizerOf(config) }),
+    compressUpdates: false,
+    valueBits: 32,
+  })
+
+export const controls = {
+  iid: () => ({ partition: 'iid' }),
+  // As many examples in a step as all workers had together.
+  centralized: (config) => ({ ...alone('centralized', config), workers: '1', batchSize: String(config.workers * config.batchSize) }),
+  'no-communication': (config) => alone('local', config),
+} satisfies Record<string, (config: RunConfig) => Draft>
+
+export type ControlId = keyof typeof controls
+export const controlIds = Object.keys(controls) as ControlId[]
