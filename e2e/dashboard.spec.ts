@@ -112,7 +112,7 @@ test('three clicks compare two algorithms with three seeds in real tabs; it surv
 }) => {
   const [first, second] = await openTabs(2)
   const { page } = first
-  await first.start({ ...quickRun, steps: 20 })
+  await first.start({ ...quickRun, steps: 60, evaluateEvery: 20 })
   await first.waitForPhase('finished')
   await second.slowDown(1_000)
   const clicks = await countClicks(page)
@@ -124,6 +124,7 @@ test('three clicks compare two algorithms with three seeds in real tabs; it surv
   await first.waitForStep(2)
   expect((await second.state()).run).toMatchObject({ simulated: false, phase: 'running' })
   await page.reload()
+  await expect.poll(() => first.memberCount()).toBe(2)
   await second.slowDown(0)
   await expect(page.getByText('6 of 6 runs done')).toBeVisible({ timeout: 180_000 })
   await expect(page.getByText(/over 3 paired seeds/)).toBeVisible()

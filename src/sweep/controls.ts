@@ -3,11 +3,12 @@
 import { optimizerOf, type RunConfig } from '../engine/index.ts'
 import { type Draft, draftOf } from '../form/index.ts'
 
-/** The local optimizer and the schedule stay, even if the algorithm has brought them. */
+/** Local optimizer, schedule and batch size stay, even if the algorithm has brought them. */
 const alone = (id: string, config: RunConfig): Draft =>
   draftOf({
     algorithm: { id },
     schedule: config.schedule,
+    batchSize: config.batchSize,
     ...(optimizerOf(config).id !== 'sgd' && { optimizer: optimizerOf(config) }),
     compressUpdates: false,
     valueBits: 32,

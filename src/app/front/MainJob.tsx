@@ -18,7 +18,7 @@ import { checkRun } from '../lab/run/check-run.ts'
 import { isRace } from '../lab/run/race.ts'
 import { roughly, runTexts } from '../lab/run/texts.ts'
 import { useEstimate } from '../lab/run/use-estimate.ts'
-import { addToLog, useLab } from '../lab/store.ts'
+import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
 import { freeTabs } from '../record/cluster-view.ts'
 import { mainJobTexts as words } from './texts.ts'
@@ -54,8 +54,7 @@ export function MainJob() {
   useEffect(() => {
     if (!isWanted || preparing || (room.phase === 'connecting' && !room.message)) return
     setIsWanted(false)
-    showChartsFor(drafts[length])
-    if (!onCifar) addToLog('warning', words.noCifar)
+    showChartsFor(drafts[length], onCifar ? [] : [words.noCifar])
     // A refusal is already on the screen.
     actions.trainTogether(isAlone).catch(() => {})
   }, [isWanted, preparing, room, drafts, length, isAlone, onCifar, actions])

@@ -25,7 +25,8 @@ export const dismissNotice = (): void => set({ notice: null })
 export const dismissUrlProblems = (): void => set({ urlProblems: [] })
 
 export const setDraft = (draft: Draft): void => set({ draft, settingsNotes: [] })
-export const showChartsFor = (draft: Draft): void => set({ draft, settingsNotes: [], lesson: null, screen: 'dashboard', view: 'charts' })
+export const showChartsFor = (draft: Draft, settingsNotes: string[]): void =>
+  set({ draft, settingsNotes, lesson: null, screen: 'dashboard', view: 'charts' })
 export const setField = (path: string, value: string | boolean): void => setDraft(changed(useLab.getState().draft, path, value))
 /** Takes a choice back, so that the field has the value of its recipe or its default again. */
 export const resetField = (path: string): void => setDraft(without(useLab.getState().draft, path))

@@ -31,7 +31,11 @@ const MAX_FILE_BYTES = 250_000
 
 export const useComparison = create<ComparisonState>()(() => ({ comparison: null, source: null }))
 
+/** A page that closes leaves its room, which ends its run and so its queue. The next page must not take that for a wish. */
+let isClosing = false
+
 export function setComparison(comparison: Comparison | null): void {
+  if (isClosing) return
   if (comparison) tabStorage.setItem(KEY, JSON.stringify({ version: 1, ...comparison }))
   else tabStorage.removeItem(KEY)
   useComparison.setState({ comparison, source: null })
@@ -83,6 +87,9 @@ export function watchComparison(): void {
     openSweep(text)
   }
   useLab.subscribe(({ run }, before) => run?.id !== before.run?.id && useComparison.setState({ source: null }))
+  window.addEventListener('pagehide', () => {
+    isClosing = true
+  })
   window.addEventListener('hashchange', openLink)
   openLink()
 }

@@ -34,6 +34,7 @@ const onSigns = { algorithm: { id: 'd-muon', beta: 0.9 }, learningRate: 0.025 } 
 export const forSlowNetworks = { ...onSigns, ...signsToAServer }
 
 const twoBits = { compressUpdates: true, compressor: { id: 'identity' }, valueBits: 2 } as const
+const fourBits = { ...twoBits, valueBits: 4 } as const
 const mainJob = { dataset: 'cifar10', algorithm: { id: 'gt-muon' }, alpha: 0.1, evaluateBetweenRounds: true } as const
 
 export const namedRecipes = {
@@ -42,7 +43,7 @@ export const namedRecipes = {
     title: 'CIFAR-10: ResNet20',
     help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
     choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, freezeBatchNorm: 0.75, preferInt16: true },
-    compression: { ...twoBits, valueBits: 4 },
+    compression: fourBits,
     tuned: { schedule: 'linear' },
     evaluations: 7,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
@@ -50,9 +51,11 @@ export const namedRecipes = {
   'cifar10-vit': {
     title: 'CIFAR-10: ViT',
     help: 'a ViT on the same shards',
-    choices: { ...mainJob, model: 'vit', epochs: 2 },
-    evaluations: 5,
-    extras: { topology: 'one-peer-exponential', float16: true },
+    choices: { ...mainJob, model: 'vit', epochs: 4 },
+    compression: fourBits,
+    // Bytes are sent for each step, so large batches save them.
+    tuned: { batchSize: 192, learningRate: 0.005 },
+    evaluations: 8,
   },
   'cifar10-lora': {
     title: 'CIFAR-10: LoRA on DINOv2',
