@@ -49,6 +49,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
     await expectPrintable(page, name)
   }
   await expectChoicesInForcedColors(page)
+  await page.getByRole('tab', { name: 'Charts' }).click()
   for (const name of ['Lessons', 'Export', 'Log', 'Why can’t we connect?']) {
     await page.getByRole('button', { name, exact: true }).click()
     await expectNothingSerious(name, '[role=menu], [role=dialog]')
@@ -69,6 +70,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   await expectNothingSerious('lesson with an assignment')
   await page.setViewportSize({ width: 390, height: 844 })
   // The lab's own styles place them. Those of Mantine would put them below the page.
+  await page.getByRole('tab', { name: 'Charts' }).click()
   for (const name of ['Lessons', /color scheme/]) {
     const box = await page.getByRole('banner').getByRole('button', { name }).boundingBox()
     expect.soft(box?.y, `${name} is at the top of a phone`).toBeLessThan(60)

@@ -210,7 +210,7 @@ test('the form loses no setting and says what is wrong beside each field; its ru
   await reader.press('Home')
   await reader.press('ArrowRight')
   await expect(reader).toHaveAttribute('aria-valuetext', /^2 steps: .* \d\.\d+$/)
-  await expect(page.locator('.tooltip')).toContainText('step 2')
+  await expect(page.getByRole('region', { name: 'Training loss' }).locator('.tooltip')).toContainText('step 2')
 
   await page.getByRole('button', { name: 'Export' }).click()
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('JSON Lines').click()])

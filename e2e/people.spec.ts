@@ -52,6 +52,7 @@ test('four people on one server do four things without noticing each other; one 
   expect((await training.state()).run?.workers).toBe(1)
   await press(trains, 'Lessons')
   await trains.getByRole('menuitem', { name: /What non-IID data does/ }).click()
+  await looks.getByRole('tab', { name: 'Charts' }).click()
   await expect(looks.getByText('doing something else')).toBeVisible()
   await press(trains, 'Show this lesson in every tab')
   await expect(banner(looks)).toContainText('the teacher is in control')

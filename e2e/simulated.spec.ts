@@ -107,7 +107,7 @@ const shardCells = (page: Page) => page.getByRole('region', { name: 'Images by c
 async function dealsData(page: Page): Promise<string[]> {
   const slider = page.getByRole('slider', { name: /Dirichlet/ })
   const largest = async () => Math.max(...(await shardCells(page).allTextContents()).map(Number))
-  await slider.press('End')
+  await slider.press('Home')
   await expect(page).toHaveURL(/alpha=100/)
   await expect.poll(largest, 'nearly even: 150 images of ten classes each').toBeLessThan(23)
   const { x = 0, y = 0, height = 0 } = (await slider.boundingBox()) ?? {}
@@ -115,8 +115,8 @@ async function dealsData(page: Page): Promise<string[]> {
   await page.mouse.down()
   for (const distance of [40, 120, 220]) await page.mouse.move(x + distance, y + height / 2)
   await page.mouse.up()
-  await expect(slider, 'it can be dragged in one go').not.toHaveAttribute('aria-valuetext', /^0\.0/)
-  await slider.press('Home')
+  await expect(slider, 'it can be dragged in one go').not.toHaveAttribute('aria-valuetext', '100')
+  await slider.press('End')
   await expect.poll(largest, 'skewed: all 60 of a class with one worker').toBe(60)
   return shardCells(page).allTextContents()
 }

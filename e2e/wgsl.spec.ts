@@ -49,7 +49,8 @@ for (const { device, broken, reason } of [
     await tab.page.getByRole('button', { name: 'Details' }).click()
     const line = tab.page.locator('.member-backend')
     await expect(line).toContainText('simd')
-    await line.focus()
+    await line.press('Shift+Tab')
+    await tab.page.keyboard.press('Tab')
     await expect(tab.page.getByRole('tooltip')).toContainText(reason)
     if (broken) return
 

@@ -12,11 +12,9 @@ import { ReplayBar } from '../dashboard/past-runs/ReplayBar.tsx'
 import { Runs } from '../dashboard/past-runs/Runs.tsx'
 import { Predictions } from '../dashboard/predictions/Predictions.tsx'
 import { InterruptedBar } from '../dashboard/run/InterruptedBar.tsx'
-import { Workers } from '../dashboard/workers/Workers.tsx'
 import { isAssignment } from '../lab/lessons/schema.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
 import { useLab, type ViewName, viewNames } from '../lab/store.ts'
-import { ClassView } from '../lessons/class/ClassView.tsx'
 import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
 import { showsText } from '../record/cluster-view.ts'
 import { DashboardPart } from './DashboardPart.tsx'
@@ -90,8 +88,8 @@ const views = {
   charts: { label: pageTexts.views.charts, Content: Charts },
   compare: { label: pageTexts.views.compare, Content: lazy(() => import('../dashboard/comparison/CompareView.tsx')) },
   predictions: { label: pageTexts.views.predictions, Content: Predictions },
-  workers: { label: pageTexts.views.workers, Content: Workers },
-  class: { label: pageTexts.views.class, Content: ClassView },
+  workers: { label: pageTexts.views.workers, Content: lazy(() => import('../dashboard/workers/Workers.tsx')) },
+  class: { label: pageTexts.views.class, Content: lazy(() => import('../lessons/class/ClassView.tsx')) },
   runs: { label: pageTexts.views.runs, Content: PastRuns },
   method: { label: pageTexts.views.method, Content: lazy(() => import('../dashboard/update-rule/UpdateRule.tsx')) },
   assignment: { label: pageTexts.views.assignment, Content: lazy(() => import('../lessons/hand-in/AssignmentView.tsx')) },

@@ -24,7 +24,7 @@ import { TimeBars } from './TimeBars.tsx'
 import { workerTexts as words } from './texts.ts'
 
 /** What the workers have reached, how they spend their time, and how closely they stay together. */
-export function Workers() {
+export default function Workers() {
   // Workers that play clients all have the same model.
   const many = useLab(({ run }) => run !== null && hasClients(run.config))
   const lines = useWorkerLines()

@@ -39,7 +39,9 @@ it('controls take one thing away from the run, even if its own value is not tick
 })
 
 it.each(algorithms.map(({ id }) => id).filter((id) => id !== 'centralized'))('a run of %s has its controls', (id) => {
-  expect(planFor(parseRunConfig({ algorithm: { id }, ...(id === 'relay-sgd' && { topology: 'chain' }) }), { controls: controlIds }).rows).toHaveLength(id === 'local' ? 3 : 4)
+  expect(
+    planFor(parseRunConfig({ algorithm: { id }, ...(id === 'relay-sgd' && { topology: 'chain' }) }), { controls: controlIds }).rows,
+  ).toHaveLength(id === 'local' ? 3 : 4)
 })
 
 it.each([parseRunConfig({}), mainJob])('every main setting of $model can be varied', (config) => {

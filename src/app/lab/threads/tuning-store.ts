@@ -25,10 +25,13 @@ export const browserTunings: TuningStore = {
   },
 }
 
-/** Adds results by their keys, and resolves with all that this browser has. */
+const measuredAt = (tuning: unknown) => (tuning as { measuredAtMs?: number } | undefined)?.measuredAtMs ?? 0
+
+/** Adds results by their keys unless there are newer ones, and resolves with all that this browser has. */
 export async function mergeTunings(given: Record<string, unknown>): Promise<Record<string, unknown>> {
   const opened = await database()
-  for (const [key, tuning] of Object.entries(given)) await opened.put(TABLE, tuning, key)
+  for (const [key, tuning] of Object.entries(given))
+    if (measuredAt(tuning) >= measuredAt(await opened.get(TABLE, key))) await opened.put(TABLE, tuning, key)
   const [keys, tunings] = await Promise.all([opened.getAllKeys(TABLE), opened.getAll(TABLE)])
   return Object.fromEntries(keys.map((key, at) => [key, tunings[at]]))
 }

@@ -23,7 +23,7 @@ import { type ClassTile, mostOf, tilesOf } from './tiles.ts'
 const MANY = 13
 
 /** All tabs on one screen. The host controls the class here; everybody else only watches. */
-export function ClassView() {
+export default function ClassView() {
   const room = useLab((state) => state.room)
   const run = useLab((state) => state.run)
   const { metrics } = useLiveMetrics()
