@@ -70,7 +70,6 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   await expectNothingSerious('lesson with an assignment')
   await page.setViewportSize({ width: 390, height: 844 })
   // The lab's own styles place them. Those of Mantine would put them below the page.
-  await page.getByRole('tab', { name: 'Charts' }).click()
   for (const name of ['Lessons', /color scheme/]) {
     const box = await page.getByRole('banner').getByRole('button', { name }).boundingBox()
     expect.soft(box?.y, `${name} is at the top of a phone`).toBeLessThan(60)

@@ -47,7 +47,7 @@ test('one tab shows how data would be dealt, and trains a simulated cluster that
   expect((await tab.metrics()).filter((event) => event.type === 'step')).toHaveLength(4 * 300)
   // There is a column for each worker, and one for the averaged model.
   const byClass = page.getByRole('region', { name: 'Test accuracy by class and worker' })
-  await expect(byClass.getByRole('columnheader')).toHaveText(['class', '0', '1', '2', '3', 'all'])
+  await expect(byClass.getByRole('columnheader')).toHaveText(['class', 'Worker 0', 'Worker 1', 'Worker 2', 'Worker 3', 'all'])
   await expect(byClass.getByRole('row')).toHaveCount(11)
   const summary = await tab.summary()
   expect(summary).toMatchObject({ status: 'finished', simulated: true, steps: 300 })

@@ -4,15 +4,15 @@ export interface AxisTicks {
 }
 
 /**
- * Chooses round numbers along an axis. A linear axis has about `count` intervals of 1, 2 or 5 times a power of ten. It starts at zero if `fromZero`
+ * Chooses round numbers along an axis. A linear axis has about `count` intervals of 1, 2 or 5 times a power of ten. Unless it is zoomed, it starts at zero if `fromZero`
  * asks for it, if the values come near zero, or if they hardly differ. A log axis has the powers of ten, with 2 and 5 between them if there are few.
  */
 export function niceTicks(
   { min, max }: { min: number; max: number },
-  { log, count, fromZero = false }: { log: boolean; count: number; fromZero?: boolean },
+  { log, count, fromZero = false, isZoomed = false }: { log: boolean; count: number; fromZero?: boolean; isZoomed?: boolean },
 ): AxisTicks {
   if (!Number.isFinite(min) || !Number.isFinite(max)) return { domain: [0, 1], ticks: [0, 1] }
-  return log ? logTicks(min, max) : linearTicks(min, max, count, fromZero)
+  return log ? logTicks(min, max) : linearTicks(isZoomed ? min : startOf(min, max, fromZero), max, count)
 }
 
 /** Where a value is on an axis, from 0 at its beginning to 1 at its end. */
@@ -21,9 +21,11 @@ export function placeOn([low, high]: readonly number[], log: boolean, value: num
   return (scale(value) - scale(low)) / (scale(high) - scale(low))
 }
 
-function linearTicks(min: number, max: number, count: number, fromZero: boolean): AxisTicks {
-  // Flat lines, and lines that would fill most of the height anyway, look best above zero.
-  const low = min >= 0 && (fromZero || min < max * 0.7 || max - min < max * 0.01) ? 0 : min
+/** Flat lines, and lines that would fill most of the height anyway, look best above zero. */
+const startOf = (min: number, max: number, fromZero: boolean) =>
+  min >= 0 && (fromZero || min < max * 0.7 || max - min < max * 0.01) ? 0 : min
+
+function linearTicks(low: number, max: number, count: number): AxisTicks {
   // If values differ only in their last digits, the axis spans at least a millionth of their size.
   const span = Math.max(max - low, Math.abs(max) * 1e-6) || 1
   const rough = span / count

@@ -37,10 +37,10 @@ function imagesEvaluated(config: RunConfig): number {
   return testViews * (averagedEvaluations(config) * all + evaluationCount(config) * workers * Math.min(all, ownModelTests || all))
 }
 
-/** In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round about three, as far as they are not compressed. */
+/** In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round about two, as far as they are not compressed. */
 function averagedEvaluations(config: RunConfig): number {
   if (config.evaluateAveraged === 'always' || partnersOf(config) !== 'neighbors') return evaluationCount(config)
-  const modelsSent = ((3 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
+  const modelsSent = ((2 * config.steps) / stepsPerRound(config)) * (config.valueBits / 32)
   return Math.min(evaluationCount(config), 1 + Math.floor((0.1 * modelsSent) / config.workers))
 }
 

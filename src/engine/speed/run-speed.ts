@@ -43,7 +43,9 @@ export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOpt
   try {
     const backend = await backends.open(config.backend, workload)
     const onGpu = isOnGpu(backend.choice.name)
-    const secondsPerImage = (await (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)) / 1_000 / workload.batch
+    const stepMs = () => (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)
+    // WebAssembly is still being optimized during the first measurement.
+    const secondsPerImage = Math.min(await stepMs(), await stepMs()) / 1_000 / workload.batch
     return { secondsPerImage, secondsPerUpdate: await updateSeconds(config, backend, workload.model), isOnGpu: onGpu }
   } finally {
     backends.close()

@@ -5,6 +5,7 @@ import { useEffect, useState } from 'react'
 import { computingSeconds } from '../../../cluster/index.ts'
 import type { RunConfig } from '../../../engine/index.ts'
 import { speedKeyOf } from '../../../engine/speed/index.ts'
+import { usableLocks } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
 import { useLab } from '../store.ts'
@@ -52,7 +53,14 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean):
     const ending = new AbortController()
     const measure = async () => {
       // Start will say why a backend does not work.
-      paces.set(key, await inThread((jobs) => jobs.measurePace(config, isSimulated), ending.signal).catch(() => 'unknown' as const))
+      const alone = () => inThread((jobs) => jobs.measurePace(config, isSimulated), ending.signal).catch(() => 'unknown' as const)
+      // Tabs that measured at the same time would each find the device slow. An aborted thread may never answer.
+      const aborted = new Promise<Pace>((resolve) => ending.signal.addEventListener('abort', () => resolve('unknown')))
+      const inTurn = () => (ending.signal.aborted ? aborted : Promise.race([alone(), aborted]))
+      const locks = await usableLocks()
+      const pace = await (locks ? locks.request('tabswarm pace', inTurn) : inTurn())
+      if (ending.signal.aborted) return
+      paces.set(key, pace)
       setMeasured(key)
     }
     const timer = setTimeout(measure, MEASURE_AFTER_MS)

@@ -33,7 +33,7 @@ function column<Value extends SortValue>(
 
 const megabytes = (bytes: number) => (bytes / 1e6).toFixed(1)
 
-/** The name, the results, and the settings that differ if there are several. @param target an accuracy in percent */
+/** The name, the results, and the settings that differ. @param target an accuracy in percent */
 export function columnsOf(curves: readonly SweepCurve[], target: number): Column[] {
   const { columns } = texts
   const table = curves.map(({ row }) => row)
@@ -65,7 +65,7 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
       cell: ({ row }: SweepCurve) => texts.runs(row.finished, row.planned, row.failed),
     },
     table.some(({ tuned }) => tuned) && column('tuned', columns.tuned, ({ row }) => row.tuned && settingsText(row.tuned)),
-    ...differing.map((name) => differing.length > 1 && column(`setting ${name}`, name, ({ row }) => row.settings[name])),
+    ...differing.map((name) => column(`setting ${name}`, name, ({ row }) => row.settings[name])),
   ].filter((one) => one !== false)
 }
 

@@ -42,7 +42,7 @@ export function frameOf(
   const {
     domain: [low, high],
     ticks,
-  } = niceTicks(values, { log, count: fromZero ? 5 : 4, fromZero: fromZero && !zoom })
+  } = niceTicks(values, { log, count: fromZero ? 5 : 4, fromZero, isZoomed: zoom && values.max > values.min })
   const foot = hasZero ? low * (low / high) ** (ZERO_FOOT / (1 - ZERO_FOOT)) : low
   const x = zoom ? zoomedAxis(zoom, logX) : xAxisOf([rows, references, ...earlier.map(({ points }) => points)], logX)
   const [start, end] = x.domain
@@ -64,7 +64,7 @@ export function frameOf(
 
 function zoomedAxis([min, max]: Zoom, isLog: boolean): ChartAxis {
   const log = isLog && min > 0
-  const { ticks } = niceTicks({ min, max }, { log: log && max > 10 * min, count: 5 })
+  const { ticks } = niceTicks({ min, max }, { log: log && max > 10 * min, count: 5, isZoomed: true })
   return { domain: [min, max], ticks: ticks.filter((tick) => tick >= min && tick <= max), log }
 }
 
