@@ -231,7 +231,7 @@ test('a tab that simulates is left out of what the room starts, and is stopped b
   await third.waitForStep(1)
   await third.call('pause')
   await third.waitForPhase('paused')
-  for (const { page } of tabs) await page.getByRole('tab', { name: 'Charts' }).dispatchEvent('click')
+  for (const { page } of [first, second]) await page.getByRole('tab', { name: 'Charts' }).click()
   for (const tab of [first, second])
     await expect(tab.page.getByRole('region', { name: 'Swarm' }).getByText('running its own simulated workers')).toHaveCount(1)
   await first.showsNextRun(() => second.start({ ...quickRun, steps: 5 }))
