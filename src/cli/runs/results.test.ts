@@ -43,12 +43,17 @@ describe('the summary', () => {
       accuracy: { mean: 0.55, worst: 0.5, averaged: 0.75 },
       consensusDistance: 0.5,
       sentBytes: { payload: 2000, framing: 20, control: 2, byKind: { model: 1200, momentum: 800, tracker: 0, gradient: 0, residual: 0 } },
-      // (2 workers x 20 up + 30 down) / ((2 + 1) x 100 parameters x 2 steps)
-      relativeCommunicationCost: 70 / 600,
       wallSeconds: 3,
       imagesPerSecond: 100,
       parametersSha256: 'ab'.repeat(32),
     })
+  })
+
+  it('has a relative communication cost with a server, but not for gossip that has lost a worker', () => {
+    const withServer = { ...facts, config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' } }) }
+    // (2 workers x 20 up + 30 down) / ((2 + 1) x 100 parameters x 2 steps)
+    expect(summarize(withServer, 'finished', events).relativeCommunicationCost).toBe(70 / 600)
+    expect(summary.relativeCommunicationCost).toBeNull()
   })
 
   it('says null for what there is none of yet', () => {
