@@ -37,9 +37,7 @@ const megabytes = (bytes: number) => (bytes / 1e6).toFixed(1)
 export function columnsOf(curves: readonly SweepCurve[], target: number): Column[] {
   const { columns } = texts
   const table = curves.map(({ row }) => row)
-  const differing = settingNames(table).filter(
-    (name) => name !== 'control' && table.some(({ settings }) => settings[name] !== table[0].settings[name]),
-  )
+  const differing = settingNames(table).filter((name) => name !== 'control')
   const reached = ({ points }: SweepCurve) => points.find(({ mean }) => 100 * mean >= target - 1e-9)
   const isOfText = ({ method: { config } }: SweepCurve) => config !== null && isText(config.dataset)
   const overRuns = ({ method: { runs } }: SweepCurve, of: (run: RunRecord) => number) => (runs.length > 0 ? meanOf(runs.map(of)) : null)
