@@ -1,13 +1,13 @@
 // `npm test`: runs set-up, and then checks and tests in named stages. The last line is `N passed, N failed`, followed by `, N skipped` if there
 // are any. What went wrong stands right above it.
-// `npm test -- --only node|browser|e2e|checks` runs some of the stages. `--quick` and `--full` choose another suite (test/suites.mjs).
+// `npm test -- --only node|browser|e2e|checks` runs some of the stages. `--quick`, `--full` and `--full --rest` choose another suite (test/suites.mjs).
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, stripVTControlCharacters } from 'node:util'
 import { canWrite, configFlags, projectFolder, runScript, SetupError, seconds, setUp } from './setup.mjs'
-import { CORE_TAG, suites } from './test/suites.mjs'
+import { suites } from './test/suites.mjs'
 
 const { groups } = suites.full
 const usualReports = path.join(projectFolder, '.cache/test-reports')
@@ -55,11 +55,12 @@ function readReport(name) {
 }
 
 await runScript(async () => {
-  const { only, quick, full } = options()
-  const suite = suites[full ? 'full' : quick ? 'quick' : 'core']
+  const { only, quick, full, rest } = options()
+  const suite = suites[rest ? 'rest' : full ? 'full' : quick ? 'quick' : 'core']
+  const filters = { node: suite.unitFilter, browser: suite.unitFilter, e2e: suite.e2eFilter }
   const wanted = stages
     .filter(({ group }) => (only === undefined || group === only) && suite.groups.includes(group))
-    .map((stage) => (stage.group === 'e2e' && suite.onlyTagged ? { ...stage, command: [...stage.command, '--grep', CORE_TAG] } : stage))
+    .map((stage) => ({ ...stage, command: [...stage.command, ...(filters[stage.group] ?? [])] }))
   // vitest.config.ts reads this variable.
   process.env.TABSWARM_TESTS_WITHOUT = suite.without.join(' ')
   if (!only) process.stdout.write(`${suite.announced}\n`)
@@ -132,11 +133,13 @@ function run({ command, report }) {
 function options() {
   let values
   try {
-    values = parseArgs({ options: { only: { type: 'string' }, quick: { type: 'boolean' }, full: { type: 'boolean' } } }).values
+    const flag = { type: 'boolean' }
+    values = parseArgs({ options: { only: { type: 'string' }, quick: flag, full: flag, rest: flag } }).values
   } catch (error) {
-    throw new SetupError(`npm test: ${error.message}; allowed: --only ${groups.join('|')}, --quick, --full`)
+    throw new SetupError(`npm test: ${error.message}; allowed: --only ${groups.join('|')}, --quick, --full, --rest`)
   }
-  const { only, quick, full } = values
+  const { only, quick, full, rest } = values
+  if (rest && !full) throw new SetupError('npm test: got --rest alone; allowed: with --full')
   if (quick && full) throw new SetupError('npm test: got --quick and --full; allowed: one of them')
   if (only !== undefined && !groups.includes(only)) throw new SetupError(`npm test: --only got "${only}"; allowed: ${groups.join(', ')}`)
   return values

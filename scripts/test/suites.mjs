@@ -1,7 +1,7 @@
 // Which tests belong to which suite. `npm run test:full` has all of them. A test in Node or a unit test in Chromium is part of `npm test` unless its
 // file is listed here; a test of the whole product is part of it if its title ends with `CORE_TAG`.
 
-export const CORE_TAG = '@core'
+const CORE_TAG = '@core'
 
 /** Files that take more than about five seconds on a quiet core. Three such files stay in: simulation, algorithms' reference cases, and data sets. */
 const long = [
@@ -69,6 +69,9 @@ const long = [
   'src/p2p/exchange/exchange-order.test.ts',
 ]
 
+/** Part of `npm test`, but some of their tests need the data sets beside the checkout. */
+const withData = ['src/cli/datasets/datasets.test.ts']
+
 export const suites = {
   quick: {
     groups: ['checks', 'node'],
@@ -78,7 +81,7 @@ export const suites = {
   core: {
     groups: ['checks', 'node', 'browser', 'e2e'],
     without: long,
-    onlyTagged: true,
+    e2eFilter: ['--grep', CORE_TAG],
     announced:
       'These tests cover every layer, and usually take five to ten minutes on two cores. `npm run test:full` has the long ones too.',
   },
@@ -86,5 +89,12 @@ export const suites = {
     groups: ['checks', 'node', 'browser', 'e2e'],
     without: [],
     announced: 'All tests usually take 25 to 45 minutes on two cores. `npm test` covers every layer in less than ten.',
+  },
+  rest: {
+    groups: ['node', 'browser', 'e2e'],
+    without: [],
+    unitFilter: [...long, ...withData],
+    e2eFilter: ['--grep-invert', CORE_TAG],
+    announced: 'These are the tests that `npm test` leaves out. They usually take 20 to 40 minutes on two cores.',
   },
 }

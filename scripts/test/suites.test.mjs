@@ -5,5 +5,14 @@ import { suites } from './suites.mjs'
 it('every file that `npm test` leaves out exists, and the full suite leaves out nothing', () => {
   expect(suites.core.without.filter((file) => !existsSync(new URL(`../../${file}`, import.meta.url)))).toEqual([])
   expect(suites.full).toMatchObject({ without: [], groups: suites.core.groups })
-  expect(suites.full.onlyTagged).toBeUndefined()
+  expect(Object.keys(suites.full)).toEqual(['groups', 'without', 'announced'])
+})
+
+it('the rest is everything that `npm test` leaves out', () => {
+  expect(suites.rest.unitFilter).toEqual(expect.arrayContaining(suites.core.without))
+  expect(suites.rest.unitFilter.filter((file) => !existsSync(new URL(`../../${file}`, import.meta.url)))).toEqual([])
+  expect([suites.core.e2eFilter, suites.rest.e2eFilter]).toEqual([
+    ['--grep', '@core'],
+    ['--grep-invert', '@core'],
+  ])
 })
