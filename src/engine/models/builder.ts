@@ -1,7 +1,9 @@
 /* Builds a model layer by layer. The builder computes the shapes, and lays out parameters in the order in which layers are added. */
 
 import { LabError } from '../base/errors.ts'
+import { sum } from '../base/sums.ts'
 import type { ImageShape } from '../data/dataset.ts'
+import type { ActivationName } from './activations.ts'
 import {
   type AttentionMask,
   type Init,
@@ -10,6 +12,7 @@ import {
   type ModelExtras,
   type Node,
   type Parameter,
+  type SlidingWindow,
   type StateSlot,
   WHITENED,
 } from './types.ts'
@@ -23,6 +26,17 @@ const EPSILON = 1e-5
 const FOLLOW = { batch: 0.1, parts: 0.4 }
 const zero: Init = { kind: 'constant', value: 0 }
 const one: Init = { kind: 'constant', value: 1 }
+
+/** A single number applies to both axes, or to all four sides. Lists are as in `SlidingWindow`. */
+type WindowOptions = Record<'kernel' | 'pad', number | readonly number[]> & { stride?: number | readonly number[] }
+
+const product = (shape: readonly number[]) => shape.reduce((a, b) => a * b, 1)
+const areWhole = (numbers: readonly number[], least: number) => numbers.every((number) => Number.isInteger(number) && number >= least)
+
+/** @throws LabError `model` that names the layer */
+function check(name: string, holds: boolean, otherwise: string): void {
+  if (!holds) throw new LabError('model', `${name}: ${otherwise}`)
+}
 
 export class ModelBuilder {
   private readonly nodes: Node[] = []
@@ -47,40 +61,31 @@ export class ModelBuilder {
   }
 
   /**
-   * Convolution. By default it has no bias, and its weights are normal with std sqrt(2 / (k k out)). `pad` applies to every side.
+   * Convolution. By default it has no bias, and its weights are normal with std sqrt(2 / (k k out)). Each of the `groups` of neighboring outputs sees
+   * only its own group of inputs.
    * @throws LabError `model` if the image is smaller than the kernel
    */
-  conv(
-    name: string,
-    x: Wire,
-    {
-      out,
-      kernel,
-      stride = 1,
-      pad,
-      weight: given,
-      bias,
-    }: { out: number; kernel: number; stride?: number; pad: number; weight?: Init; bias?: Init },
-  ): Wire {
-    const [height, width, channels] = this.spatial(name, x)
-    if (Math.min(height, width) + 2 * pad < kernel)
-      throw new LabError('model', `${name}: ${height} x ${width} pixels are fewer than a square of ${kernel}; take larger images`)
+  conv(name: string, x: Wire, options: WindowOptions & { out: number; groups?: number; weight?: Init; bias?: Init }): Wire {
+    const { out, groups = 1, bias } = options
+    const { window, sides, channels } = this.slide(name, x, options)
+    const inputs = channels / groups
+    check(name, areWhole([groups, inputs, out / groups], 1), `${channels} to ${out} channels do not divide into ${groups} groups`)
+    const taps = product(window.kernel)
     const init: Init =
-      this.extras.identity && kernel === 3
-        ? { kind: 'identity', bound: 1 / Math.sqrt(kernel * kernel * channels) }
-        : (given ?? { kind: 'normal', std: Math.sqrt(2 / (kernel * kernel * out)) })
-    const weight = this.parameter(`${name}.weight`, [kernel, kernel, channels, out], init)
+      this.extras.identity && options.kernel === 3 && groups === 1
+        ? { kind: 'identity', bound: 1 / Math.sqrt(taps * channels) }
+        : (options.weight ?? { kind: 'normal', std: Math.sqrt(2 / (taps * out)) })
+    const weight = this.parameter(`${name}.weight`, [...window.kernel, inputs, out], init)
     const added = bias ? this.parameter(`${name}.bias`, [out], bias) : null
-    const side = (length: number) => Math.floor((length + 2 * pad - kernel) / stride) + 1
-    return this.node(name, { op: 'conv', weight, bias: added, stride, pad }, [x], [side(height), side(width), out])
+    return this.node(name, { op: 'conv', weight, bias: added, groups, ...window }, [x], [...sides, out])
   }
 
   /** GroupNorm or EvoNorm over groups of neighboring channels, with scale and bias for each channel. */
-  groupNorm(name: string, x: Wire, groups: number, op: 'group-norm' | 'evo-norm' = 'group-norm'): Wire {
+  groupNorm(name: string, x: Wire, groups: number, op: 'group-norm' | 'evo-norm' = 'group-norm', epsilon = EPSILON): Wire {
     const shape = this.spatial(name, x)
     const channels = shape[2]
-    if (channels % groups !== 0) throw new LabError('model', `${name}: ${channels} channels do not divide into ${groups} groups`)
-    return this.node(name, { op, groups, epsilon: EPSILON, ...this.affine(name, channels) }, [x], shape)
+    check(name, channels % groups === 0, `${channels} channels do not divide into ${groups} groups`)
+    return this.node(name, { op, groups, epsilon, ...this.affine(name, channels) }, [x], shape)
   }
 
   /**
@@ -88,14 +93,14 @@ export class ModelBuilder {
    * would shrink it, and the model would learn less.
    * @param over as in `Model.normalizes`
    */
-  batchNorm(name: string, x: Wire, over: 'batch' | 'parts' = 'batch'): Wire {
+  batchNorm(name: string, x: Wire, over: 'batch' | 'parts' = 'batch', { epsilon = EPSILON, follow = FOLLOW[over] } = {}): Wire {
+    check(name, follow > 0 && follow <= 1, `the momentum is ${follow}; allowed: above 0, up to 1`)
     this.normalizes = over
-    const shape = this.spatial(name, x)
-    const channels = shape[2]
+    const channels = this.width(x)
     const affine = this.affine(name, channels, over === 'parts' ? 0 : 1)
     const mean = this.slot(`${name}.mean`, channels, 0)
     const variance = this.slot(`${name}.variance`, channels, 1)
-    return this.node(name, { op: 'batch-norm', epsilon: EPSILON, follow: FOLLOW[over], ...affine, mean, variance }, [x], shape)
+    return this.node(name, { op: 'batch-norm', epsilon, follow, ...affine, mean, variance }, [x], this.shapeOf(x))
   }
 
   /** Normalization over the last axis, with scale and bias for each position on it. */
@@ -107,27 +112,93 @@ export class ModelBuilder {
     return this.node(name, { op: 'relu' }, [x], this.shapeOf(x))
   }
 
-  dropout(name: string, x: Wire, rate: number): Wire {
-    return this.node(name, { op: 'dropout', rate, index: this.dropouts++ }, [x], this.shapeOf(x))
+  /** A function of the table in activations.ts. @param slope of a leaky ReLU below zero */
+  activation(name: string, x: Wire, fn: Exclude<ActivationName, 'linear'>, slope = 0.01): Wire {
+    return this.node(name, { op: 'activation', fn, constants: [slope] }, [x], this.shapeOf(x))
+  }
+
+  /** factor x + offset */
+  linear(name: string, x: Wire, { factor, offset }: { factor: number; offset: number }): Wire {
+    return this.node(name, { op: 'activation', fn: 'linear', constants: [factor, offset] }, [x], this.shapeOf(x))
+  }
+
+  /** @param per what is dropped as a whole: a value, a channel (Dropout2d) or an example (stochastic depth) */
+  dropout(name: string, x: Wire, rate: number, per: 'value' | 'channel' | 'example' = 'value'): Wire {
+    check(name, rate >= 0 && rate < 1, `the rate is ${rate}; allowed: from 0 to below 1`)
+    const period = { value: product(this.shapeOf(x)), channel: this.width(x), example: 1 }[per]
+    return this.node(name, { op: 'dropout', rate, index: this.dropouts++, period }, [x], this.shapeOf(x))
+  }
+
+  /** Maximum or mean over windows. `countsPadding` is PyTorch's count_include_pad. */
+  pool(name: string, x: Wire, { kind, countsPadding = false, ...options }: WindowOptions & { kind: 'max' | 'mean'; countsPadding?: boolean }): Wire {
+    const { window, sides, channels } = this.slide(name, x, options)
+    const { kernel, stride, pad } = window
+    const reachesImage = (side: number, k: number) => pad[k] < kernel[k] && (side - 1) * stride[k] - pad[k] < this.shapeOf(x)[k]
+    check(name, sides.every(reachesImage), `with padding ${pad}, a window has no pixel of the image`)
+    return this.node(name, { op: 'pool', kind, countsPadding, ...window }, [x], [...sides, channels])
   }
 
   /** Non-overlapping maximum over size x size squares. */
   maxPool(name: string, x: Wire, size: number): Wire {
-    const [height, width, channels] = this.spatial(name, x)
-    if (height < size || width < size)
-      throw new LabError('model', `${name}: ${height} x ${width} pixels are fewer than a square of ${size}; take larger images`)
-    return this.node(name, { op: 'max-pool', size }, [x], [Math.floor(height / size), Math.floor(width / size), channels])
+    return this.pool(name, x, { kind: 'max', kernel: size, stride: size, pad: 0 })
   }
 
-  /** Mean over all positions. */
+  /** Mean over all positions of an image, or over all tokens. */
   meanPool(name: string, x: Wire): Wire {
-    return this.node(name, { op: 'mean-pool' }, [x], [this.spatial(name, x)[2]])
+    if (this.shapeOf(x).length !== 2) this.spatial(name, x)
+    return this.node(name, { op: 'mean-pool' }, [x], [this.width(x)])
   }
 
+  /** `b` has the shape of `a`, or one value for each of its channels. */
   add(name: string, a: Wire, b: Wire): Wire {
-    if (String(this.shapeOf(a)) !== String(this.shapeOf(b)))
-      throw new LabError('model', `${name}: cannot add shapes ${this.shapeOf(a)} and ${this.shapeOf(b)}`)
+    if (String(this.shapeOf(a)) !== String(this.shapeOf(b))) return this.broadcast(name, 'add', a, b)
     return this.node(name, { op: 'add' }, [a, b], this.shapeOf(a))
+  }
+
+  /** Takes shapes like `add`. */
+  multiply(name: string, a: Wire, b: Wire): Wire {
+    return this.broadcast(name, 'multiply', a, b)
+  }
+
+  /** Multiplies by a new parameter, whose shape is the last axes of x. */
+  scaleBy(name: string, x: Wire, shape: number[]): Wire {
+    return this.broadcast(name, 'multiply', x, this.parameter(`${name}.scale`, shape, one))
+  }
+
+  /** Adds a new parameter, whose shape is the last axes of x. */
+  shiftBy(name: string, x: Wire, shape: number[]): Wire {
+    return this.broadcast(name, 'add', x, this.parameter(`${name}.bias`, shape, zero))
+  }
+
+  /** Joins tensors along their last axis. */
+  concat(name: string, wires: Wire[]): Wire {
+    const shapes = wires.map((wire) => this.shapeOf(wire))
+    check(name, new Set(shapes.map((shape) => String(shape.slice(0, -1)))).size === 1, `cannot concatenate shapes ${shapes.join(' and ')}`)
+    return this.node(name, { op: 'concat' }, wires, [...shapes[0].slice(0, -1), sum(wires.map((wire) => this.width(wire)))])
+  }
+
+  /** Slices and pads: on each axis, y[i] = x[from + i step], and 0 where that is outside x. */
+  crop(name: string, x: Wire, { from, step, shape }: Record<'from' | 'step' | 'shape', number[]>): Wire {
+    const axes = this.shapeOf(x).length
+    const fits = [from, step, shape].every(({ length }) => length === axes) && from.every(Number.isInteger) && areWhole([...step, ...shape], 1)
+    check(name, fits && axes <= 4, `cannot take shape ${shape} from ${from} in steps of ${step} out of shape ${this.shapeOf(x)}`)
+    return this.node(name, { op: 'crop', from, step }, [x], shape)
+  }
+
+  /** Axis i of the result is axis order[i] of x. */
+  transpose(name: string, x: Wire, order: number[]): Wire {
+    const shape = this.shapeOf(x)
+    const fits = order.length === shape.length && shape.every((_, axis) => order.includes(axis))
+    check(name, fits && order.length <= 4, `cannot order shape ${shape} as ${order}; allowed: each of up to 4 axes once`)
+    const transposed = order.map((axis) => shape[axis])
+    return this.node(name, { op: 'transpose', order }, [x], transposed)
+  }
+
+  /** The same memory in another shape. */
+  reshape(name: string, x: Wire, shape: number[]): Wire {
+    const fits = shape.length > 0 && areWhole(shape, 1) && product(shape) === product(this.shapeOf(x))
+    check(name, fits, `cannot reshape ${this.shapeOf(x)} to ${shape}`)
+    return this.node(name, { op: 'reshape' }, [x], shape)
   }
 
   addColumns(name: string, wide: Wire, narrow: Wire, where: { first: number; factor: number }): Wire {
@@ -139,7 +210,7 @@ export class ModelBuilder {
   }
 
   flatten(name: string, x: Wire): Wire {
-    return this.node(name, { op: 'flatten' }, [x], [this.shapeOf(x).reduce((a, b) => a * b)])
+    return this.reshape(name, x, [product(this.shapeOf(x))])
   }
 
   /** x W + b over the last axis. There is no bias if `bias` is null. */
@@ -168,8 +239,7 @@ export class ModelBuilder {
    */
   patches(name: string, x: Wire, { size, shift }: { size: number; shift: number }): Wire {
     const [height, width, channels] = this.spatial(name, x)
-    if (height % size !== 0 || width % size !== 0)
-      throw new LabError('model', `${name}: ${height} x ${width} pixels do not divide into squares of ${size}`)
+    check(name, height % size === 0 && width % size === 0, `${height} x ${width} pixels do not divide into squares of ${size}`)
     const features = size * size * channels * (shift > 0 ? 5 : 1)
     return this.node(name, { op: 'patches', size, shift }, [x], [(height / size) * (width / size), features])
   }
@@ -177,8 +247,7 @@ export class ModelBuilder {
   /** Turns tokens, which are numbers below `vocabulary`, into rows of this width. Both embeddings start normal with this std. */
   embedding(name: string, x: Wire, { vocabulary, width, std }: { vocabulary: number; width: number; std: number }): Wire {
     const [height, context, channels] = this.spatial(name, x)
-    if (height !== 1 || channels !== 1)
-      throw new LabError('model', `${name}: takes tokens of shape [1, context, 1], got shape ${this.shapeOf(x)}`)
+    check(name, height === 1 && channels === 1, `takes tokens of shape [1, context, 1], got shape ${this.shapeOf(x)}`)
     const token = this.parameter(`${name}.token`, [vocabulary, width], { kind: 'normal', std })
     const position = this.parameter(`${name}.position`, [context, width], { kind: 'normal', std })
     return this.node(name, { op: 'embedding', token, position }, [x], [context, width])
@@ -203,8 +272,7 @@ export class ModelBuilder {
   ): Wire {
     const [count, columns] = this.sequence(name, qkv)
     const width = columns / 3
-    if (columns % (3 * heads) !== 0)
-      throw new LabError('model', `${name}: ${columns} columns do not divide into q, k and v of ${heads} heads`)
+    check(name, columns % (3 * heads) === 0, `${columns} columns do not divide into q, k and v of ${heads} heads`)
     const usual: Init = { kind: 'constant', value: 1 / Math.sqrt(width / heads) }
     const layer: Layer = {
       op: 'attention',
@@ -228,15 +296,37 @@ export class ModelBuilder {
     return { name, extras, imageShape, classes, positions, size, parameters, ...(normalizes && { normalizes }), stateSize, state, nodes }
   }
 
+  /** Returns a window over x, and the height and width of its result. */
+  private slide(name: string, x: Wire, options: WindowOptions) {
+    const [height, width, channels] = this.spatial(name, x)
+    const listOf = (given: number | readonly number[], count: number) => (typeof given === 'number' ? Array(count).fill(given) : given)
+    const window = { kernel: listOf(options.kernel, 2), stride: listOf(options.stride ?? 1, 2), pad: listOf(options.pad, 4) } as SlidingWindow
+    const { kernel, stride, pad } = window
+    const sides = [height, width].map((side, k) => Math.floor((side + pad[k] + pad[k + 2] - kernel[k]) / stride[k]) + 1)
+    check(name, areWhole([...kernel, ...stride], 1) && areWhole(pad, 0), `no window has size ${kernel}, stride ${stride} and padding ${pad}`)
+    const size = kernel[0] === kernel[1] ? `a square of ${kernel[0]}` : kernel.join(' x ')
+    check(name, areWhole(sides, 1), `${height} x ${width} pixels are fewer than ${size}; take larger images`)
+    return { window, sides, channels }
+  }
+
+  private broadcast(name: string, kind: 'multiply' | 'add', a: Wire, b: Wire | Parameter): Wire {
+    const [inputs, parameter, other] = typeof b === 'number' ? [[a, b], null, this.shapeOf(b)] : [[a], b, b.shape]
+    const shape = this.shapeOf(a)
+    // Leading axes of size 1 change nothing, as in the gates [1, 1, channels] that a convolution computes.
+    const fits = other.length <= shape.length && other.every((size, k) => size === shape.at(k - other.length) || product(other.slice(0, k + 1)) === 1)
+    check(name, fits && other.at(-1) === shape.at(-1), `cannot ${kind} shapes ${shape} and ${other}`)
+    return this.node(name, { op: 'broadcast', kind, parameter }, inputs, shape)
+  }
+
   private spatial(name: string, x: Wire): [number, number, number] {
     const shape = this.shapeOf(x)
-    if (shape.length !== 3) throw new LabError('model', `${name}: takes [height, width, channels], got shape ${shape}`)
+    check(name, shape.length === 3, `takes [height, width, channels], got shape ${shape}`)
     return shape as [number, number, number]
   }
 
   private sequence(name: string, x: Wire): [number, number] {
     const shape = this.shapeOf(x)
-    if (shape.length !== 2) throw new LabError('model', `${name}: takes [tokens, width], got shape ${shape}`)
+    check(name, shape.length === 2, `takes [tokens, width], got shape ${shape}`)
     return shape as [number, number]
   }
 
@@ -267,7 +357,7 @@ export class ModelBuilder {
   }
 
   private parameter(name: string, shape: number[], init: Init, rate = 1): Parameter {
-    const size = shape.reduce((a, b) => a * b)
+    const size = product(shape)
     const parameter = { name, shape, offset: this.size, size, init, ...(rate !== 1 && { rate }) }
     this.parameters.push(parameter)
     this.size += size

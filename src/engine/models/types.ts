@@ -1,6 +1,7 @@
 /* What a model is to the lab: a list of layers as plain data. Each engine reads it in its own way. */
 
 import type { ImageShape } from '../data/dataset.ts'
+import type { Activation } from './activations.ts'
 
 /** How a parameter is initialized. */
 export type Init =
@@ -59,10 +60,17 @@ export type Mode = 'training' | 'frozen' | 'evaluation'
 /** Which tokens a token cannot attend to: none of them, itself, or those after it. */
 export type AttentionMask = 'none' | 'self' | 'later'
 
-/** What a layer computes. Convolution weights are [kernel row, kernel column, in, out], dense weights [in, out]. */
+/** How the window of a convolution or pooling moves over an image. */
+export interface SlidingWindow {
+  kernel: [rows: number, columns: number]
+  stride: [rows: number, columns: number]
+  pad: [top: number, left: number, bottom: number, right: number]
+}
+
+/** What a layer computes. Convolution weights are [kernel row, kernel column, in / groups, out], dense weights [in, out]. */
 export type Layer =
   | { op: 'input' }
-  | { op: 'conv'; weight: Parameter; bias: Parameter | null; stride: number; pad: number }
+  | ({ op: 'conv'; weight: Parameter; bias: Parameter | null; groups: number } & SlidingWindow)
   /**
    * Turns every square of 2 x 2 pixels, also those that reach beyond the upper and left edge, into its principal components, each with variance 1, and their
    * negatives. The filters [2, 2, in, out] are state: they follow from the images of all workers (whitening.ts), and are not trained.
@@ -82,19 +90,30 @@ export type Layer =
   /** over the last axis */
   | { op: 'layer-norm'; epsilon: number; scale: Parameter; bias: Parameter }
   | { op: 'relu' }
+  | ({ op: 'activation' } & Activation)
   /**
    * In training, sets each value to 0 with probability `rate`, and divides the others by 1 - rate (dropout.ts). In evaluation it does nothing. `index`
-   * is its place among the dropout layers of a model, which all choose differently.
+   * is its place among the dropout layers of a model, which all choose differently. Values of an example that are `period` apart are dropped together.
    */
-  | { op: 'dropout'; rate: number; index: number }
-  | { op: 'max-pool'; size: number }
+  | { op: 'dropout'; rate: number; index: number; period: number }
+  /** Padding never wins a maximum. A mean divides by the whole window if `countsPadding`, and otherwise by its pixels inside the image. */
+  | ({ op: 'pool'; kind: 'max' | 'mean'; countsPadding: boolean } & SlidingWindow)
+  /** over all axes but the last */
   | { op: 'mean-pool' }
   | { op: 'add' }
+  /** Multiplies by, or adds, a tensor that is repeated over the first axes: the parameter, or without one the second input. */
+  | { op: 'broadcast'; kind: 'multiply' | 'add'; parameter: Parameter | null }
+  /** along the last axis */
+  | { op: 'concat' }
+  /** On each axis, y[i] = x[from + i step], and 0 where that is outside x. */
+  | { op: 'crop'; from: number[]; step: number[] }
+  /** Axis i of the output is axis order[i] of the input. */
+  | { op: 'transpose'; order: number[] }
   /** Adds `factor` times the second input to the columns of the first, from `first` on. */
   | { op: 'add-columns'; first: number; factor: number }
   /** Scales gray or color images to [side, side, 3] by bicubic interpolation. Then each channel gets its factor and offset. */
   | { op: 'resize'; side: number; factors: number[]; offsets: number[] }
-  | { op: 'flatten' }
+  | { op: 'reshape' }
   /** over the last axis */
   | { op: 'dense'; weight: Parameter; bias: Parameter | null }
   /** x Phi(x) with the exact normal distribution, by erf */
