@@ -152,11 +152,11 @@ class ProgramInRoom implements tabswarm.Room {
   train(settings?: tabswarm.Settings, { signal }: { signal?: AbortSignal } = {}): tabswarm.Run {
     return runOf(async (tell, signal) => {
       const { coordinator } = this.tab
-      const { config, notes } = await withSettings(settings, (given, options) => this.configOf(given, options, signal))
+      const { config, notes, saved } = await withSettings(settings, (given, options) => this.configOf(given, options, signal))
       signal.throwIfAborted()
       warnAbout(notes)
       const before = coordinator.getState().run?.id
-      await coordinator.start(config)
+      await coordinator.start(config, saved)
       try {
         return await this.modelAfter(before, tell, signal, notes)
       } catch (error) {

@@ -1,11 +1,15 @@
 /* Reads the settings that a program writes, for the resolver. */
 
+import type { Imported } from '../cluster/import/index.ts'
+import { type SimulatedWorkerState, workersFrom } from '../cluster/index.ts'
 import {
   CONFIG_VERSION,
   ConfigError,
   chosenOf,
+  isOnnxFile,
   isPrivacySwitch,
   isVersion,
+  LabError,
   pathOfName,
   type ResolveOptions,
   type RunConfig,
@@ -16,14 +20,21 @@ import {
 import type { Settings } from './tabswarm.d.ts'
 import { wrong } from './wrong.ts'
 
-/** Lets `plan` make a run of a program's settings. @throws ConfigError whose issues name the fields as the program has written them */
-export async function withSettings<Plan>(
+/**
+ * Lets `plan` make a run of a program's settings. With a PyTorch model, `saved` are the workers with its weights.
+ * @throws ConfigError whose issues name the fields as the program has written them
+ */
+export async function withSettings<Plan extends { config: RunConfig; notes: readonly string[] }>(
   settings: Settings | undefined,
   plan: (chosen: Values, options: ResolveOptions) => Plan | Promise<Plan>,
-): Promise<Plan> {
-  const given = writtenOut(settings)
+): Promise<Plan & { saved?: SimulatedWorkerState[] }> {
+  const imported = await importedBy(settings)
+  const given = writtenOut(imported ? ({ ...settings, normalization: undefined, ...imported.settings } as Settings) : settings)
   try {
-    return await plan(given, { version: defaultsOf(settings) })
+    const planned = await plan(given, { version: defaultsOf(settings), ...(imported && { found: imported.found }) })
+    if (!imported) return planned
+    const { config, notes } = planned
+    return { ...planned, notes: [...notes, ...imported.notesFor(config)], saved: workersFrom(imported.startOf(config), config) }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     // Programs expect the mistakes of a rule under `algorithm.rule`, and those of a choice under `algorithm.id`.
@@ -31,6 +42,18 @@ export async function withSettings<Plan>(
     const written = new Map(names.map((name) => [isPrivacySwitch(name) ? 'privacy.id' : pathOfName(name), name]))
     throw new ConfigError(error.issues.map(({ field, message }) => ({ field: written.get(field) ?? field, message })))
   }
+}
+
+async function importedBy(settings?: Settings): Promise<Imported | undefined> {
+  const { model, normalization, layers }: Record<string, unknown> = settings ?? {}
+  if (isOnnxFile(model)) throw wrong('model', model, 'the bytes of that file, as a Uint8Array')
+  if (!(model instanceof Uint8Array || model instanceof ArrayBuffer)) return undefined
+  if (layers !== undefined) throw wrong('layers', layers, 'none beside an ONNX file, which has its own')
+  if (normalization !== undefined && typeof normalization !== 'string') throw wrong('normalization', normalization, 'a string')
+  const { importOnnx } = await import('../cluster/import/index.ts')
+  return importOnnx(new Uint8Array(model), { name: 'the ONNX file', normalization }).catch((error: unknown) => {
+    throw error instanceof LabError ? new ConfigError([{ field: 'model', message: error.message }]) : error
+  })
 }
 
 function writtenOut(settings: Settings = {}): Values {

@@ -40,6 +40,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       notes,
       given,
       provenance,
+      saved,
     } = await withSettings(settings, (given, options) => planned(given, data, { ...options, isSimulated: true }))
     if (lab !== undefined && !environment.lab) throw wrong('lab', lab, 'none outside of a page; Node downloads its own data sets')
     const source = lab === undefined ? environment.lab : labAddress(lab)
@@ -63,7 +64,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
       }
       worker = environment.startWorker(take, (message) => reject(new Error(message)), datasetsUrl)
       worker.post({ type: 'cores', most: environment.cores })
-      worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, userExamples })
+      worker.post({ type: 'simulate', run: bytesToHex(randomBytes(16)), config, datasetsUrl, userExamples, saved })
     })
     try {
       const weights = await unlessAborted(averaged, signal)

@@ -46,8 +46,10 @@ export class ConfigError extends Error {
 
 /** Every setting of a run, with exactly its values. `{ … } satisfies StrictSettings` makes the compiler refuse a misspelled name or value. */
 export interface StrictSettings extends Omit<SchemaSettings, 'model'> {
-  /** the name of a network, or layers of your own. resnet20-bn, vit and their relatives bring tuned hyperparameters for what you leave out */
-  model?: NonNullable<SchemaSettings['model']> | readonly Layer[]
+  /** the name of a network, layers of your own, or the bytes of a PyTorch model's ONNX file. resnet20-bn, vit and their relatives bring tuned hyperparameters for what you leave out */
+  model?: NonNullable<SchemaSettings['model']> | readonly Layer[] | Uint8Array | ArrayBuffer
+  /** for an ONNX file: how its input is normalized: dataset (the default), imagenet, none, or MEAN/STD such as 0.5/0.5 */
+  normalization?: string
   /** the version whose defaults apply to what you leave out; 5 repeats the runs of release 0.1.0 */
   defaults?: number
 }

@@ -10,12 +10,14 @@ import {
   correctedDefaults,
   findAlgorithm,
   identityOf,
+  isImported,
   isKept,
   isPrivacySwitch,
   type Resolved,
   type ResolveOptions,
   type RunConfig,
   resolve,
+  textsOf,
   tryResolve,
   valuesWhere,
 } from '../engine/index.ts'
@@ -86,7 +88,8 @@ export function planOfSweep(
   const since = defaults === CONFIG_VERSION ? 1 : defaults
   const used = new Set<string>()
   const notes = new Set<string>()
-  const options: ResolveOptions = { ...data?.options, version: defaults, frontEnd: 'sweep', isSimulated: true }
+  const found = file.imported ? { ...data?.options.found, ...file.imported.found } : data?.options.found
+  const options: ResolveOptions = { ...data?.options, found, version: defaults, frontEnd: 'sweep', isSimulated: true }
   const baseline = denseBaseline([...base, ...axes.flatMap(({ options }) => options)])
   const rows = new Map<string, PlannedRow>()
   /** Combines entries to a run; null if its configuration is invalid. */
@@ -95,7 +98,8 @@ export function planOfSweep(
     if (!resolved) return null
     const { config } = resolved
     // Trials and controls differ from the runs only in what the lab itself has chosen.
-    if (!Number(extra.heldOutImages) && !entries.some(({ control }) => control)) for (const { text } of resolved.notes) notes.add(text)
+    if (!Number(extra.heldOutImages) && !entries.some(({ control }) => control))
+      for (const text of [...textsOf(resolved.notes), ...((isImported(config) && file.imported?.notesFor(config)) || [])]) notes.add(text)
     const ofRule = ruleSettings(config)
     // Among rows with fewer bits, that of an uncompressed run is named by its 32.
     const isDense = (path: string) =>

@@ -1,4 +1,5 @@
 import { CST, type Document, isAlias, isMap, isScalar, isSeq, Lexer, LineCounter, type Node, parseDocument, Scalar, visit } from 'yaml'
+import type { Imported } from '../cluster/import/index.ts'
 import {
   allowedNames,
   CONFIG_VERSION,
@@ -8,6 +9,7 @@ import {
   type Dealt,
   didYouMean,
   isChoosable,
+  isOnnxFile,
   isPrivacySwitch,
   isVersion,
   joinNames,
@@ -55,6 +57,10 @@ export interface SweepFile {
   source?: { prefix: string; place: string; words: TableWords; placesOfWords: Record<string, string> }
   /** that data, once `withUserData` has read it */
   data?: DataOfSweep
+  /** the ONNX file that `base` names as its model */
+  onnx?: { file: string; normalization?: string; place: string }
+  /** that model, once the command line has read it */
+  imported?: Imported
 }
 
 /** Reading stops after this many errors, because nobody reads more at once. */
@@ -65,6 +71,8 @@ const fieldNames = [...new Set([...fieldAt.keys()].map((path) => path.replace(/\
 /** As people write it: `algorithm`, not `algorithm.id` */
 const nameIn = (written: string) => (fieldAt.has(`${written}.id`) ? written : pathOfName(written))
 
+/** The source, because the name of a column may look like a number. */
+const typedIn = (node: unknown) => (isScalar(node) ? withoutQuotes(String(node.source ?? node.value)) : '')
 const isField = (name: string) => isChoosable(pathOfName(name)) || isRuleNumber(name)
 const isKnown = (name: string) => isField(name) || PARTS.includes(name)
 const userDataIn = (typed: string) => Object.values(modalities).some(({ user }) => typed === user.dataset || typed.startsWith(user.prefix))
@@ -121,10 +129,12 @@ class SweepReader {
         else this.complain(place, `unknown part; ${allowedNames(name, PARTS)}`)
       }
     const name = parts.get('name')
-    const { source, others } = this.sourceIn(this.pairsOf('base', parts))
+    const { onnx, others: settings } = this.onnxIn(this.pairsOf('base', parts))
+    const { source, others } = this.sourceIn(settings)
     const sweep = {
       name: isScalar(name) ? String(name.value) : this.file.replace(/^.*[\\/]|\.ya?ml$/g, ''),
       ...(source && { source }),
+      ...(onnx && { onnx }),
       base: others.flatMap(({ name, place, value }) => this.entry(name, place, value) ?? []),
       axes: this.axesOf('axes', parts),
       tune: this.axesOf('tune', parts),
@@ -136,15 +146,24 @@ class SweepReader {
     return sweep
   }
 
+  /** Takes the file of a PyTorch model and its normalization out of the settings of `base`. */
+  private onnxIn(pairs: ReturnType<SweepReader['pairs']>): { onnx?: SweepFile['onnx']; others: typeof pairs } {
+    const model = pairs.find(({ name, value }) => name === 'model' && isOnnxFile(typedIn(value)))
+    if (!model) return { others: pairs }
+    const normalization = pairs.find(({ name }) => name === 'normalization')
+    return {
+      onnx: { file: typedIn(model.value), normalization: normalization && typedIn(normalization.value), place: model.place },
+      others: pairs.filter((pair) => pair !== model && pair !== normalization),
+    }
+  }
+
   /** Takes what says which tables to read, and how, out of the settings of `base`. */
   private sourceIn(pairs: ReturnType<SweepReader['pairs']>): { source?: SweepFile['source']; others: typeof pairs } {
-    // The source, because the name of a column may look like a number.
-    const typed = (node: unknown) => (isScalar(node) ? withoutQuotes(String(node.source ?? node.value)) : '')
-    const dataset = pairs.find(({ name, value }) => name === 'dataset' && userDataIn(typed(value)) && typed(value).includes(':'))
+    const dataset = pairs.find(({ name, value }) => name === 'dataset' && userDataIn(typedIn(value)) && typedIn(value).includes(':'))
     if (!dataset) return { others: pairs }
-    const [, prefix, place] = /^(.*?:)(.*)$/s.exec(typed(dataset.value)) ?? []
+    const [, prefix, place] = /^(.*?:)(.*)$/s.exec(typedIn(dataset.value)) ?? []
     const own = pairs.filter(({ name }) => isTableWord(name))
-    const words = own.map(({ name, value }) => [name, isSeq(value) ? joinNames(value.items.map(typed)) : typed(value)])
+    const words = own.map(({ name, value }) => [name, isSeq(value) ? joinNames(value.items.map(typedIn)) : typedIn(value)])
     const placesOfWords = Object.fromEntries(own.map(({ name, place }) => [name, place]))
     return {
       source: { prefix, place, words: Object.fromEntries(words), placesOfWords },

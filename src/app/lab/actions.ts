@@ -24,6 +24,7 @@ import { insightOf, useInsight } from './predictions/insight-store.ts'
 import { checkRun, tabWorkers } from './run/check-run.ts'
 import { prepareFiles } from './run/data-sets.ts'
 import { restoreDefaults } from './run/first-settings.ts'
+import { importedStart } from './run/imported-model.ts'
 import { freeOwnTabs } from './run/own-tabs.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
 import { addToLog, useLab } from './store.ts'
@@ -73,6 +74,8 @@ export class Actions {
     })
 
   private begin(config: RunConfigInput, simulated: boolean): Promise<void> | void {
+    const start = importedStart(config)
+    if (start) return (simulated ? this.simulation : this.tab.coordinator).start(start.config, start.workers)
     return simulated ? this.simulation.start(parseRunConfig(config)) : this.tab.coordinator.start(config)
   }
 

@@ -6,6 +6,7 @@ import {
   choicesFor,
   choosableNames,
   didYouMean,
+  isImported,
   isKept,
   isPrivacySwitch,
   MAX_CLASS_NAME_LENGTH,
@@ -17,9 +18,10 @@ import {
   tryResolve,
   valuesWhere,
   versionOfChoices,
+  withoutSteps,
   withVersion,
 } from '../../engine/index.ts'
-import { activeFields, chosenIn, type Draft, draftOf, fieldAt, recipeField, resolvedDraft, without } from '../../form/index.ts'
+import { activeFields, chosenIn, type Draft, draftOf, fieldAt, plannedIn, recipeField, resolvedDraft, without } from '../../form/index.ts'
 import { connectionParameters, DEFAULT_ROOM, mendedLink, readRoomPlace, withoutTail } from '../../p2p/index.ts'
 import { parsePlace, writePlace } from './lessons/address.ts'
 import { draftsAt, type LessonPlace } from './lessons/place.ts'
@@ -165,7 +167,9 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
   const paths = [recipeField, ...activeFields(draft, draft.recipe ? ['valueBits'] : [])]
     .map(({ path }) => path)
     .filter((path) => path in draft && path !== 'table')
-  const settings = paths.filter((path) => simulated || !ONLY_SIMULATED.has(path)).map((path) => [path, draft[path]] as const)
+  // The graph of an imported model is longer than servers allow, and useless without its weights. Whoever opens the link is asked for the file.
+  const valueAt = (path: string) => (path === 'layers' && isImported(plannedIn(draft)) ? withoutSteps(String(draft.layers)) : draft[path])
+  const settings = paths.filter((path) => simulated || !ONLY_SIMULATED.has(path)).map((path) => [path, valueAt(path)] as const)
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))
   if (settings.length > 0) url.searchParams.set(VERSION, String(versionOfChoices(resolvedDraft(draft))))

@@ -1,7 +1,7 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
-import { peftFiles, writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
+import { peftFiles, torchFiles, writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
 import { ConfigError, usesBackbone } from '../../engine/index.ts'
 import { loadBackbone } from '../pictures/index.ts'
 import { ResultsError, writeWhole } from '../runs/results.ts'
@@ -15,6 +15,7 @@ interface ExportFlags {
   html?: string
   half?: string
   peft?: string
+  torch?: string
   tensorboard?: string
 }
 
@@ -30,16 +31,17 @@ export function exportCommand(): Command {
     )
     .option('--half <file>', 'as safetensors with 16-bit values: half as large, and rounded')
     .option('--peft <folder>', 'the LoRA adapter of dinov2-small, for Hugging Face’s PEFT')
+    .option('--torch <folder>', 'for PyTorch: a state_dict and, for a built-in model of images, a module that loads it')
     .option('--tensorboard <folder>', 'event files for TensorBoard, with a folder in it for each run')
-    .action(async (file: string, { onnx, html, half, peft, tensorboard }: ExportFlags) => {
-      if (tensorboard && (onnx || html || half || peft))
+    .action(async (file: string, { onnx, html, half, peft, torch, tensorboard }: ExportFlags) => {
+      if (tensorboard && (onnx || html || half || peft || torch))
         throw new ConfigError([
           { field: '--tensorboard', message: 'got a format for a model too; allowed: metrics or a model in one command' },
         ])
       if (tensorboard) return writeTensorBoard(file, tensorboard)
-      if (!onnx && !html && !half && !peft)
+      if (!onnx && !html && !half && !peft && !torch)
         throw new ConfigError([
-          { field: 'lab export', message: 'got no file to write; name one with --onnx, --html, --half, --peft or --tensorboard' },
+          { field: 'lab export', message: 'got no file to write; name one with --onnx, --html, --half, --peft, --torch or --tensorboard' },
         ])
       const trained = await readModel(file)
       if (onnx) await write('--onnx', onnx, writeOnnx(trained))
@@ -49,12 +51,15 @@ export function exportCommand(): Command {
         await write('--html', html, writePage(await readFile(path.join(builtLabFolder, 'classifier.html'), 'utf8'), trained, network))
       }
       if (half) await write('--half', half, writeSafetensors(trained, true))
-      if (!peft) return
-      const files = Object.entries(peftFiles(trained))
-      // If this fails, so does the writing, which says why.
-      await mkdir(peft, { recursive: true }).catch(() => {})
-      for (const [name, content] of files) await write('--peft', path.join(peft, name), content)
+      if (peft) await writeInto('--peft', peft, peftFiles(trained))
+      if (torch) await writeInto('--torch', torch, torchFiles(trained))
     })
+}
+
+async function writeInto(flag: string, folder: string, files: Record<string, string | Uint8Array>): Promise<void> {
+  // If this fails, so does the writing, which says why.
+  await mkdir(folder, { recursive: true }).catch(() => {})
+  for (const [name, content] of Object.entries(files)) await write(flag, path.join(folder, name), content)
 }
 
 async function write(flag: string, file: string, content: string | Uint8Array): Promise<void> {

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Command } from 'commander'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { aliases, CONFIG_VERSION, parseRunConfig, pathOfName, type RunConfig, resolve, resolveStored } from '../../engine/index.ts'
+import { aliases, CONFIG_VERSION, parseRunConfig, pathOfName, type RunConfig, resolveStored } from '../../engine/index.ts'
 import { allFields, asFlag, nameOf, repetitionOf, runFields } from '../../form/index.ts'
-import { type StrictSettings, withSettings } from '../../library/index.ts'
+import { type StrictSettings, withNotes, withSettings } from '../../library/index.ts'
 import { planOfSweep, readSweep } from '../../sweep/index.ts'
 import { labProgram } from '../program.ts'
 import { addConfigFlags, resolveFlags } from './config-flags.ts'
@@ -18,7 +18,7 @@ const sweep = (content: Written) => planOfSweep(readSweep('sweep.yaml', JSON.str
 
 const readers: Record<string, (settings: Written) => Promise<RunConfig>> = {
   flags: (settings) => ofFlags(...Object.entries(settings).map(([name, value]) => `${asFlag(name)}=${value}`)),
-  library: (settings) => withSettings(settings, (...written) => resolve(...written).config),
+  library: async (settings) => (await withSettings(settings, withNotes)).config,
   'a config file': async (settings) => resolveStored({ version: CONFIG_VERSION, ...settings }).config,
   'a sweep': async (base) => sweep({ base }).rows[0].choices[0].runs[0].config,
 }

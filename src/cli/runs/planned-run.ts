@@ -10,6 +10,7 @@ import {
   exposedBits,
   exposureOf,
   type Insight,
+  isOnnxFile,
   isPretrained,
   loraOf,
   modalityOfModel,
@@ -19,7 +20,7 @@ import {
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
 import { interruptSignal } from '../system/interrupt.ts'
-import { readModel } from '../system/read-files.ts'
+import { readModel, readOnnx } from '../system/read-files.ts'
 import { usualPlace } from '../system/user-paths.ts'
 import { flagsOfOwnData, type InterruptedRun, readInterrupted } from './interrupted-run.ts'
 import { resultTable } from './result-table.ts'
@@ -30,6 +31,7 @@ import { type RunSettings, settingsOfRun } from './run-settings.ts'
 export interface RunFlags extends Record<string, unknown> {
   from?: string
   json?: boolean
+  normalization?: string
   out: string
   resume?: string
 }
@@ -39,6 +41,10 @@ export const addRunFlags = (command: Command): Command =>
     .option('--json', 'print the summary as JSON on the last line')
     .option('--out <folder>', 'folder for the results', usualPlace('results'))
     .option('--from <file>', 'begin a new run from the model.safetensors of another; the last layer starts fresh if the classes differ')
+    .option(
+      '--normalization <name>',
+      'with --model FILE.onnx: how its input is normalized: dataset (the default), imagenet, none, or MEAN/STD such as 0.5,0.5,0.5/0.2,0.2,0.2',
+    )
     .option(
       '--resume <folder>',
       'continue a run: its folder, or a file saved by the dashboard. More --steps, --epochs or --rounds make it longer, in a new folder',
@@ -52,7 +58,7 @@ export interface PlannedRun extends Partial<RunSettings> {
   links?: LinkModel
   /** the run that --resume names */
   resumed?: InterruptedRun
-  /** the model that --from names */
+  /** the model that --from names, or that --model imports */
   trained?: TrainedModel
   /** as in `recordRun` */
   dataFlags?: string[]
@@ -63,15 +69,31 @@ export async function plannedRun(flags: RunFlags, command: Command, isSimulated:
   if (flags.from !== undefined && flags.resume !== undefined)
     throw new ConfigError([{ field: '--from', message: `got ${flags.from}, but --resume goes on with the models of its run` }])
   const resumed = flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
-  const trained = flags.from === undefined ? undefined : await readModel(flags.from)
-  const found = trained && { parent: parentOf(trained, path.basename(String(flags.from))) }
-  const run = await settingsOfRun(trained ? flagsForModel(trained, flags) : flags, { isSimulated, found }, { run: resumed, trained })
+  const earlier = flags.from === undefined ? undefined : await readModel(flags.from)
+  const imported = await importedBy(flags)
+  const found = earlier ? { parent: parentOf(earlier, path.basename(String(flags.from))) } : imported?.found
+  const all = earlier ? flagsForModel(earlier, flags) : { ...flags, ...imported?.settings }
+  const run = await settingsOfRun(all, { isSimulated, found }, { run: resumed, trained: earlier }, resumed ? undefined : imported?.notesFor)
+  const trained = earlier ?? (resumed ? undefined : imported?.startOf(run.config))
   const isLonger = run.config.steps !== resumed?.saved.config.steps
   const namesOut = command.getOptionValueSource('out') === 'cli'
   if (resumed?.folder && namesOut && !isLonger)
     throw new ConfigError([{ field: '--out', message: `got ${flags.out}, but the run goes on in its own folder, ${resumed.folder}` }])
   const out = resumed?.folder && !namesOut ? path.dirname(path.resolve(resumed.folder)) : flags.out
   return { ...run, out, resumed: resumed && { ...resumed, isLonger }, trained, dataFlags: flagsOfOwnData(run.config, flags) }
+}
+
+/** The model that --model names, if that is an ONNX file. */
+async function importedBy({ model, normalization, from, layers }: RunFlags) {
+  const refusal = (field: string, message: string) => new ConfigError([{ field, message }])
+  if (!isOnnxFile(model)) {
+    if (normalization !== undefined) throw refusal('--normalization', `got ${normalization}; allowed only with --model FILE.onnx`)
+    return undefined
+  }
+  if (from !== undefined)
+    throw refusal('--model', `got ${model}, but the file of --from has its own layers and weights; leave one of them out`)
+  if (layers !== undefined) throw refusal('--layers', `not allowed with --model ${model}, which has its own`)
+  return readOnnx(model, normalization)
 }
 
 /** Adds the flags that follow from a trained model. Its data set is among them, unless something else may name one, or stored settings are meant. */

@@ -27,10 +27,12 @@ import {
   type WorkerEvaluation,
   withLast,
   writeSafetensors,
+  writeStateDict,
 } from '../../cluster/index.ts'
 import {
   type EvaluationEvent,
   type Insight,
+  isImported,
   isPersonalized,
   type MetricEvent,
   messageOf,
@@ -355,10 +357,11 @@ export async function recordRun<Ended extends RecordedRun>(
       signal: AbortSignal.any([signal, broken.signal]),
     })
     broken.signal.throwIfAborted()
-    const files = [...models].map(([name, weights]) => [
-      name,
-      writeSafetensors(modelOfRun(summary.config, weights, summary.privacy, place.provenance)),
-    ])
+    const files = [...models].flatMap(([name, weights]) => {
+      const trained = modelOfRun(summary.config, weights, summary.privacy, place.provenance)
+      const forTorch = isImported(trained) ? [[name.replace('model', 'state_dict'), writeStateDict(trained)]] : []
+      return [[name, writeSafetensors(trained)], ...forTorch]
+    })
     await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
     progress.done(`results in ${results?.path}`)
     if (results?.canGoOn && summary.status === 'stopped')

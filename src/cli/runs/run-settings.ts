@@ -41,7 +41,12 @@ export interface RunSettings {
 }
 
 /** Resolves the flags, and shows the notes. A run that continues keeps its settings. @throws ConfigError, LabError */
-export async function settingsOfRun(typed: Flags, options: ResolveOptions = {}, earlier: Earlier = {}): Promise<RunSettings> {
+export async function settingsOfRun(
+  typed: Flags,
+  options: ResolveOptions = {},
+  earlier: Earlier = {},
+  moreNotes?: (config: RunConfig) => string[],
+): Promise<RunSettings> {
   const files = await findUserFiles(typed, earlier)
   const flags = files ? { ...typed, dataset: modalities[files.source.modality].user.dataset } : typed
   const saved = earlier.run?.saved
@@ -54,6 +59,7 @@ export async function settingsOfRun(typed: Flags, options: ResolveOptions = {}, 
   // Only --dataset can say where user data is. Each kind refuses its bare name, and says what it expects.
   if (!files && userDataOf(run.config)) await findUserFiles({ dataset: run.config.dataset })
   if (earlier.trained) run.notes.push(...aboutParent(earlier.trained, run.config))
+  run.notes.push(...(moreNotes?.(run.config) ?? []))
   if (!flags.dryRun || flags.json) for (const note of run.notes) tell(note)
   return run
 }

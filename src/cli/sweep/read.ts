@@ -1,10 +1,14 @@
 import { MAX_SWEEP_BYTES, noSweep, readSweep, type SweepFile } from '../../sweep/index.ts'
-import { readTextFile } from '../system/read-files.ts'
+import { readOnnx, readTextFile } from '../system/read-files.ts'
+import { meantInput } from '../system/user-paths.ts'
 
-/** Reads a sweep from a file. @throws ConfigError naming the places in the file, their values and what is allowed */
+/** Reads a sweep from a file, and the PyTorch model that it names. @throws ConfigError naming the places in the file, their values and what is allowed */
 export async function readSweepFile(file: string): Promise<SweepFile> {
   const text = await readTextFile(file, MAX_SWEEP_BYTES).catch((error: unknown) => {
     throw noSweep(file, error)
   })
-  return readSweep(file, text)
+  const sweep = readSweep(file, text)
+  if (!sweep.onnx) return sweep
+  const imported = await readOnnx(meantInput(sweep.onnx.file), sweep.onnx.normalization)
+  return { ...sweep, imported, base: [{ place: sweep.onnx.place, draft: imported.settings }, ...sweep.base] }
 }

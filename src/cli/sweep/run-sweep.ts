@@ -88,6 +88,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           threads,
           parallel,
           data: sweep?.data,
+          imported: sweep?.imported,
           folder: artifacts ? path.join(folder, 'under-way') : runsFolder(folder),
           isOver: () => isOver,
           onRestart: (message) => progress.say(message),

@@ -3,11 +3,12 @@ import { statSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { placeSimulation, withLast } from '../../cluster/index.ts'
+import { placeSimulation, withLast, workersFrom } from '../../cluster/index.ts'
 import {
   BackendSelector,
   countedIn,
   hasClients,
+  isImported,
   isOnGpu,
   LabError,
   type MetricEvent,
@@ -18,7 +19,7 @@ import {
   userDataOf,
   usesBackbone,
 } from '../../engine/index.ts'
-import type { DataOfSweep } from '../../sweep/index.ts'
+import type { DataOfSweep, SweepFile } from '../../sweep/index.ts'
 import { BACKBONE, ensureBackbone, ensureDataset } from '../datasets/index.ts'
 import { savedIn } from '../runs/interrupted-run.ts'
 import { ResultsError, recordRun, summaryIn } from '../runs/results.ts'
@@ -35,6 +36,8 @@ export interface WorkOptions {
   artifacts: ArtifactTransfer | null
   /** those of the sweep, if it learns from people's own */
   data?: DataOfSweep
+  /** the sweep's PyTorch model */
+  imported?: SweepFile['imported']
   /** threads for all runs together */
   threads: number
   /** the most runs at a time */
@@ -135,7 +138,16 @@ async function renewRegularly(queue: SweepQueue, running: ReadonlyMap<string, Ru
 async function carryOut(
   job: TakenJob,
   { threads, progress }: Running,
-  { queue, folder: root, artifacts, data, signal, prepare, onRestart }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
+  {
+    queue,
+    folder: root,
+    artifacts,
+    data,
+    imported,
+    signal,
+    prepare,
+    onRestart,
+  }: WorkOptions & { prepare(dataset: string): Promise<unknown> },
 ): Promise<void> {
   const { key } = job
   const folder = path.join(root, key)
@@ -176,7 +188,7 @@ async function carryOut(
         ...recorder,
         run: saved?.run ?? randomUUID(),
         userExamples: user && (await shards()),
-        saved: saved?.worker,
+        saved: saved?.worker ?? (imported && isImported(config) ? workersFrom(imported.startOf(config), config) : undefined),
         onEvent(event) {
           follow(progress, event)
           recorder.onEvent(event)

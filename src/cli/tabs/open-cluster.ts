@@ -57,11 +57,13 @@ export const openCluster: typeof promised.openCluster = async (browser, options 
     signal: AbortSignal,
   ): Promise<promised.ClusterResult> {
     cluster.checkOpen()
-    const { config, notes } = await withSettings(settings, (given, options) => withNotes(forTabs(given, cluster.pages.length), options))
+    const { config, notes, saved } = await withSettings(settings, (given, options) =>
+      withNotes(forTabs(given, cluster.pages.length), options),
+    )
     warnAbout(notes)
     // A lab that is running already has its own data sets.
     if (!lab) await prepareData(config, tell, AbortSignal.any([signal, closed.signal]))
-    const { summary, model } = await cluster.train(config, { onEvent: tell, signal })
+    const { summary, model } = await cluster.train(config, { onEvent: tell, signal }, saved)
     signal.throwIfAborted()
     return { summary: { ...summary, notes }, model: model && loadModel(model) }
   }

@@ -8,6 +8,7 @@ import {
   type AsGiven,
   backbone,
   formatOfLayout,
+  IMPORT_LIMITS,
   imagesSchema,
   isPretrained,
   joinNames,
@@ -61,7 +62,7 @@ const metadataSchema = z
       .string()
       .refine((json) => readLayout(json) !== null)
       .optional(),
-    layers: z.string().max(10_000).optional(),
+    layers: z.string().max(IMPORT_LIMITS.characters).optional(),
     labelType: z.enum(['boolean', 'number']).optional(),
     rowLength: z
       .string()

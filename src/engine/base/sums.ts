@@ -9,3 +9,5 @@ export const meanOf = (values: readonly number[]): number => sum(values) / value
 
 /** The middle value. If their number is even, the larger of the two in the middle. */
 export const medianOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 1]
+
+export const productOf = (values: readonly number[]): number => values.reduce((all, value) => all * value, 1)

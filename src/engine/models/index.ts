@@ -4,6 +4,7 @@ import { cnn } from './cnn.ts'
 import { dinov2 } from './dinov2.ts'
 import { fast } from './fast.ts'
 import { gpt, isTextModel } from './gpt.ts'
+import { importedModel, isImported } from './imported.ts'
 import { ownLayers } from './own-layers.ts'
 import { resnet } from './resnet.ts'
 import { encodingMlp, rowModel } from './rows.ts'
@@ -38,6 +39,11 @@ export const modelNames = [
 ] as const
 export type ModelName = (typeof modelNames)[number]
 
+/** Layers that somebody has listed, or a graph that was imported. @throws LabError `model` */
+export function layersOfUser(data: DataShape, extras: ModelExtras): Model {
+  return (isImported({ model: 'own-layers', ...extras }) ? importedModel : ownLayers)(data, extras)
+}
+
 const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Model> = {
   'cnn-tiny': (data, extras) => cnn('cnn-tiny', [16, 16, 16], data, extras),
   cnn: (data, extras) => cnn('cnn', [32, 64, 64], data, extras),
@@ -54,7 +60,7 @@ const builders: Record<ModelName, (data: DataShape, extras: ModelExtras) => Mode
   logistic: (data, extras) => rowModel('logistic', data, extras),
   mlp: (data, extras) => rowModel('mlp', data, extras),
   'mlp-ple': encodingMlp,
-  'own-layers': ownLayers,
+  'own-layers': layersOfUser,
   'cnn-niid': (data, extras) => benchmarkModel('cnn-niid', data, extras),
   'cnn-dropout': (data, extras) => benchmarkModel('cnn-dropout', data, extras),
   'cnn-leaf': (data, extras) => benchmarkModel('cnn-leaf', data, extras),
@@ -82,17 +88,35 @@ export function buildModel(name: ModelName, data: DataShape, extras: ModelExtras
 
 /** The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers, without the last layer's. By default the shared ones. */
 export function innerMatrices({ nodes }: Model, group?: Group): Matrix[] {
-  return nodes.slice(0, -1).flatMap(({ layer }) => {
-    if ((layer.op !== 'conv' && layer.op !== 'dense') || layer.weight.group !== group) return []
-    const { offset, size, shape } = layer.weight
-    const columns = shape[shape.length - 1]
-    return [{ offset, rows: size / columns, columns }]
-  })
+  return nodes
+    .slice(
+      0,
+      nodes.findLastIndex(({ layer }) => 'weight' in layer),
+    )
+    .flatMap(({ layer }) => {
+      if ((layer.op !== 'conv' && layer.op !== 'dense') || layer.weight.group !== group) return []
+      const { offset, size, shape } = layer.weight
+      const columns = shape[shape.length - 1]
+      return [{ offset, rows: size / columns, columns }]
+    })
 }
 
+export { ModelBuilder } from './builder.ts'
 export { isPretrained, loraOf, targetsIn } from './dinov2.ts'
 export { isTextModel, textModelNames } from './gpt.ts'
 export { hasGroups, relaid, sharedPart, sizeOfGroup, withGroups } from './groups.ts'
+export {
+  addStep,
+  headOfGraph,
+  IMPORT_LIMITS,
+  isImported,
+  isOnnxFile,
+  type LayerGraph,
+  type OriginalTensor,
+  readGraph,
+  type Step,
+  withoutSteps,
+} from './imported.ts'
 export { commonParameters, initialParameters, initialState } from './initialize.ts'
 export { DEFAULT_LAYERS } from './own-layers.ts'
 export { rowModelNames } from './rows.ts'

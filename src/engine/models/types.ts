@@ -187,8 +187,9 @@ export interface ModelExtras {
   number?: boolean
   /** for `own-layers`: the layers, as JSON */
   layers?: string
-  /** for the pretrained model: its adapters, and how the data set's images are normalized */
+  /** for the pretrained model: its adapters */
   lora?: Lora
+  /** for the pretrained model and imported ones: how the data set's images are normalized */
   pixels?: { mean: readonly number[]; std: readonly number[] }
 }
 

@@ -7,6 +7,7 @@ import { userDataOf } from '../modalities/index.ts'
 import {
   buildModel,
   initialParameters,
+  isImported,
   isPretrained,
   isTextModel,
   type Lora,
@@ -59,7 +60,8 @@ export const modelOf = ({
       ...headOf(layout),
       ...(whitening && { whitening }),
       ...(model === 'own-layers' && { layers }),
-      ...(isPretrained(model) && { lora: loraOf(others), pixels: { mean, std } }),
+      ...(isPretrained(model) && { lora: loraOf(others) }),
+      ...((isPretrained(model) || isImported({ model, layers })) && { pixels: { mean, std } }),
     },
   )
 
@@ -85,8 +87,13 @@ export function tensorsOf(model: Model, weights: Float32Array): Tensor[] {
   ]
 }
 
-export const joinedWeights = (parameters: Float32Array, state: Float32Array | null): Float32Array =>
-  state ? Float32Array.from([...parameters, ...state]) : parameters
+export function joinedWeights(parameters: Float32Array, state: Float32Array | null): Float32Array {
+  if (!state) return parameters
+  const weights = new Float32Array(parameters.length + state.length)
+  weights.set(parameters)
+  weights.set(state, parameters.length)
+  return weights
+}
 
 const inputsOf = (layout?: TableLayout) =>
   JSON.stringify([
@@ -130,7 +137,7 @@ export function startingFrom(trained: TrainedModel, config: RunConfig): Snapshot
   if (isTextModel(trained.model) || JSON.stringify(trained.classNames) === JSON.stringify(classNames))
     return { parameters: trained.weights.slice(0, model.size), state }
   const parameters = initialParameters(model, config.seed)
-  const last = `${model.nodes[model.nodes.length - 1].name}.`
+  const last = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
   const known = new Map(tensorsOf(before, trained.weights).map(({ name, values }) => [name, values]))
   for (const { name, offset } of model.parameters) if (!name.startsWith(last)) parameters.set(known.get(name) ?? [], offset)
   return { parameters, state }

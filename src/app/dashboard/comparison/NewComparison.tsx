@@ -3,7 +3,7 @@
 import { Button, Checkbox, Group, NativeSelect, TextInput } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
-import { type RunConfig, userDataOf } from '../../../engine/index.ts'
+import { isImported, type RunConfig, userDataOf } from '../../../engine/index.ts'
 import { draftOf } from '../../../form/index.ts'
 import { type ControlId, controlIds, countRuns } from '../../../sweep/index.ts'
 import { headerTexts } from '../../base/texts/header.ts'
@@ -27,7 +27,7 @@ export function NewComparison({ source }: { source: RunConfig | null }) {
   const shown = useLab(({ run, replay }) => (replay?.example ? undefined : run?.config))
   const planned = useLab((state) => checkRun(state.draft, tabWorkers(state)).config)
   const config = source ?? shown ?? planned
-  const refusal = config ? userDataOf(config) && words.ownData : headerTexts.controls.invalidHint
+  const refusal = config ? (userDataOf(config) || isImported(config)) && words.ownData : headerTexts.controls.invalidHint
   return (
     <Card
       className="new-comparison"

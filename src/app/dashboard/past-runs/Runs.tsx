@@ -112,7 +112,7 @@ function OpenButton({ onOpen }: Opening) {
     if (file) onOpen(file)
   }
   return (
-    <FileButton onChange={open} resetRef={forget} accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml">
+    <FileButton onChange={open} resetRef={forget} accept=".npz,.jsonl,.gz,.html,.json,.yaml,.yml,.onnx">
       {(props) => (
         <Tooltip label={pastRunTexts.keptRuns.importHint}>
           <Button size="compact-xs" variant="default" leftSection={<FileUpIcon size={14} />} {...props}>

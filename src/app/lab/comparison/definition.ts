@@ -40,7 +40,7 @@ export function sweepTextOf(config: RunConfig, { path, values, seeds, controls }
 export function planOfText(text: string): { plan: SweepPlan | null; problems: string[] } {
   try {
     const sweep = readSweep(comparisonTexts.title, text)
-    if (sweep.source) return { plan: null, problems: [comparisonTexts.ownData] }
+    if (sweep.source || sweep.onnx) return { plan: null, problems: [comparisonTexts.ownData] }
     const plan = planOfSweep(sweep, undefined, MAX_COMPARED_RUNS)
     return { plan: { ...plan, notes: [...sweep.notes, ...(plan.notes ?? [])] }, problems: [] }
   } catch (error) {

@@ -3,6 +3,12 @@ import { formatCount } from '../../base/format.ts'
 
 /** The form of the next run. */
 export const runTexts = {
+  imported: {
+    opened: (file: string) => `${file} is the model of the next run.`,
+    needs: (file: string, other: string) => `${file} has its weights in ${other}. Drop both files together.`,
+    noWeights:
+      'This tab has the layers of the imported model, but not its weights, so the run begins from random ones. Drop its file to begin from those.',
+  },
   where: {
     label: 'Where the workers run',
     tabs: 'Tabs of this room',

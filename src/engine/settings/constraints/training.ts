@@ -2,18 +2,16 @@
 
 import { optimizerOf, stepsPerRound } from '../../algorithms/index.ts'
 import { LabError } from '../../base/errors.ts'
-import { imagesOf } from '../../data/images-of-run.ts'
 import { modalities } from '../../modalities/index.ts'
 import { isPretrained } from '../../models/dinov2.ts'
 import { tensorsChosenBy } from '../../models/groups.ts'
-import { modelsWithBatchNorm } from '../../models/index.ts'
-import { ownLayers } from '../../models/own-layers.ts'
+import { isImported, layersOfUser, modelsWithBatchNorm } from '../../models/index.ts'
 import type { Group, Model } from '../../models/types.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import { canLearn, extrasOf, hasTrainedStart, plainModelOf } from '../fields/model.ts'
+import { canLearn, hasTrainedStart, partsOfModel, plainModelOf } from '../fields/model.ts'
 import { MAX_STEPS, stepsOf } from '../fields/training.ts'
 import { algorithmsWith, type Constraint, doubtful, ignored, inapplicable, inert, refused, unlessAlgorithm, unlessImages } from './row.ts'
 
@@ -29,6 +27,16 @@ export const ofTraining: Constraint[] = [
     )
   }),
   inapplicable('layers', (run) => run.model !== 'own-layers' && `only ${run.name('model')} own-layers has layers that you describe`),
+  refused(
+    'model',
+    (run) => isImported(run) && unlessImages(run) && `an imported model learns from images, and this run has ${run.modality.title}`,
+  ),
+  ...(['whitening', 'identityStart'] as const).map((name) =>
+    refused(
+      name,
+      (run) => run[name] && isImported(run) && 'allowed with an imported model: false; its layers and weights are those of its file',
+    ),
+  ),
   refused('layers', (run) => {
     const model = layersOf(run)
     if (typeof model === 'string') return model
@@ -146,10 +154,8 @@ function lacks(run: RunConfig, isWanted: (layer: Model['nodes'][number]['layer']
 /** The model of a run's own layers, or what is wrong with them; null for other models. */
 function layersOf(run: RunConfig): Model | string | null {
   if (run.model !== 'own-layers') return null
-  return orRefusal(() => {
-    const { imageShape, classNames } = imagesOf(run)
-    return ownLayers({ imageShape, classes: Math.max(2, classNames.length) }, extrasOf(run))
-  })
+  // Layers that are being typed stay out of the cache of models.
+  return orRefusal(() => (isImported(run) ? plainModelOf(run) : layersOfUser(partsOfModel(run).data, partsOfModel(run).extras)))
 }
 
 /** Returns the message instead if the lab refuses. */

@@ -6,6 +6,8 @@ import { type DataChoice, modalityOf } from '../../modalities/index.ts'
 import {
   buildModel,
   type DataShape,
+  IMPORT_LIMITS,
+  isImported,
   isPretrained,
   type Lora,
   loraOf,
@@ -73,22 +75,29 @@ type LayersChoice = Parameters<typeof extrasOf>[0] & {
 
 export type ModelChoice = LayersChoice & Lora & { model: ModelName }
 
+/** What the model of a run is built from. */
+export function partsOfModel(run: ModelChoice): { data: DataShape; extras: ModelExtras } {
+  const { imageShape, classNames, mean, std } = imagesOf(run)
+  const pixels = (isPretrained(run.model) || isImported(run)) && { pixels: { mean, std } }
+  const extras = { ...extrasOf(run), ...(isPretrained(run.model) && { lora: loraOf(run) }), ...pixels }
+  return { data: { imageShape, classes: Math.max(2, classNames.length) }, extras }
+}
+
 /** The model of a run, without its parameter groups. */
 export function plainModelOf(run: ModelChoice, data?: DataShape): Model {
-  const { imageShape, classNames, mean, std } = imagesOf(run)
-  const extras = { ...extrasOf(run), ...(isPretrained(run.model) && { lora: loraOf(run), pixels: { mean, std } }) }
-  return buildModel(run.model, data ?? { imageShape, classes: Math.max(2, classNames.length) }, extras)
+  const parts = partsOfModel(run)
+  return buildModel(run.model, data ?? parts.data, parts.extras)
 }
 
 export const model = {
   model: {
     schema: z.enum(modelNames).default(DEFAULT_MODEL),
-    help: 'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe',
+    help: 'Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe. The path of an ONNX file trains your own PyTorch model',
     isBasic: true,
   },
   layers: {
-    schema: z.string().max(10_000).default(DEFAULT_LAYERS),
-    help: 'The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add',
+    schema: z.string().max(IMPORT_LIMITS.characters).default(DEFAULT_LAYERS),
+    help: 'The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add. For an ONNX file, the lab writes its graph here',
     isBasic: true,
   },
   whitening: {

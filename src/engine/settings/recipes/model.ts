@@ -9,7 +9,7 @@
 import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
 import { cifarFormats } from '../../data/sets/cifar-formats.ts'
 import { modalityOf, userDataOf } from '../../modalities/index.ts'
-import type { ModelName } from '../../models/index.ts'
+import { isImported, type ModelName } from '../../models/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import type { OptimizerFamily } from '../../optimizers/types.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
@@ -98,6 +98,13 @@ const recipes: Partial<Record<ModelName, ModelRecipe>> = {
   'fast-narrow-bn': fastBn,
 }
 
+/** An imported model gets the rates of the built-in one that is most like it, without the parts that would change its layers or weights. */
+function recipeOfGraph(layers: string): ModelRecipe {
+  const has = (op: string) => layers.includes(`"op":"${op}"`)
+  const like = has('attention') ? vit : has('batch-norm') ? resnetBn : resnetGn
+  return { ...like, all: { ...like.all, whitening: false, identityStart: false } }
+}
+
 /** The CNNs of published benchmarks. With the plain learning rate, Adam leaves them at or near chance, so they get the one of its paper. */
 const withoutNormalization: readonly unknown[] = ['cnn-niid', 'cnn-dropout', 'cnn-leaf', 'cnn-fedavg'] satisfies ModelName[]
 
@@ -112,7 +119,8 @@ const IMAGES_PER_EVALUATION = 1_600
 /** The layers of CIFAR's size and length, of the model, and of algorithms that need other learning rates than momentum SGD. */
 export const modelRecipe: Stage = ({ run, given, chosen, edition, data }) => {
   if (!edition.hasModelRecipes(chosen)) return []
-  const table = recipes[run.model] ?? (chosen.recipe === 'fast' && !modalityOf(run).whyNot.pixelSettings ? fast : undefined)
+  const ofModel = isImported(run) ? recipeOfGraph(run.layers) : recipes[run.model]
+  const table = ofModel ?? (chosen.recipe === 'fast' && !modalityOf(run).whyNot.pixelSettings ? fast : undefined)
   const family = familyOf(run)
   const { recipe: own, partners } = findAlgorithm(run.algorithm.id) ?? {}
   // A named recipe brings its model's along, also over a file.

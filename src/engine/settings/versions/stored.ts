@@ -3,6 +3,7 @@
 import { shortened } from '../../base/errors.ts'
 import { hasUnevenShards, MIN_ALPHA } from '../../data/partition.ts'
 import { userDataOf } from '../../modalities/index.ts'
+import { isImported } from '../../models/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { differences, isSameConfig } from '../choices.ts'
 import { chosenOf, pathOfName, type Values, valuesWhere, writtenName } from '../chosen.ts'
@@ -32,6 +33,7 @@ export function versionOfNew(config: RunConfig): number {
     config.mirroring === 'none' ||
     config.valueBits === 4 ||
     config.parent !== '' ||
+    isImported(config) ||
     (userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise) ||
     (config.compressUpdates && hasClients(config))
   )

@@ -1,0 +1,39 @@
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { runLab } from './command-line.ts'
+import { expect, test } from './lab-fixture.ts'
+
+const file = 'src/cluster/import/cases/mixed.good.onnx'
+const settings = { algorithm: 'gt-muon', steps: 6, batchSize: 8, trainImages: 200, testImages: 20, backend: 'simd' }
+const flags = '--workers 2 --algorithm gt-muon --batch-size 8 --train-images 200 --test-images 20 --backend simd --json'.split(' ')
+
+async function summaryOf(...args: string[]) {
+  const { code, output, errors } = await runLab(...args)
+  expect(code, errors).toBe(0)
+  return JSON.parse(output.trimEnd().split('\n').at(-1) ?? '')
+}
+
+test('a PyTorch model trains to the same weights from the form, in lab run, in the simulator and in a sweep', async ({ openTabs }) => {
+  const [inTabs, simulated, swept, sweep] = ['tabs', 'simulated', 'swept', 'sweep.yaml'].map((name) => test.info().outputPath(name))
+  const { parametersSha256 } = await summaryOf('simulate', '--model', file, ...flags, '--steps', '6', '--out', simulated)
+  expect(await summaryOf('run', '--model', file, ...flags, '--steps', '6', '--out', inTabs)).toMatchObject({ parametersSha256 })
+  const fileIn = async (out: string, name = '') => `${out}/${(await readdir(out))[0]}/${name}`
+  const stateDict = await readFile(await fileIn(simulated, 'state_dict.safetensors'))
+  expect(await readFile(await fileIn(inTabs, 'state_dict.safetensors'))).toEqual(stateDict)
+  // The folder needs the file no more.
+  expect(await summaryOf('simulate', '--resume', await fileIn(inTabs), '--steps', '8', '--json')).toMatchObject({ steps: 8 })
+
+  await writeFile(sweep, JSON.stringify({ base: { ...settings, workers: 2, model: file }, axes: { seed: [42] } }))
+  expect((await runLab('sweep', sweep, '--out', swept)).code).toBe(0)
+  expect(await readFile(await fileIn(`${swept}/runs`, 'state_dict.safetensors'))).toEqual(stateDict)
+
+  const tabs = await openTabs(2, '?algorithm.id=gt-muon&steps=6&batchSize=8&trainImages=200&testImages=20&backend=simd&v=7', 1)
+  const { page } = tabs[0]
+  await page.getByRole('tab', { name: 'Runs' }).click()
+  await page.locator('input[type=file][accept*=onnx]').setInputFiles(file)
+  await expect(page.getByRole('textbox', { name: 'Layers' })).toHaveValue('mixed.good.onnx')
+  await page.getByRole('button', { name: 'Start', exact: true }).click()
+  await tabs[1].waitForPhase('finished')
+  await expect.poll(async () => (await tabs[1].summary())?.parametersSha256).toBe(parametersSha256)
+  expect(page.url().length).toBeLessThan(1_000)
+  expect(tabs.flatMap(({ problems }) => problems)).toEqual([])
+})

@@ -1,0 +1,214 @@
+/*
+ * A network that was read from a PyTorch model's ONNX file (cluster/import). Its graph is a list of calls of the builder, as JSON in the setting
+ * `layers`, so tabs, checkpoints and model files have the architecture without the file. The weights travel like those of any trained model.
+ *
+ *     { "file": "m.onnx", "input": [32, 32, 3], "normalization": "dataset", "steps": [{ "op": "relu", "from": [0] }, …] }
+ */
+
+import { z } from 'zod'
+import { LabError, shown } from '../base/errors.ts'
+import { productOf } from '../base/sums.ts'
+import { ModelBuilder, type Wire } from './builder.ts'
+import type { DataShape, Init, Model, ModelExtras } from './types.ts'
+
+/** `values` are those that all layers compute for one image. MobileNetV2 has 20 million at 224 x 224 pixels. */
+export const IMPORT_LIMITS = { parameters: 32_000_000, values: 40_000_000, steps: 2_000, characters: 200_000 }
+
+const whole = z.int().min(-IMPORT_LIMITS.values).max(IMPORT_LIMITS.values)
+const count = whole.min(1)
+const counts = z.array(count).max(8)
+const epsilon = z.number().positive()
+const pair = z.array(count.max(256)).length(2)
+const window = { kernel: pair, stride: pair, pad: z.array(whole.min(0).max(256)).length(4) }
+
+/** A tensor of the state_dict: its name, its shape there, and the order in which the lab keeps its axes, if that is another. */
+const tensor = z.tuple([z.string().min(1).max(200), counts, z.array(whole.min(0).max(7)).max(8).optional()])
+const step = <const Ops extends readonly string[], Own extends z.ZodRawShape>(ops: Ops, own: Own) =>
+  z.strictObject({ op: z.literal(ops), from: z.array(whole.min(0)).min(1), tensors: z.array(tensor).max(4).optional(), ...own })
+
+const stepSchema = z.discriminatedUnion('op', [
+  step(['conv'], { out: count, groups: count, ...window }),
+  step(['dense'], { out: count }),
+  step(['pool'], { kind: z.enum(['max', 'mean']), countsPadding: z.boolean(), ...window }),
+  step(['batch-norm'], { epsilon, follow: z.number() }),
+  step(['group-norm'], { epsilon, groups: count }),
+  step(['layer-norm'], { epsilon }),
+  step(['activation'], {
+    fn: z.enum(['relu6', 'leaky-relu', 'sigmoid', 'silu', 'tanh', 'hard-swish', 'hard-sigmoid', 'gelu-tanh']),
+    slope: z.number().optional(),
+  }),
+  step(['linear'], { factor: z.number(), offset: z.number() }),
+  step(['dropout'], { rate: z.number(), per: z.enum(['value', 'channel', 'example']) }),
+  step(['attention'], { heads: count }),
+  step(['crop'], { start: z.array(whole).max(8), step: counts, shape: counts }),
+  step(['transpose'], { order: z.array(whole).max(8) }),
+  step(['reshape', 'scale', 'shift'], { shape: counts }),
+  step(['relu', 'gelu', 'mean-pool', 'first-token', 'tokens', 'concat', 'add', 'multiply'], {}),
+])
+
+const perChannel = z.array(z.number()).min(1).max(3)
+const graphSchema = z.strictObject({
+  file: z.string().max(200),
+  input: z.tuple([count.max(1_024), count.max(1_024), z.literal([1, 3])]),
+  /** what is subtracted from pixels between 0 and 1, and what they are then divided by */
+  normalization: z
+    .literal('dataset')
+    .or(z.strictObject({ mean: perChannel, std: perChannel.refine((std) => std.every((one) => one > 0)) })),
+  steps: z.array(stepSchema).min(1).max(IMPORT_LIMITS.steps),
+})
+
+/** The inputs of a step are numbers of earlier ones, counted from 1. The images are 0. */
+export type Step = z.output<typeof stepSchema>
+export type LayerGraph = z.output<typeof graphSchema>
+export type OriginalTensor = z.output<typeof tensor>
+
+/** Layers that people write themselves are a list. */
+export const isImported = ({ model, layers }: { model?: string; layers?: string }): boolean =>
+  model === 'own-layers' && layers?.startsWith('{') === true
+
+/** Whether what somebody has given as the model is the path of such a file. */
+export const isOnnxFile = (model: unknown): model is string => typeof model === 'string' && /\.onnx$/i.test(model)
+
+const refusal = (message: string) => new LabError('model', message)
+
+/** @throws LabError `model` */
+export function readGraph(json = ''): LayerGraph {
+  let written: unknown
+  try {
+    written = JSON.parse(json)
+  } catch {
+    // It is refused like any other value that is no graph.
+  }
+  const { data, error } = graphSchema.safeParse(written)
+  if (data) return data
+  const { file, steps } = (written ?? {}) as Partial<LayerGraph>
+  if (typeof file === 'string' && !steps) throw refusal(`a link does not contain the imported model; open ${shown(file)} again`)
+  const [{ path, message }] = error.issues
+  throw refusal(`allowed: a list of layers, or what the lab has written for an ONNX file (${[...path, message].join(': ')})`)
+}
+
+/** Only the name of the file, with which a graph begins. */
+export const withoutSteps = (json: string): string => json.replace(/,"normalization":.*/s, '}')
+
+/** The step that gives the classes: the last one with tensors. */
+export const headOfGraph = ({ steps }: LayerGraph): Step | undefined => steps.findLast(({ tensors }) => tensors)
+
+/** The head gets an output for each class of the data. @throws LabError `model` */
+export function importedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
+  const graph = readGraph(extras.layers)
+  const head = headOfGraph(graph)
+  const g = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
+  const wires = [fittedImages(g, graph, extras.pixels)]
+  const place = head ? graph.steps.indexOf(head) : graph.steps.length
+  const resized = (step: Step): Step =>
+    'out' in step
+      ? { ...step, out: classes }
+      : step.op === 'reshape' && step.shape.length > 0
+        ? { ...step, shape: step.shape.with(-1, classes) }
+        : step
+  for (const [i, step] of graph.steps.entries()) wires.push(addStep(g, i < place ? step : resized(step), wires))
+  const model = { ...g.build('own-layers'), extras }
+  const output = g.shapeOf(wires[wires.length - 1])
+  if (String(output) !== String(classes))
+    throw refusal(`${graph.file} gives ${output.join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`)
+  checkSize(model)
+  // The builder lays tensors out in the order of the steps. BatchNorm's last two are state.
+  const tensors = graph.steps.map(({ tensors = [] }) => tensors.map(([name]) => name))
+  const names = [...tensors.flatMap((own) => own.slice(0, 2)), ...tensors.flatMap((own) => own.slice(2))]
+  const places = [...model.parameters, ...model.state]
+  if (places.length !== names.length || new Set(names).size < names.length)
+    throw refusal('its steps do not name each of their tensors once')
+  for (const [i, place] of places.entries()) place.name = names[i]
+  return model
+}
+
+/** Nothing has been allocated so far: a model is only a description. */
+function checkSize({ size, nodes }: Model): void {
+  const values = nodes.reduce((all, { layer, shape }) => all + (layer.op === 'reshape' ? 0 : productOf(shape)), 0)
+  const { parameters, values: allowed } = IMPORT_LIMITS
+  if (size > parameters) throw refusal(`it has ${size} parameters; allowed: ${parameters}`)
+  if (values > allowed) throw refusal(`it computes ${values} values for an image; allowed: ${allowed}. Export it for smaller images`)
+}
+
+/** Images come in their data set's size and normalization. */
+function fittedImages(g: ModelBuilder, { file, input, normalization }: LayerGraph, pixels?: ModelExtras['pixels']): Wire {
+  const given = g.shapeOf(g.input)
+  const [height, width, channels] = input
+  if (String(given) === String(input) && normalization === 'dataset') return g.input
+  if (height !== width || given[2] > channels || !pixels)
+    throw refusal(
+      `${file} takes images of ${input.join(' x ')}, and the data has ${given.join(' x ')}; images are only scaled to squares, and colors are not removed`,
+    )
+  const wanted = normalization === 'dataset' ? pixels : normalization
+  const at = (values: readonly number[], channel: number) => values[channel] ?? values[0]
+  const factors = [0, 1, 2].map((c) => at(pixels.std, c) / at(wanted.std, c))
+  const offsets = [0, 1, 2].map((c) => (at(pixels.mean, c) - at(wanted.mean, c)) / at(wanted.std, c))
+  const colored = g.resize('resized', g.input, { side: height, factors, offsets })
+  return channels === 3 ? colored : g.crop('gray', colored, { from: [0, 0, 0], step: [1, 1, 1], shape: input })
+}
+
+/** @param wires those of the images and of all earlier steps @throws LabError `model` */
+export function addStep(g: ModelBuilder, step: Step, wires: readonly Wire[]): Wire {
+  const { op, from, tensors = [] } = step
+  const name = tensors[0]?.[0].replace(/\.[^.]*$/, '') ?? `${op} ${wires.length}`
+  const inputs = op === 'concat' ? from.length : op === 'add' || op === 'multiply' ? 2 : 1
+  if (from.length !== inputs || from.some((input) => input >= wires.length))
+    throw refusal(`${name}: takes ${inputs} of the steps before it`)
+  const [x, y] = from.map((input) => wires[input])
+  /** PyTorch's default, for a fresh head */
+  const fresh = (fanIn: number) => {
+    const weight: Init = { kind: 'uniform', bound: 1 / Math.sqrt(fanIn) }
+    return { weight, bias: tensors.length > 1 ? weight : undefined }
+  }
+  const channels = g.shapeOf(x).at(-1) as number
+  switch (step.op) {
+    case 'conv':
+      return g.conv(name, x, { ...step, ...fresh((productOf(step.kernel) * channels) / step.groups) })
+    case 'dense':
+      return g.dense(name, x, step.out, { weight: fresh(channels).weight, bias: fresh(channels).bias ?? null })
+    case 'pool':
+      return g.pool(name, x, step)
+    case 'batch-norm':
+      return g.batchNorm(name, x, 'batch', step)
+    case 'group-norm':
+      return g.groupNorm(name, x, step.groups, 'group-norm', step.epsilon)
+    case 'layer-norm':
+      return g.layerNorm(name, x, step.epsilon)
+    case 'activation':
+      return g.activation(name, x, step.fn, step.slope)
+    case 'linear':
+      return g.linear(name, x, step)
+    case 'dropout':
+      return g.dropout(name, x, step.rate, step.per)
+    case 'attention':
+      return g.attention(name, x, { heads: step.heads, temperature: null, mask: 'none' })
+    case 'crop':
+      return g.crop(name, x, { ...step, from: step.start })
+    case 'transpose':
+      return g.transpose(name, x, step.order)
+    case 'reshape':
+      return g.reshape(name, x, step.shape)
+    case 'scale':
+      return g.scaleBy(name, x, step.shape)
+    case 'shift':
+      return g.shiftBy(name, x, step.shape)
+    case 'mean-pool':
+      return g.meanPool(name, x)
+    case 'first-token':
+      return g.firstToken(name, x)
+    case 'concat':
+      return g.concat(
+        name,
+        from.map((input) => wires[input]),
+      )
+    case 'add':
+    case 'multiply':
+      return g[step.op](name, x, y)
+    case 'relu':
+    case 'gelu':
+    case 'tokens':
+      return g[step.op](name, x)
+    default:
+      return step satisfies never
+  }
+}
