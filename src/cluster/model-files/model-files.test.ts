@@ -2,6 +2,7 @@ import { InferenceSession, Tensor } from 'onnxruntime-web'
 import { afterAll, describe, expect, it } from 'vitest'
 import {
   buildModel,
+  chooseBackend,
   cifarFormats,
   classify,
   continueText,
@@ -9,14 +10,19 @@ import {
   initialParameters,
   initialState,
   modelOf as modelFor,
+  openBackend,
   parseRunConfig,
   randomStream,
   shapes10,
   speeches,
   type TrainedModel,
+  tensorsOf,
 } from '../../engine/index.ts'
+import { modelsWithEveryLayer } from '../../engine/models/every-layer.fixture.ts'
 import { cifar10Model } from './cifar10-model.ts'
 import { readSafetensors, trainedIn, workersFrom, writeOnnx, writePage, writeSafetensors } from './index.ts'
+import { OnnxGraph } from './onnx-graph.ts'
+import { writeLayers } from './onnx-layers.ts'
 
 const IMAGES = 6
 const images = await shapes10.testImages(IMAGES)
@@ -130,7 +136,26 @@ it('only models of images can classify them and be written as ONNX', async () =>
   expect(() => writeOnnx(modelOf('gpt-tiny'))).toThrow('the model learns text, and an ONNX file would lack')
 })
 
-// Together these models have every kind of layer.
+it.each(modelsWithEveryLayer)('$name gives the same logits in onnxruntime', async (model) => {
+  const { uniform } = randomStream(1, 'weights')
+  const [height, width, channels] = model.imageShape
+  const weights = Float32Array.from([...initialParameters(model, 1), ...initialState(model)], (value) => value + 0.4 * (uniform() - 0.5))
+  const images = Float32Array.from({ length: 2 * height * width * channels }, () => 4 * uniform() - 2)
+  const runner = (await openBackend(await chooseBackend('simd'))).runner(model)
+  const at = runner.space.zeros()
+  at.write(weights.subarray(0, model.size))
+  runner.state?.write(weights.subarray(model.size))
+  const expected = await runner.logits(at, { images, labels: new Uint8Array(2) }, 'evaluation')
+
+  const g = new OnnxGraph(model.name)
+  const values = new Map(tensorsOf(model, weights).map(({ name, values }) => [name, values]))
+  const name = writeLayers(g, model, values, g.node('Transpose', ['images'], { perm: [0, 3, 1, 2] }))
+  const session = await InferenceSession.create(g.file({ name: 'images', shape: model.imageShape }, { name, shape: [model.classes] }, {}))
+  const { [name]: logits } = await session.run({ images: new Tensor('float32', images, [2, ...model.imageShape]) })
+  expect(Math.max(...expected.map((value, i) => Math.abs(value - Number(logits.data[i]))))).toBeLessThan(1e-5)
+})
+
+// These models have all other layers.
 it.each(['cnn-tiny', 'resnet20-bn', 'vit', 'vit-sl', 'fast-bn', 'cnn-dropout'] as const)(
   '%s as ONNX gives the same answers in onnxruntime',
   async (name) => {

@@ -7,7 +7,7 @@ import { PbfWriter } from 'pbf'
 
 const IR_VERSION = 8
 const OPSET = 17
-const FLOAT = 1
+export const FLOAT = 1
 const INT64 = 7
 
 type Attribute = number | number[] | string
@@ -22,7 +22,7 @@ export class OnnxGraph {
     this.graph.writeStringField(2, name)
   }
 
-  /** Adds an operation and returns the name of its output. Attributes are whole numbers; floats are written with a decimal point, like `epsilon`. */
+  /** Adds an operation and returns the name of its output. Numbers in attributes are whole, except `epsilon`. */
   node(operation: string, inputs: string[], attributes: Record<string, Attribute> = {}, output = this.newName(operation)): string {
     this.graph.writeMessage(1, writeNode, { operation, inputs, attributes, outputs: [output] })
     return output
@@ -97,7 +97,7 @@ function writeAttribute([name, value]: [string, Attribute], to: PbfWriter): void
   } else if (Array.isArray(value)) {
     for (const one of value) to.writeVarintField(8, one)
     to.writeVarintField(20, attributeTypes.ints)
-  } else if (Number.isInteger(value)) {
+  } else if (name !== 'epsilon') {
     to.writeVarintField(3, value)
     to.writeVarintField(20, attributeTypes.int)
   } else {

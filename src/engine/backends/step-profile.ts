@@ -25,12 +25,15 @@ export interface StepProfile {
   kernels: KernelTime[]
 }
 
+export const isConvolution = (operation: Operation) => 'weight' in operation
+
 /** Describes the size of an operation in words. */
 export function sizeOf(operation: Operation): string {
-  if ('shape' in operation && 'kernel' in operation.shape) {
-    const { batch, kernel, stride, channels, outChannels, outHeight, outWidth } = operation.shape
-    if (batch === 1) return `${outHeight * outWidth} rows, ${channels} to ${outChannels}`
-    return `${kernel}x${kernel}${stride > 1 ? ` / ${stride}` : ''}, ${outHeight}x${outWidth}, ${channels} to ${outChannels}`
+  if (isConvolution(operation)) {
+    const { batch, kernel, across, stride, channels, outChannels, outHeight, outWidth, groups = 1 } = operation.shape
+    const mapping = `${channels} to ${outChannels}${groups > 1 ? ` in ${groups} groups` : ''}`
+    if (batch === 1) return `${outHeight * outWidth} rows, ${mapping}`
+    return `${kernel}x${across?.kernel ?? kernel}${stride > 1 ? ` / ${stride}` : ''}, ${outHeight}x${outWidth}, ${mapping}`
   }
   return `${Math.max(...regionsOf(operation).map(({ size }) => size))} values`
 }

@@ -27,7 +27,8 @@ const bell = <T>(m: Arithmetic<T>, s: T) => m.mul(s, m.sub(1, s))
 /** The derivative of x sigmoid(u), from s = sigmoid(u) and x u'. */
 const gatedSlope = <T>(m: Arithmetic<T>, s: T, xTimesSlope: T) => m.add(s, m.mul(bell(m, s), xTimesSlope))
 /** 2 sqrt(2 / pi) (x + 0.044715 times x^3). With 1, its sigmoid is GELU's (1 + tanh) / 2; with 3, it is x times the derivative of that cubic. */
-const cubic = <T>(m: Arithmetic<T>, x: T, times: number) => m.mul(m.mul(x, 1.5957691216057308), m.add(m.mul(m.mul(x, x), 0.044715 * times), 1))
+const cubic = <T>(m: Arithmetic<T>, x: T, times: number) =>
+  m.mul(m.mul(x, 1.5957691216057308), m.add(m.mul(m.mul(x, x), 0.044715 * times), 1))
 
 /** Each function and its derivative, which at a kink is that of PyTorch. */
 export const activations = {

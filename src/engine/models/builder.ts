@@ -130,7 +130,11 @@ export class ModelBuilder {
   }
 
   /** Maximum or mean over windows. `countsPadding` is PyTorch's count_include_pad. */
-  pool(name: string, x: Wire, { kind, countsPadding = false, ...options }: WindowOptions & { kind: 'max' | 'mean'; countsPadding?: boolean }): Wire {
+  pool(
+    name: string,
+    x: Wire,
+    { kind, countsPadding = false, ...options }: WindowOptions & { kind: 'max' | 'mean'; countsPadding?: boolean },
+  ): Wire {
     const { window, sides, channels } = this.slide(name, x, options)
     const { kernel, stride, pad } = window
     const reachesImage = (side: number, k: number) => pad[k] < kernel[k] && (side - 1) * stride[k] - pad[k] < this.shapeOf(x)[k]
@@ -180,7 +184,8 @@ export class ModelBuilder {
   /** Slices and pads: on each axis, y[i] = x[from + i step], and 0 where that is outside x. */
   crop(name: string, x: Wire, { from, step, shape }: Record<'from' | 'step' | 'shape', number[]>): Wire {
     const axes = this.shapeOf(x).length
-    const fits = [from, step, shape].every(({ length }) => length === axes) && from.every(Number.isInteger) && areWhole([...step, ...shape], 1)
+    const fits =
+      [from, step, shape].every(({ length }) => length === axes) && from.every(Number.isInteger) && areWhole([...step, ...shape], 1)
     check(name, fits && axes <= 4, `cannot take shape ${shape} from ${from} in steps of ${step} out of shape ${this.shapeOf(x)}`)
     return this.node(name, { op: 'crop', from, step }, [x], shape)
   }
@@ -300,10 +305,18 @@ export class ModelBuilder {
   private slide(name: string, x: Wire, options: WindowOptions) {
     const [height, width, channels] = this.spatial(name, x)
     const listOf = (given: number | readonly number[], count: number) => (typeof given === 'number' ? Array(count).fill(given) : given)
-    const window = { kernel: listOf(options.kernel, 2), stride: listOf(options.stride ?? 1, 2), pad: listOf(options.pad, 4) } as SlidingWindow
+    const window = {
+      kernel: listOf(options.kernel, 2),
+      stride: listOf(options.stride ?? 1, 2),
+      pad: listOf(options.pad, 4),
+    } as SlidingWindow
     const { kernel, stride, pad } = window
     const sides = [height, width].map((side, k) => Math.floor((side + pad[k] + pad[k + 2] - kernel[k]) / stride[k]) + 1)
-    check(name, areWhole([...kernel, ...stride], 1) && areWhole(pad, 0), `no window has size ${kernel}, stride ${stride} and padding ${pad}`)
+    check(
+      name,
+      areWhole([...kernel, ...stride], 1) && areWhole(pad, 0),
+      `no window has size ${kernel}, stride ${stride} and padding ${pad}`,
+    )
     const size = kernel[0] === kernel[1] ? `a square of ${kernel[0]}` : kernel.join(' x ')
     check(name, areWhole(sides, 1), `${height} x ${width} pixels are fewer than ${size}; take larger images`)
     return { window, sides, channels }
@@ -313,7 +326,8 @@ export class ModelBuilder {
     const [inputs, parameter, other] = typeof b === 'number' ? [[a, b], null, this.shapeOf(b)] : [[a], b, b.shape]
     const shape = this.shapeOf(a)
     // Leading axes of size 1 change nothing, as in the gates [1, 1, channels] that a convolution computes.
-    const fits = other.length <= shape.length && other.every((size, k) => size === shape.at(k - other.length) || product(other.slice(0, k + 1)) === 1)
+    const fits =
+      other.length <= shape.length && other.every((size, k) => size === shape.at(k - other.length) || product(other.slice(0, k + 1)) === 1)
     check(name, fits && other.at(-1) === shape.at(-1), `cannot ${kind} shapes ${shape} and ${other}`)
     return this.node(name, { op: 'broadcast', kind, parameter }, inputs, shape)
   }

@@ -5,15 +5,18 @@
  */
 
 import { mixBits } from '../base/random.ts'
+import type { Layer } from './types.ts'
+
+export type Dropout = Omit<Extract<Layer, { op: 'dropout' }>, 'op'>
 
 /** What the kernels need to know of a rate: values whose 32 bits are below `threshold` become 0, and the others are multiplied by `factor`. */
 export const dropoutOf = (rate: number) => ({ threshold: Math.round(rate * 2 ** 32), factor: Math.fround(1 / (1 - rate)) })
 
 /** Returns the factor of each value: 0, or 1 / (1 - rate). @param size number of values for each image */
-export function dropoutFactors(seeds: Uint32Array, size: number, { rate, index }: { rate: number; index: number }): Float32Array {
+export function dropoutFactors(seeds: Uint32Array, size: number, { rate, index, period }: Dropout): Float32Array {
   const { threshold, factor } = dropoutOf(rate)
   return Float32Array.from({ length: seeds.length * size }, (_, i) => {
     const ofImage = mixBits(seeds[Math.floor(i / size)] + index)
-    return mixBits(ofImage + (i % size)) >>> 0 < threshold ? 0 : factor
+    return mixBits(ofImage + (i % period)) >>> 0 < threshold ? 0 : factor
   })
 }

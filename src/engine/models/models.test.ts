@@ -112,10 +112,24 @@ describe('the networks of benchmarks', () => {
 })
 
 describe('dropout', () => {
+  it.each([
+    ['channel', 3],
+    ['example', 1],
+  ] as const)('per %s drops all of its values together', (per, period) => {
+    const g = new ModelBuilder([2, 2, 3])
+    g.dropout('dropout', g.input, 0.5, per)
+    const { layer } = g.build('dropout').nodes[1]
+    if (layer.op !== 'dropout') throw new Error(`got ${layer.op}`)
+    const factors = dropoutFactors(Uint32Array.from(Array(60).keys()), 12, layer)
+    expect(factors).toEqual(factors.map((_, i) => factors[i - (i % 12) + (i % period)]))
+    const patterns = new Set(Array.from({ length: 60 }, (_, n) => String(factors.subarray(12 * n, 12 * n + 12))))
+    expect(patterns.size).toBe(2 ** period)
+  })
+
   it('drops each value with its probability, whatever its neighbors, its image and the layer do', () => {
     const [images, size] = [20, 5_000]
     const seeds = Uint32Array.from({ length: images }, (_, i) => i)
-    const [first, second] = [0, 1].map((index) => dropoutFactors(seeds, size, { rate: 0.25, index }))
+    const [first, second] = [0, 1].map((index) => dropoutFactors(seeds, size, { rate: 0.25, index, period: size }))
     expect(new Set(first)).toEqual(new Set([0, Math.fround(4 / 3)]))
     /** how often both are dropped */
     const both = (a: Float32Array, b: Float32Array) => a.filter((value, i) => value === 0 && b[i] === 0).length / a.length
@@ -135,6 +149,23 @@ describe('the builder', () => {
     )
     const rows = g.patches('cut', g.input, { size: 4, shift: 0 })
     expect(() => g.attention('look', rows, { heads: 5, temperature: null, mask: 'none' })).toThrow(/look: 48 columns do not divide/)
-    expect(() => g.batchNorm('norm', rows)).toThrow(/norm: takes \[height, width, channels\], got shape 64,48/)
+    expect(() => g.groupNorm('norm', rows, 1)).toThrow(/norm: takes \[height, width, channels\], got shape 64,48/)
+    expect(() => g.conv('conv', g.input, { out: 4, groups: 3, kernel: 1, pad: 0 })).toThrow(
+      'conv: 3 to 4 channels do not divide into 3 groups',
+    )
+    expect(() => g.conv('conv', g.input, { out: 4, kernel: [1, 33], pad: 0 })).toThrow('conv: 32 x 32 pixels are fewer than 1 x 33')
+    expect(() => g.conv('conv', g.input, { out: 4, kernel: 1, stride: 0, pad: 0 })).toThrow('conv: no window has size 1,1, stride 0,0')
+    expect(() => g.pool('pool', g.input, { kind: 'max', kernel: 2, stride: 2, pad: [0, 0, 2, 0] })).toThrow(
+      'pool: with padding 0,0,2,0, a window',
+    )
+    expect(() => g.multiply('gate', g.input, g.reshape('map', g.meanPool('mean', rows), [4, 4, 3]))).toThrow(
+      'gate: cannot multiply shapes 32,32,3 and 4,4,3',
+    )
+    expect(() => g.shiftBy('place', rows, [64, 1])).toThrow('place: cannot add shapes 64,48 and 64,1')
+    expect(() => g.concat('join', [g.input, rows])).toThrow('join: cannot concatenate shapes 32,32,3 and 64,48')
+    expect(() => g.crop('cut', rows, { from: [0, 0], step: [1, 0], shape: [1, 1] })).toThrow('cut: cannot take shape 1,1')
+    expect(() => g.transpose('turn', rows, [1, 1])).toThrow('turn: cannot order shape 64,48 as 1,1')
+    expect(() => g.reshape('view', rows, [64, 47])).toThrow('view: cannot reshape 64,48 to 64,47')
+    expect(() => g.dropout('drop', rows, 1)).toThrow('drop: the rate is 1')
   })
 })

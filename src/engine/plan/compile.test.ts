@@ -30,7 +30,7 @@ function lossOf({ nodes }: Model, parameters: number[]): number {
       case 'add':
         return x + other
       case 'mean-pool':
-      case 'flatten':
+      case 'reshape':
         return x
       default:
         throw new Error(`no number for ${layer.op}`)

@@ -1,7 +1,7 @@
 import type { Layer, Model, Node } from '../models/types.ts'
 
 /** Layers that compute each token from that token alone. */
-const tokenwise: Layer['op'][] = ['dense', 'layer-norm', 'gelu', 'relu', 'add', 'add-columns']
+const tokenwise: Layer['op'][] = ['dense', 'layer-norm', 'gelu', 'relu', 'activation', 'add', 'add-columns']
 
 /**
  * Returns a model with the same results that takes the first token as early as it can. A transformer that ends with its class token then computes

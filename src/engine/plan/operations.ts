@@ -1,7 +1,10 @@
 /* The vocabulary of plans. A plan breaks a training step up into these operations, and each engine has a program for every one of them. */
 
+import type { Activation } from '../models/activations.ts'
+import type { Dropout } from '../models/dropout.ts'
 import { parametersIn } from '../models/groups.ts'
 import type { AttentionMask, Parameter, StateSlot } from '../models/types.ts'
+import type { Box } from './boxes.ts'
 
 /** A part of the memory that a plan computes into: an activation, a gradient or statistics. It is row-major, with the batch first. */
 export interface Region {
@@ -23,19 +26,42 @@ export interface SpatialShape {
   channels: number
 }
 
-/** The shape of a convolution. A dense layer is a convolution of its rows with a 1x1 kernel. */
-export interface ConvShape extends SpatialShape {
-  outHeight: number
-  outWidth: number
-  outChannels: number
+/** How a window moves along one axis. `pad` is the padding in front; that behind follows from the size of the output. */
+export interface Slide {
   kernel: number
   stride: number
   pad: number
 }
 
+/** An image with a window that moves over it. */
+export interface WindowShape extends SpatialShape, Slide {
+  outHeight: number
+  outWidth: number
+  /** How it moves from column to column. Absent if the window is a square with one stride, and all four sides have the same padding. */
+  across?: Slide
+}
+
+/** The shape of a convolution. A dense layer is a convolution of its rows with a 1x1 kernel. */
+export interface ConvShape extends WindowShape {
+  outChannels: number
+  /** default: 1 */
+  groups?: number
+}
+
+/** Whether a convolution has a square window and no groups, as the fastest kernels require. */
+export const isPlain = ({ across, groups = 1 }: ConvShape): boolean => !across && groups === 1
+
+/** Whether each output channel is computed from the same channel of the input alone. */
+export const isDepthwise = ({ channels, outChannels, groups = 1 }: ConvShape): boolean =>
+  groups > 1 && groups === channels && groups === outChannels
+
+/** Returns the number of pixels in a window. */
+export const tapsOf = ({ kernel, across }: WindowShape): number => kernel * (across?.kernel ?? kernel)
+
 /** Counts the multiplications and additions of a convolution or of either of its gradients, including those with padding. */
-export function convFlops({ batch, channels, outHeight, outWidth, outChannels, kernel }: ConvShape): number {
-  return 2 * batch * outHeight * outWidth * outChannels * kernel * kernel * channels
+export function convFlops(shape: ConvShape): number {
+  const { batch, channels, outHeight, outWidth, outChannels, groups = 1 } = shape
+  return (2 * batch * outHeight * outWidth * outChannels * tapsOf(shape) * channels) / groups
 }
 
 /** The shape of a normalization over positions: [batch, positions, channels]. */
@@ -89,15 +115,25 @@ export type Operation =
   | ({ op: 'layer-norm-gradient'; dy: Region; addend: Region | null; dx: Region } & LayerNorm)
   | { op: 'relu'; x: Region; y: Region }
   | { op: 'relu-gradient'; y: Region; dy: Region; dx: Region }
+  | ({ op: 'activation'; x: Region; y: Region } & Activation)
+  | ({ op: 'activation-gradient'; x: Region; dy: Region; dx: Region } & Activation)
   | { op: 'add'; a: Region; b: Region; y: Region }
+  /** y [batch, positions, channels] becomes a times, or plus, b [batch, channels]. If b is a parameter, the batch counts as positions. */
+  | { op: 'broadcast'; kind: 'multiply' | 'add'; shape: ChannelShape; a: Region; b: Region | Parameter; y: Region }
+  /** the gradient of b, which is the sum over positions of dy, or of dy a if there is an a */
+  | { op: 'broadcast-gradient'; shape: ChannelShape; dy: Region; a: Region | null; db: Region | Parameter }
+  /** copies a box of x into y; the rest of y becomes zero if it `clears`, and is otherwise left to other copies */
+  | { op: 'copy'; box: Box; clears: boolean; x: Region; y: Region }
   /** y [rows, to] becomes the addend, or zero, plus `factor` times x [rows, from], whose columns move right by `shift`; all multiples of 4 */
   | { op: 'columns'; rows: number; from: number; to: number; shift: number; factor: number; x: Region; addend: Region | null; y: Region }
   | { op: 'resize'; shape: SpatialShape; side: number; factors: number[]; offsets: number[]; x: Region; y: Region }
   /** sets some values of each image to 0, and multiplies the others (models/dropout.ts); its gradient is the same operation */
-  | { op: 'dropout'; batch: number; rate: number; index: number; x: Region; y: Region }
-  | { op: 'max-pool'; shape: SquaresShape; x: Region; y: Region }
-  /** the gradient goes to the largest value of each square, or to the first of several */
-  | { op: 'max-pool-gradient'; shape: SquaresShape; x: Region; y: Region; dy: Region; dx: Region }
+  | ({ op: 'dropout'; batch: number; x: Region; y: Region } & Dropout)
+  | { op: 'max-pool'; shape: WindowShape; x: Region; y: Region }
+  /** the gradient goes to the largest value of each window, or to the first of several */
+  | { op: 'max-pool-gradient'; shape: WindowShape; x: Region; y: Region; dy: Region; dx: Region }
+  | { op: 'average-pool'; shape: WindowShape; countsPadding: boolean; x: Region; y: Region }
+  | { op: 'average-pool-gradient'; shape: WindowShape; countsPadding: boolean; dy: Region; dx: Region }
   | { op: 'gelu'; x: Region; y: Region }
   | { op: 'gelu-gradient'; x: Region; dy: Region; dx: Region }
   /** y becomes rows with the pixels of each square, [batch, patches, features], from the image or from it and its four shifted copies */
@@ -109,9 +145,6 @@ export type Operation =
   | { op: 'tokens'; shape: RowShape; classToken: Parameter; position: Parameter; x: Region; y: Region }
   /** computes dx and the gradients of class token and positions from dy [batch, rows + 1, columns]; rows and columns are those of x */
   | { op: 'tokens-gradient'; shape: RowShape; classToken: Parameter; position: Parameter; dy: Region; dx: Region | null }
-  /** y becomes the first row of each [rows, columns] */
-  | { op: 'first-row'; shape: RowShape; x: Region; y: Region }
-  | { op: 'first-row-gradient'; shape: RowShape; dy: Region; dx: Region }
   /** logSums [batch, heads, tokens] is the log of the sum of exp(score) for each query */
   | ({ op: 'attention' } & Attention)
   | ({ op: 'attention-gradient'; dy: Region; dx: Region } & Attention)

@@ -30,3 +30,10 @@ it('writes a gradient that somebody else reads, too', () => {
   g.conv('end', g.add('sum', norms[0], norms[1]), { out: 2, kernel: 1, pad: 0 })
   expect(pairsOf(g.build('shared'))).toEqual({ 'conv, group-norm': 2 })
 })
+
+it('does not pair a convolution with a normalization that adds it as its residual', () => {
+  const g = new ModelBuilder([32, 32, 3])
+  const x = g.conv('conv', g.input, { out: 4, kernel: 1, pad: 0 })
+  g.meanPool('pool', g.relu('relu', g.add('sum', g.groupNorm('norm', x, 1), x)))
+  expect(pairsOf(g.build('own residual'))).toEqual({})
+})

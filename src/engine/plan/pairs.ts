@@ -3,7 +3,7 @@ import { type Operation, type Region, regionsOf } from './operations.ts'
 /**
  * Returns the operations, some of them in pairs: a convolution or matrix product with the normalization or GELU that follows it, or the same of
  * their gradients. A device can compute a pair at once, without reading the value in between again, or even writing it. The first operation of a
- * pair moves to just before the second. This changes no results, because each region is written only once.
+ * pair moves to just before the second. This changes no results, because each region is complete before it is read.
  */
 export function pairUp(operations: Operation[]): Operation[][] {
   const users = new Map<Region, Operation[]>()
@@ -29,6 +29,8 @@ export function pairUp(operations: Operation[]): Operation[][] {
 function takenBy(operation: Operation): Region | null {
   switch (operation.op) {
     case 'group-norm':
+      // A pair would read its residual before it has written it.
+      return operation.residual === operation.x ? null : operation.x
     case 'gelu':
       return operation.x
     case 'group-norm-gradient':

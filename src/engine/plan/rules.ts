@@ -1,8 +1,9 @@
 /* How each layer of a model becomes operations: those that compute its output, and those that compute its gradients. */
 
 import { isTrained, parametersIn } from '../models/groups.ts'
-import type { Layer } from '../models/types.ts'
-import type { ConvShape, Norm, NormGradient, Operation, Region } from './operations.ts'
+import type { Layer, SlidingWindow } from '../models/types.ts'
+import { type Box, cropped, reversed, transposed } from './boxes.ts'
+import type { ConvShape, Norm, NormGradient, Operation, Region, WindowShape } from './operations.ts'
 import type { PlanWriter } from './writer.ts'
 
 /** A layer with its inputs and shapes in the plan. */
@@ -41,23 +42,11 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return { output: x, backward() {} }
   },
 
-  conv(p, { layer: { weight, bias, stride, pad }, name, inputs: [x], inputShape, shape: out }) {
-    const [height, width, channels] = inputShape
-    const [outHeight, outWidth, outChannels] = out
-    const shape = { batch: p.batch, height, width, channels, outHeight, outWidth, outChannels, kernel: weight.shape[0], stride, pad }
-    const y = p.perImage(name, product(out))
-    p.emit({ op: 'conv', shape, x, weight, bias, addend: null, y })
-    return {
-      output: y,
-      backward(dy) {
-        if (!weight.isBase) p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
-        p.contribute(x, (addend) => {
-          const dx = p.region(`d ${x.name}`, x.size)
-          p.emit({ op: 'conv-input-gradient', shape, dy, weight, addend, dx })
-          return dx
-        })
-      },
-    }
+  conv: (p, placed) => convolve(p, placed, { ...windowOf(p, placed), outChannels: placed.shape[2], groups: placed.layer.groups }),
+
+  dense(p, placed) {
+    const [channels, outChannels] = placed.layer.weight.shape
+    return convolve(p, placed, rowsShape(placed.inputs[0].size / channels, channels, outChannels))
   },
 
   whiten(p, { layer: { filters }, name, inputs: [x], inputShape: [height, width, channels], shape }) {
@@ -145,16 +134,19 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  'first-token'(p, { name, inputs: [x], inputShape: [rows, columns] }) {
-    const shape = { batch: p.batch, rows, columns }
-    const y = p.perImage(name, columns)
-    p.emit({ op: 'first-row', shape, x, y })
-    return {
-      output: y,
-      backward(dy) {
-        p.contributeBy(x, (dx) => ({ op: 'first-row-gradient', shape, dy, dx }))
-      },
-    }
+  'first-token': (p, placed) => copy(p, placed, [cropped(placed.inputShape, [1, ...placed.shape], [0, 0])]),
+  crop: (p, placed) => copy(p, placed, [cropped(placed.inputShape, placed.shape, placed.layer.from, placed.layer.step)]),
+  transpose: (p, placed) => copy(p, placed, [transposed(placed.inputShape, placed.shape, placed.layer.order)]),
+
+  concat(p, placed) {
+    const rows = product(placed.shape.slice(0, -1))
+    let first = 0
+    const boxes = placed.inputs.map(({ size }) => {
+      const width = size / p.batch / rows
+      first += width
+      return cropped([rows, width], [rows, product(placed.shape) / rows], [0, width - first])
+    })
+    return copy(p, placed, boxes)
   },
 
   attention(p, { layer: { heads, temperature, mask }, name, inputs: [x], shape: [tokens, width] }) {
@@ -184,14 +176,32 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  dropout(p, { layer: { rate, index }, name, inputs: [x] }) {
+  activation(p, { layer, name, inputs: [x] }) {
+    const y = p.region(name, x.size)
+    p.emit({ ...layer, x, y })
+    return { output: y, backward: (dy) => p.contributeBy(x, (dx) => ({ ...layer, op: 'activation-gradient', x, dy, dx })) }
+  },
+
+  dropout(p, { layer, name, inputs: [x] }) {
     if (p.mode === 'evaluation') return { output: x, backward() {} }
     const y = p.region(name, x.size)
-    p.emit({ op: 'dropout', batch: p.batch, rate, index, x, y })
+    p.emit({ ...layer, batch: p.batch, x, y })
+    return { output: y, backward: (dy) => p.contributeBy(x, (dx) => ({ ...layer, batch: p.batch, x: dy, y: dx })) }
+  },
+
+  broadcast(p, { layer: { kind, parameter }, name, inputs: [a, other] }) {
+    const [b, batch] = parameter ? [parameter, 1] : [other, p.batch]
+    const shape = { batch, positions: a.size / b.size, channels: b.size / batch }
+    const y = p.region(name, a.size)
+    p.emit({ op: 'broadcast', kind, shape, a, b, y })
     return {
       output: y,
       backward(dy) {
-        p.contributeBy(x, (dx) => ({ op: 'dropout', batch: p.batch, rate, index, x: dy, y: dx }))
+        const sum = { op: 'broadcast-gradient', shape, dy, a: kind === 'add' ? null : a } as const
+        if (parameter) p.emit({ ...sum, db: parameter })
+        else p.contributeBy(other, (db) => ({ ...sum, db }))
+        if (kind === 'add') p.contribute(a, (addend) => p.sum(dy, addend))
+        else p.contributeBy(a, (da) => ({ op: 'broadcast', kind, shape, a: dy, b, y: da }))
       },
     }
   },
@@ -228,21 +238,24 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     return { output: y, backward() {} }
   },
 
-  'max-pool'(p, { layer: { size }, name, inputs: [x], inputShape, shape: out }) {
-    const [height, width, channels] = inputShape
-    const shape = { batch: p.batch, height, width, channels, size }
-    const y = p.perImage(name, product(out))
-    p.emit({ op: 'max-pool', shape, x, y })
+  pool(p, placed) {
+    const { kind, countsPadding } = placed.layer
+    const [x] = placed.inputs
+    const y = p.perImage(placed.name, product(placed.shape))
+    const shape = windowOf(p, placed)
+    p.emit(kind === 'max' ? { op: 'max-pool', shape, x, y } : { op: 'average-pool', shape, countsPadding, x, y })
     return {
       output: y,
       backward(dy) {
-        p.contributeBy(x, (dx) => ({ op: 'max-pool-gradient', shape, x, y, dy, dx }))
+        p.contributeBy(x, (dx) =>
+          kind === 'max' ? { op: 'max-pool-gradient', shape, x, y, dy, dx } : { op: 'average-pool-gradient', shape, countsPadding, dy, dx },
+        )
       },
     }
   },
 
-  'mean-pool'(p, { name, inputs: [x], inputShape: [height, width, channels] }) {
-    const shape = { batch: p.batch, positions: height * width, channels }
+  'mean-pool'(p, { name, inputs: [x], inputShape, shape: [channels] }) {
+    const shape = { batch: p.batch, positions: product(inputShape) / channels, channels }
     const y = p.perImage(name, channels)
     p.emit({ op: 'mean-pool', shape, x, y })
     return {
@@ -253,29 +266,9 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
     }
   },
 
-  flatten(_p, { inputs: [x] }) {
+  reshape(_p, { inputs: [x] }) {
     // The data is row-major already. So this is the same region with another shape, and it has the same gradient.
     return { output: x, backward() {} }
-  },
-
-  dense(p, { layer: { weight, bias }, name, inputs: [x], inputShape, residual }) {
-    const [channels, outChannels] = weight.shape
-    const rows = (p.batch * product(inputShape)) / channels
-    const shape = rowsShape(rows, channels, outChannels)
-    const y = p.region(name, rows * outChannels)
-    p.emit({ op: 'conv', shape, x, weight, bias, addend: residual, y })
-    return {
-      output: y,
-      backward(dy) {
-        if (!weight.isBase) p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
-        if (residual) p.contribute(residual, (addend) => p.sum(dy, addend))
-        p.contribute(x, (addend) => {
-          const dx = p.region(`d ${x.name}`, x.size)
-          p.emit({ op: 'conv-input-gradient', shape, dy, weight, addend, dx })
-          return dx
-        })
-      },
-    }
   },
 }
 
@@ -288,6 +281,48 @@ export function writeLayer(p: PlanWriter, placed: PlacedLayer): WrittenLayer {
   return written
 }
 
+function windowOf({ batch }: PlanWriter, { layer, inputShape, shape }: PlacedLayer<Layer & SlidingWindow>): WindowShape {
+  const [[height, width, channels], [outHeight, outWidth]] = [inputShape, shape]
+  const [down, across] = [0, 1].map((k) => ({ kernel: layer.kernel[k], stride: layer.stride[k], pad: layer.pad[k] }))
+  const isSquare = [layer.kernel, layer.stride, layer.pad].every((sides) => new Set(sides).size === 1)
+  return { batch, height, width, channels, outHeight, outWidth, ...down, ...(!isSquare && { across }) }
+}
+
+function convolve(p: PlanWriter, placed: PlacedLayer<LayerOf<'conv' | 'dense'>>, shape: ConvShape): WrittenLayer {
+  const { layer, name, inputs, residual } = placed
+  const [{ weight, bias }, [x]] = [layer, inputs]
+  const y = p.perImage(name, product(placed.shape))
+  p.emit({ op: 'conv', shape, x, weight, bias, addend: residual, y })
+  return {
+    output: y,
+    backward(dy) {
+      if (!weight.isBase) p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
+      if (residual) p.contribute(residual, (addend) => p.sum(dy, addend))
+      p.contribute(x, (addend) => {
+        const dx = p.region(`d ${x.name}`, x.size)
+        p.emit({ op: 'conv-input-gradient', shape, dy, weight, addend, dx })
+        return dx
+      })
+    },
+  }
+}
+
+/** @param boxes for each input, what one example gives to the output. Several of them must fill it. */
+function copy(p: PlanWriter, { name, inputs, shape }: PlacedLayer, boxes: Box[]): WrittenLayer {
+  const y = p.perImage(name, product(shape))
+  const copies = inputs.map((x, i) => {
+    const examples = { count: p.batch, from: x.size / p.batch, to: y.size / p.batch }
+    return { x, box: { ...boxes[i], axes: [examples, ...boxes[i].axes] } }
+  })
+  for (const { x, box } of copies) p.emit({ op: 'copy', box, clears: inputs.length === 1, x, y })
+  return {
+    output: y,
+    backward(dy) {
+      for (const { x, box } of copies) p.contributeBy(x, (dx) => ({ op: 'copy', box: reversed(box), clears: true, x: dy, y: dx }))
+    },
+  }
+}
+
 function groupNorm(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm'>>): WrittenLayer {
   const { op, groups } = placed.layer
   const norm = { ...normOf(p, placed, p.perImage(`${placed.name} statistics`, 2 * groups)), evo: op === 'evo-norm' }
@@ -298,10 +333,9 @@ function groupNorm(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'ev
 /** Returns the part that group and batch normalization have in common. */
 function normOf(p: PlanWriter, placed: PlacedLayer<LayerOf<'group-norm' | 'evo-norm' | 'batch-norm'>>, statistics: Region): Norm {
   const { layer, name, inputs, inputShape, residual, relu } = placed
-  const [height, width, channels] = inputShape
   const { epsilon, scale, bias } = layer
   const [x] = inputs
-  const shape = { batch: p.batch, positions: height * width, channels }
+  const shape = { batch: p.batch, positions: product(inputShape) / scale.size, channels: scale.size }
   return { shape, epsilon, scale, bias, relu, x, residual, y: p.region(name, x.size), statistics }
 }
 

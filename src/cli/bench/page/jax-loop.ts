@@ -81,8 +81,9 @@ function applyJaxLayer(layer: JaxLayer, [x, other]: np.Array[], parameter: JaxPa
     case 'input':
       return x
     case 'conv': {
-      const pads: [number, number] = [layer.pad, layer.pad]
-      const y = lax.convGeneralDilated(x, parameter(layer.weight.name), [layer.stride, layer.stride], [pads, pads])
+      if (layer.groups > 1) break
+      const pads = [0, 1].map((axis): [number, number] => [layer.pad[axis], layer.pad[axis + 2]])
+      const y = lax.convGeneralDilated(x, parameter(layer.weight.name), layer.stride, pads)
       return layer.bias ? y.add(parameter(layer.bias.name).reshape([layer.bias.size, 1, 1])) : y
     }
     case 'group-norm': {
@@ -100,15 +101,16 @@ function applyJaxLayer(layer: JaxLayer, [x, other]: np.Array[], parameter: JaxPa
       return nn.gelu(x, { approximate: false })
     case 'add':
       return x.add(other)
-    case 'max-pool': {
+    case 'pool': {
       const [count, channels, height, width] = x.shape
-      const { size } = layer
+      const [size] = layer.kernel
+      if (layer.kind !== 'max' || [...layer.kernel, ...layer.stride].some((side) => side !== size) || layer.pad.some(Boolean)) break
       return np.max(x.reshape([count, channels, height / size, size, width / size, size]), [3, 5])
     }
     case 'mean-pool':
       return np.mean(x, [2, 3])
-    case 'flatten':
-      // The lab's own order is [N, H, W, C], and its initial weights are for that.
+    case 'reshape':
+      // The models here only flatten. The lab's own order is [N, H, W, C], and its initial weights are for that.
       return np.transpose(x, [0, 2, 3, 1]).reshape([x.shape[0], -1])
     case 'dense': {
       const y = np.matmul(x, parameter(layer.weight.name))

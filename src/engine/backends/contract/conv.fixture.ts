@@ -3,13 +3,14 @@
 import fc from 'fast-check'
 import { describe, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
-import type { ConvShape } from '../../plan/index.ts'
+import { type ConvShape, tapsOf } from '../../plan/index.ts'
 import { isWgsl } from '../choose.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
+import { eachTap, type WindowCase, withOutputs } from './window.fixture.ts'
 
-interface Case extends Pick<ConvShape, 'batch' | 'height' | 'width' | 'channels' | 'outChannels' | 'kernel' | 'stride' | 'pad'> {
+interface Case extends WindowCase, Pick<ConvShape, 'outChannels' | 'groups'> {
   /** floats in front of the weights */
   gap: number
   bias: boolean
@@ -24,9 +25,10 @@ export function convContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   /** Compares a convolution and both of its gradients with plain loops. */
   async function check({ gap, bias, addend, variant, ...given }: Case): Promise<void> {
-    const shape = shapeOf(given)
-    const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel } = shape
-    const [xs, ws] = [noise(random, batch * height * width * channels), noise(random, kernel * kernel * channels * outChannels)]
+    const shape = withOutputs(given)
+    const { batch, height, width, channels, outHeight, outWidth, outChannels, groups = 1 } = shape
+    const [inputs, outputs] = [channels / groups, outChannels / groups]
+    const [xs, ws] = [noise(random, batch * height * width * channels), noise(random, tapsOf(shape) * inputs * outChannels)]
     const [bs, residual, dys, before] = [
       noise(random, outChannels),
       noise(random, batch * outHeight * outWidth * outChannels),
@@ -46,10 +48,15 @@ export function convContract(target: Target): void {
     const ys = Float64Array.from(dys, (_, i) => (bias ? bs[i % outChannels] : 0) + (addend ? residual[i] : 0))
     const dxs = Float64Array.from(xs, (_, i) => (addend ? before[i] : 0))
     const dws = new Float64Array(ws.length)
-    eachTap(shape, (x, w, y) => {
-      ys[y] += xs[x] * ws[w]
-      dxs[x] += dys[y] * ws[w]
-      dws[w] += xs[x] * dys[y]
+    eachTap(shape, (pixel, tap, output) => {
+      for (let ci = 0; ci < inputs; ci++)
+        for (let co = 0; co < outChannels; co++) {
+          const x = pixel * channels + Math.floor(co / outputs) * inputs + ci
+          const [w, y] = [(tap * inputs + ci) * outChannels + co, output * outChannels + co]
+          ys[y] += xs[x] * ws[w]
+          dxs[x] += dys[y] * ws[w]
+          dws[w] += xs[x] * dys[y]
+        }
     })
     const dbs = new Float64Array(outChannels)
     dys.forEach((value, i) => {
@@ -59,30 +66,6 @@ export function convContract(target: Target): void {
     expectClose(outcome.of(dx), dxs, 'dx')
     expectClose(outcome.gradient(weight), dws, 'weight gradient')
     if (bias) expectClose(outcome.gradient(biases), dbs, 'bias gradient')
-  }
-
-  function shapeOf(given: Pick<Case, 'batch' | 'height' | 'width' | 'channels' | 'outChannels' | 'kernel' | 'stride' | 'pad'>): ConvShape {
-    const side = (length: number) => Math.floor((length + 2 * given.pad - given.kernel) / given.stride) + 1
-    return { ...given, outHeight: side(given.height), outWidth: side(given.width) }
-  }
-
-  /** Calls back with the indices of every product x w that contributes to a y. */
-  function eachTap(shape: ConvShape, visit: (x: number, w: number, y: number) => void): void {
-    const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad } = shape
-    for (let n = 0; n < batch; n++)
-      for (let oy = 0; oy < outHeight; oy++)
-        for (let ox = 0; ox < outWidth; ox++)
-          for (let ky = 0; ky < kernel; ky++)
-            for (let kx = 0; kx < kernel; kx++) {
-              const [iy, ix] = [oy * stride + ky - pad, ox * stride + kx - pad]
-              if (iy < 0 || iy >= height || ix < 0 || ix >= width) continue
-              for (let ci = 0; ci < channels; ci++)
-                for (let co = 0; co < outChannels; co++) {
-                  const x = ((n * height + iy) * width + ix) * channels + ci
-                  const w = ((ky * kernel + kx) * channels + ci) * outChannels + co
-                  visit(x, w, ((n * outHeight + oy) * outWidth + ox) * outChannels + co)
-                }
-            }
   }
 
   describe('convolution, its gradients and that of a bias', () => {
@@ -188,6 +171,24 @@ export function convContract(target: Target): void {
           variant: 1,
         }),
     )
+
+    const usual = { batch: 2, height: 7, width: 6, kernel: 3, stride: 1, pad: 1, gap: 4, bias: true, addend: false, variant: 0 }
+    const others: Record<string, Partial<Case> & Pick<Case, 'channels' | 'outChannels'>> = {
+      depthwise: { channels: 20, outChannels: 20, groups: 20, batch: 4, variant: 1 },
+      'depthwise 5x5 with a stride': { channels: 19, outChannels: 19, groups: 19, kernel: 5, stride: 2, pad: 2, addend: true },
+      'depthwise over one pixel': { channels: 8, outChannels: 8, groups: 8, height: 1, width: 1, gap: 5, bias: false },
+      'two outputs for each input': { channels: 3, outChannels: 6, groups: 3 },
+      'groups of 16': { channels: 32, outChannels: 32, groups: 2, batch: 5, stride: 2, addend: true, variant: 1 },
+      'groups of 1x1': { channels: 10, outChannels: 22, groups: 2, kernel: 1, pad: 0, batch: 4 },
+      '1x7': { channels: 16, outChannels: 16, kernel: 1, pad: 0, across: { kernel: 7, stride: 1, pad: 3 }, variant: 1 },
+      'two strides, and padding only behind': { channels: 3, outChannels: 5, pad: 0, across: { kernel: 2, stride: 3, pad: 0 }, more: 2 },
+      '7x7 with stride 2': { channels: 3, outChannels: 8, height: 12, kernel: 7, stride: 2, pad: 3, variant: 1 },
+      '11x11 with stride 4': { channels: 3, outChannels: 6, height: 19, width: 15, kernel: 11, stride: 4, pad: 2 },
+      '4x4 with stride 4': { channels: 3, outChannels: 8, height: 8, width: 13, kernel: 4, stride: 4, pad: 0, variant: 1 },
+      'many weights over one pixel': { channels: 96, outChannels: 80, height: 1, width: 1, batch: 3, variant: 1 },
+      'many weights from 2x2 pixels to one': { channels: 80, outChannels: 96, height: 2, width: 2, stride: 2, addend: true },
+    }
+    it.each(Object.keys(others))('%s', (name) => check({ ...usual, ...others[name] }))
 
     const few = fc.constantFrom(1, 3, 6, 8, 12)
     const cases: fc.Arbitrary<Case> = fc

@@ -5,7 +5,7 @@ import { randomStream } from '../../base/random.ts'
 import { ModelBuilder } from '../../models/builder.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
 import { initialParameters } from '../../models/index.ts'
-import type { Layer, Model, Parameter } from '../../models/types.ts'
+import type { Layer, Model, Parameter, SlidingWindow } from '../../models/types.ts'
 import type { Backend } from '../index.ts'
 import { expectClose, slopes } from './float64.fixture.ts'
 import { backendOf, type Target } from './target.fixture.ts'
@@ -86,7 +86,7 @@ function conv(
   weight: Float64Array,
   inputShape: number[],
   shape: number[],
-  { stride, pad }: { stride: number; pad: number },
+  { stride: [stride], pad: [pad] }: SlidingWindow,
 ) {
   const [height, width, channels] = inputShape
   const [outHeight, outWidth, outChannels] = shape

@@ -1,6 +1,7 @@
 import { textModelNames } from '../../models/index.ts'
 import { attentionContract } from './attention.fixture.ts'
 import { convContract } from './conv.fixture.ts'
+import { copyContract } from './copy.fixture.ts'
 import { crossEntropyContract } from './cross-entropy.fixture.ts'
 import { gradientContract } from './gradient.fixture.ts'
 import { networksContract } from './networks.fixture.ts'
@@ -28,6 +29,7 @@ export function contract(target: Target, networks: 'all' | 'few'): void {
 export function operationsContract(target: Target): void {
   attentionContract(target)
   convContract(target)
+  copyContract(target)
   crossEntropyContract(target)
   normalizationContract(target)
   pairsContract(target)

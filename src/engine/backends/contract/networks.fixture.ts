@@ -6,6 +6,7 @@ import { LabError } from '../../base/errors.ts'
 import { randomStream } from '../../base/random.ts'
 import { type ImageShape, imageBytes } from '../../data/dataset.ts'
 import { ModelBuilder, type Wire } from '../../models/builder.ts'
+import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
 import { ownLayers } from '../../models/own-layers.ts'
 import { encodingMlp } from '../../models/rows.ts'
 import type { AttentionMask, Init, Model, ModelExtras, Parameter } from '../../models/types.ts'
@@ -207,6 +208,8 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
       }
       for (const used of [x, g, runner]) used.dispose()
     })
+
+    it.each(modelsWithEveryLayer)('$name', (model) => compareModel(5, model))
 
     if (networks === 'few') return
 

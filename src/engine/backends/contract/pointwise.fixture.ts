@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
+import type { ActivationName } from '../../models/activations.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
@@ -19,6 +20,22 @@ function erf(x: number): number {
 }
 
 const gelu = (xs: Values) => Float64Array.from(xs, (x) => (x * (1 + erf(x / Math.SQRT2))) / 2)
+
+const constants = [0.2, -0.7]
+const clamp = (x: number, low: number, high: number) => Math.min(Math.max(x, low), high)
+/** PyTorch's definitions, and its derivatives at their kinks. */
+const definitions: Record<ActivationName, [value: (x: number) => number, kinks?: Record<number, number>]> = {
+  relu6: [(x) => clamp(x, 0, 6), { 0: 0, 6: 0 }],
+  'leaky-relu': [(x) => (x > 0 ? x : constants[0] * x), { 0: constants[0] }],
+  sigmoid: [(x) => 1 / (1 + Math.exp(-x))],
+  silu: [(x) => x / (1 + Math.exp(-x))],
+  tanh: [Math.tanh],
+  'hard-sigmoid': [(x) => clamp(x / 6 + 0.5, 0, 1), { [-3]: 0, 3: 0 }],
+  'hard-swish': [(x) => x * clamp(x / 6 + 0.5, 0, 1), { [-3]: 0, 3: 1 }],
+  'gelu-tanh': [(x) => (x / 2) * (1 + Math.tanh(Math.sqrt(2 / Math.PI) * (x + 0.044715 * x ** 3)))],
+  linear: [(x) => constants[0] * x + constants[1]],
+}
+
 /** Compares the kernels of pointwise operations with float64, for both usual and unusual sizes. */
 export function pointwiseContract(target: Target): void {
   const expectClose = expectCloseOn(target)
@@ -57,6 +74,48 @@ export function pointwiseContract(target: Target): void {
       const trial = new Trial(target)
       const [a, y] = [trial.input(Float32Array.of(1, 2, 3)), trial.output(3)]
       expect([...(await trial.run([{ op: 'add', a, b: a, y }])).of(y)]).toEqual([2, 4, 6])
+    })
+
+    it.each(Object.keys(definitions) as ActivationName[])('%s and its gradient, also at kinks and far from zero', async (fn) => {
+      const [value, kinks] = definitions[fn]
+      // The first values are more than the CPU computes at once.
+      for (const xs of [Float32Array.from({ length: 1_281 }, (_, i) => (i - 640) / 64), Float32Array.of(-1_000, -100, 100, 1_000)]) {
+        const dys = noise(random, xs.length)
+        const trial = new Trial(target)
+        const [x, dy, y, dx] = [trial.input(xs), trial.input(dys), trial.output(xs.length), trial.output(xs.length)]
+        const outcome = await trial.run([
+          { op: 'activation', fn, constants, x, y },
+          { op: 'activation-gradient', fn, constants, x, dy, dx },
+        ])
+        const dxs = Array.from(xs, (at, i) => dys[i] * (kinks?.[at] ?? slopes(([moved]) => [value(moved)], [at], [1])[0]))
+        expectClose(outcome.of(y), Array.from(xs, value), 'y')
+        expectClose(outcome.of(dx), dxs, 'dx', { terms: 1 })
+      }
+    })
+
+    it.each([
+      { kind: 'multiply', batch: 2, positions: 5, channels: 12, of: 'region' },
+      { kind: 'add', batch: 3, positions: 2, channels: 3, of: 'region' },
+      { kind: 'multiply', batch: 1, positions: 70, channels: 5, of: 'parameter' },
+      { kind: 'add', batch: 1, positions: 3, channels: 8, of: 'parameter' },
+    ] as const)('$kind with a $of of $channels channels, broadcast over $positions positions', async ({ kind, of, ...shape }) => {
+      const { batch, positions, channels } = shape
+      const [as, dys, bs] = [positions, positions, 1].map((rows) => noise(random, batch * rows * channels))
+      const combined = (b: Values) =>
+        Array.from(as, (a, i) => {
+          const other = b[Math.floor(i / positions / channels) * channels + (i % channels)]
+          return kind === 'add' ? a + other : a * other
+        })
+      const trial = new Trial(target)
+      const [a, dy, y] = [trial.input(as), trial.input(dys), trial.output(as.length)]
+      const b = of === 'region' ? trial.input(bs) : trial.parameter(bs)
+      const db = 'id' in b ? trial.output(bs.length) : b
+      const outcome = await trial.run([
+        { op: 'broadcast', kind, shape, a, b, y },
+        { op: 'broadcast-gradient', shape, dy, a: kind === 'add' ? null : a, db },
+      ])
+      expectClose(outcome.of(y), combined(bs), 'y')
+      expectClose('id' in db ? outcome.of(db) : outcome.gradient(db), slopes(combined, bs, dys), 'db')
     })
 
     it('GELU and its gradient, from far below to far above zero', async () => {

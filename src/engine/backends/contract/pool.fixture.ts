@@ -1,27 +1,36 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
+import { sum } from '../../base/sums.ts'
+import { tapsOf, type WindowShape } from '../../plan/index.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'
+import { eachTap, type WindowCase, withOutputs } from './window.fixture.ts'
 
 type Values = ArrayLike<number>
 
 const random = randomStream(1, 'pool')
 
-/** Returns the largest value of each square of x [batch, height, width, channels]. */
-function maxPool(x: Values, shape: { batch: number; height: number; width: number; channels: number; size: number }): Float64Array {
-  const { batch, height, width, channels, size } = shape
-  const [outHeight, outWidth] = [Math.floor(height / size), Math.floor(width / size)]
-  const y = new Float64Array(batch * outHeight * outWidth * channels).fill(Number.NEGATIVE_INFINITY)
-  for (let n = 0; n < batch; n++)
-    for (let row = 0; row < outHeight * size; row++)
-      for (let column = 0; column < outWidth * size; column++)
-        for (let c = 0; c < channels; c++) {
-          const to = ((n * outHeight + Math.floor(row / size)) * outWidth + Math.floor(column / size)) * channels + c
-          y[to] = Math.max(y[to], x[((n * height + row) * width + column) * channels + c])
-        }
-  return y
+/** Returns, for each output, the places in x of the values in its window. */
+function windowsOf(shape: WindowShape): number[][] {
+  const { batch, outHeight, outWidth, channels } = shape
+  const windows = Array.from({ length: batch * outHeight * outWidth * channels }, (): number[] => [])
+  eachTap(shape, (pixel, _, output) => {
+    for (let c = 0; c < channels; c++) windows[output * channels + c].push(pixel * channels + c)
+  })
+  return windows
 }
+
+const cases: WindowCase[] = [
+  { batch: 2, height: 6, width: 4, channels: 4, kernel: 2, stride: 2, pad: 0 },
+  { batch: 1, height: 7, width: 5, channels: 3, kernel: 2, stride: 2, pad: 0 },
+  { batch: 2, height: 6, width: 8, channels: 8, kernel: 3, stride: 3, pad: 0 },
+  { batch: 1, height: 3, width: 3, channels: 5, kernel: 3, stride: 3, pad: 0 },
+  { batch: 2, height: 7, width: 6, channels: 12, kernel: 3, stride: 2, pad: 1 },
+  { batch: 2, height: 1, width: 2, channels: 3, kernel: 3, stride: 1, pad: 1 },
+  { batch: 1, height: 5, width: 4, channels: 4, kernel: 1, stride: 2, pad: 0 },
+  { batch: 2, height: 5, width: 7, channels: 9, kernel: 2, stride: 2, pad: 0, across: { kernel: 3, stride: 2, pad: 1 }, more: 1 },
+]
 
 function meanPool(x: Values, positions: number, channels: number): Float64Array {
   const y = new Float64Array(x.length / positions)
@@ -32,41 +41,32 @@ function meanPool(x: Values, positions: number, channels: number): Float64Array 
 export function poolContract(target: Target): void {
   const expectClose = expectCloseOn(target)
   describe('pooling', () => {
-    it.each([
-      { batch: 2, height: 6, width: 4, channels: 4, size: 2 },
-      { batch: 1, height: 7, width: 5, channels: 3, size: 2 },
-      { batch: 2, height: 6, width: 8, channels: 8, size: 3 },
-      { batch: 1, height: 3, width: 3, channels: 5, size: 3 },
-    ])('takes the largest of $size x $size squares of $height x $width, $channels channels', async (shape) => {
-      const xs = noise(random, shape.batch * shape.height * shape.width * shape.channels)
+    it.each(cases)('over windows of $kernel, stride $stride, pad $pad, in $height x $width x $channels', async (given) => {
+      const shape = withOutputs(given)
+      const windows = windowsOf(shape)
+      const countsPadding = shape.channels % 2 === 1
+      // There are few different values, so that some are equal. All are negative, so that padding would be the largest.
+      const xs = Float32Array.from({ length: shape.batch * shape.height * shape.width * shape.channels }, () => -1 - random.integer(6))
+      const dys = noise(random, windows.length)
       const trial = new Trial(target)
-      const x = trial.input(xs)
-      const ys = maxPool(xs, shape)
-      const dys = noise(random, ys.length)
-      const [dy, y, dx] = [trial.input(dys), trial.output(ys.length), trial.output(xs.length)]
+      const [x, dy] = [trial.input(xs), trial.input(dys)]
+      const [largest, dLargest, mean, dMean] = [dys, xs, dys, xs].map(({ length }) => trial.output(length))
       const outcome = await trial.run([
-        { op: 'max-pool', shape, x, y },
-        { op: 'max-pool-gradient', shape, x, y, dy, dx },
+        { op: 'max-pool', shape, x, y: largest },
+        { op: 'max-pool-gradient', shape, x, y: largest, dy, dx: dLargest },
+        { op: 'average-pool', shape, countsPadding, x, y: mean },
+        { op: 'average-pool-gradient', shape, countsPadding, dy, dx: dMean },
       ])
-      expect([...outcome.of(y)]).toEqual([...ys])
-      expectClose(
-        outcome.of(dx),
-        slopes((at) => maxPool(at, shape), xs, dys),
-        'dx',
-      )
-    })
-
-    it('gives the gradient to the first of equal largest ones', async () => {
-      const trial = new Trial(target)
-      const shape = { batch: 1, height: 2, width: 4, channels: 1, size: 2 }
-      const [x, dy] = [trial.input(Float32Array.of(0, 2, 5, 5, 2, 1, 5, 5)), trial.input(Float32Array.of(7, 8))]
-      const [y, dx] = [trial.output(2), trial.output(8)]
-      const outcome = await trial.run([
-        { op: 'max-pool', shape, x, y },
-        { op: 'max-pool-gradient', shape, x, y, dy, dx },
-      ])
-      expect([...outcome.of(y)]).toEqual([2, 5])
-      expect([...outcome.of(dx)]).toEqual([0, 7, 8, 0, 0, 0, 0, 0])
+      // The gradient goes to the first of equal largest values.
+      const winners = windows.map((places) => places.reduce((first, at) => (xs[at] > xs[first] ? at : first)))
+      const dxs = new Float64Array(xs.length)
+      for (const [i, at] of winners.entries()) dxs[at] += dys[i]
+      expect([...outcome.of(largest)]).toEqual(winners.map((at) => xs[at]))
+      expectClose(outcome.of(dLargest), dxs, 'gradient of the maximum')
+      const means = (of: Values) =>
+        windows.map((places) => sum(places.map((at) => of[at])) / (countsPadding ? tapsOf(shape) : places.length))
+      expectClose(outcome.of(mean), means(xs), 'mean')
+      expectClose(outcome.of(dMean), slopes(means, xs, dys), 'gradient of the mean')
     })
 
     it.each([

@@ -111,24 +111,6 @@ export function tokensContract(target: Target): void {
     })
 
     it.each([
-      { batch: 3, rows: 5, columns: 6 },
-      { batch: 2, rows: 4, columns: 8 },
-      { batch: 1, rows: 1, columns: 3 },
-    ])('the first of $rows rows of $columns, batch $batch', async (shape) => {
-      const { batch, rows, columns } = shape
-      const [xs, dys] = [noise(random, batch * rows * columns), noise(random, batch * columns)]
-      const firstRow = (x: Values) => Float64Array.from(dys, (_, i) => x[Math.floor(i / columns) * rows * columns + (i % columns)])
-      const trial = new Trial(target)
-      const [x, dy, y, dx] = [trial.input(xs), trial.input(dys), trial.output(dys.length), trial.output(xs.length)]
-      const outcome = await trial.run([
-        { op: 'first-row', shape, x, y },
-        { op: 'first-row-gradient', shape, dy, dx },
-      ])
-      expectClose(outcome.of(y), firstRow(xs), 'y')
-      expectClose(outcome.of(dx), slopes(firstRow, xs, dys), 'dx')
-    })
-
-    it.each([
       { height: 32, width: 32, channels: 3, size: 4, shift: 0 },
       { height: 32, width: 32, channels: 3, size: 4, shift: 2 },
       { height: 32, width: 32, channels: 3, size: 8, shift: 3 },

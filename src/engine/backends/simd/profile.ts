@@ -2,7 +2,7 @@ import { initialParameters } from '../../models/index.ts'
 import type { Model } from '../../models/types.ts'
 import { convFlops, type Operation } from '../../plan/index.ts'
 import { countOf } from '../plans.ts'
-import { groupBy, type KernelTime, type StepProfile, sizeOf } from '../step-profile.ts'
+import { groupBy, isConvolution, type KernelTime, type StepProfile, sizeOf } from '../step-profile.ts'
 import type { BackendChoice, Batch } from '../types.ts'
 import { openParts } from './backend.ts'
 import type { Heap } from './heap.ts'
@@ -50,7 +50,7 @@ export async function profileStep({ name }: BackendChoice, model: Model, batch: 
 }
 
 function flopsOf(operation: Operation): number {
-  return 'shape' in operation && 'kernel' in operation.shape ? convFlops(operation.shape) : 0
+  return isConvolution(operation) ? convFlops(operation.shape) : 0
 }
 
 /** Returns the speed of multiplications and additions in registers alone, in GFLOP/s. */

@@ -28,6 +28,8 @@ export interface LayerHelper {
 /** With less work, or with fewer channels, sending the values takes about as long as computing with them. */
 const MIN_FLOPS = 5e7
 const MIN_CHANNELS = 16
+/** On smaller maps, so does sending the weights. */
+const MIN_PIXELS = 9
 /** What is sent is a copy, so larger batches would need too much memory: 1.7 GB more for ResNet20 with 1,024 images. */
 const MAX_IMAGES = 128
 
@@ -37,6 +39,7 @@ const isWorthSharing = (operation: Operation): operation is Convolution =>
   operation.shape.kernel > 1 &&
   operation.shape.batch <= MAX_IMAGES &&
   operation.shape.channels >= MIN_CHANNELS &&
+  operation.shape.outHeight * operation.shape.outWidth >= MIN_PIXELS &&
   convFlops(operation.shape) >= MIN_FLOPS
 
 /** Values in this thread's memory. */

@@ -2,7 +2,9 @@
 
 import { dropoutOf } from '../../models/dropout.ts'
 import type { AttentionMask } from '../../models/types.ts'
-import { type ConvShape, type Norm, type Operation, type OperationOf, type Region, readsBase } from '../../plan/index.ts'
+import { mergedAxes, type Norm, type Operation, type OperationOf, type Region, readsBase, volumeOf } from '../../plan/index.ts'
+import { activationOf } from './activation.ts'
+import { convolutionFor, inWindow } from './convolutions.ts'
 import type { Kernels } from './heap.ts'
 
 /** Addresses that can differ in every call. */
@@ -44,63 +46,31 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   }),
 
   conv({ shape, x, weight, bias, addend, y }, k, { of }) {
-    const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, pad } = shape
-    if (!addend && isWinograd(shape))
-      return {
-        scratch: k.winogradConvScratch(outWidth, channels, outChannels),
-        run({ parameters, scratch }) {
-          const [weights, added] = [parameters + 4 * weight.offset, bias ? parameters + 4 * bias.offset : 0]
-          const extent = [batch, outHeight, outWidth, channels, outChannels, pad] as const
-          k.winogradConv(of(x), weights, false, added, bias !== null, of(y), ...extent, scratch)
-        },
-      }
+    const { scratch, forward } = convolutionFor(shape, k)
     return {
-      scratch: k.convScratch(height, width, channels, outChannels, kernel, pad),
+      scratch: scratch.forward,
       run({ parameters, scratch }) {
-        const added = bias ? parameters + 4 * bias.offset : 0
-        k.conv(of(x), parameters + 4 * weight.offset, added, of(y), ...sizes(shape), scratch)
+        forward(of(x), parameters + 4 * weight.offset, bias ? parameters + 4 * bias.offset : 0, of(y), scratch)
         if (addend) k.add(of(addend), of(y), of(y), y.size)
       },
     }
   },
 
   'conv-input-gradient'({ shape, dy, weight, addend, dx }, k, { of }) {
-    const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, pad } = shape
-    const added = addend ? of(addend) : 0
-    if (isWinograd(shape))
-      return {
-        scratch: k.winogradConvScratch(outWidth, outChannels, channels),
-        run({ parameters, scratch }) {
-          const weights = parameters + 4 * weight.offset
-          if (pad === 0) k.winogradInputGradient(of(dy), weights, added, of(dx), batch, outHeight, outWidth, channels, outChannels, scratch)
-          else k.winogradConv(of(dy), weights, true, added, false, of(dx), batch, height, width, outChannels, channels, pad, scratch)
-        },
-      }
+    const { scratch, inputGradient } = convolutionFor(shape, k)
     return {
-      scratch: k.convScratch(height, width, channels, outChannels, kernel, pad),
-      run({ parameters, scratch }) {
-        k.convInputGradient(of(dy), parameters + 4 * weight.offset, added, of(dx), ...sizes(shape), scratch)
-      },
+      scratch: scratch.inputGradient,
+      run: ({ parameters, scratch }) => inputGradient(of(dy), parameters + 4 * weight.offset, addend ? of(addend) : 0, of(dx), scratch),
     }
   },
 
   'conv-filter-gradient'({ shape, x, dy, weight, bias }, k, { of }) {
-    const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel, pad } = shape
-    const sumRows = (gradient: number) => bias && k.rowSum(of(dy), dy.size / outChannels, outChannels, gradient + 4 * bias.offset)
-    if (isWinograd(shape))
-      return {
-        scratch: k.winogradFilterScratch(outWidth, channels, outChannels),
-        run({ gradient, scratch }) {
-          const into = gradient + 4 * weight.offset
-          k.winogradFilterGradient(of(x), of(dy), into, batch, outHeight, outWidth, channels, outChannels, pad, scratch)
-          sumRows(gradient)
-        },
-      }
+    const { scratch, filterGradient } = convolutionFor(shape, k)
     return {
-      scratch: k.convScratch(height, width, channels, outChannels, kernel, pad),
+      scratch: scratch.filterGradient,
       run({ gradient, scratch }) {
-        k.convFilterGradient(of(x), of(dy), gradient + 4 * weight.offset, ...sizes(shape), scratch)
-        sumRows(gradient)
+        filterGradient(of(x), of(dy), gradient + 4 * weight.offset, scratch)
+        if (bias) k.sumPositions(of(dy), 0, gradient + 4 * bias.offset, 1, dy.size / bias.size, bias.size)
       },
     }
   },
@@ -156,6 +126,33 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   relu: ({ x, y }, k, { of }) => ({ run: () => k.relu(of(x), of(y), y.size) }),
   'relu-gradient': ({ y, dy, dx }, k, { of }) => ({ run: () => k.reluGradient(of(y), of(dy), of(dx), dx.size) }),
   add: ({ a, b, y }, k, { of }) => ({ run: () => k.add(of(a), of(b), of(y), y.size) }),
+  activation: ({ x, y, ...activation }, k, { of }) => activationOf(activation, k, [of(x), 0, of(y)], x.size),
+  'activation-gradient': ({ x, dy, dx, ...activation }, k, { of }) => activationOf(activation, k, [x, dy, dx].map(of), x.size),
+  broadcast: ({ kind, shape: { batch, positions, channels }, a, b, y }, k, { of }) => ({
+    run: ({ parameters }) =>
+      k.broadcast(kind === 'multiply', of(a), 'id' in b ? of(b) : parameters + 4 * b.offset, of(y), batch, positions, channels),
+  }),
+  'broadcast-gradient': ({ shape: { batch, positions, channels }, dy, a, db }, k, { of }) => ({
+    run: ({ gradient }) =>
+      k.sumPositions(of(dy), a ? of(a) : 0, 'id' in db ? of(db) : gradient + 4 * db.offset, batch, positions, channels),
+  }),
+  copy({ box, clears, x, y }, k, { of }) {
+    const single = { count: 1, from: 0, to: 0 }
+    const axes = [single, single, ...mergedAxes(box)]
+    const [a, b, c] = axes.splice(-3)
+    /** The kernel takes the three innermost axes, and this goes through the others. */
+    function copyFrom(axis: number, from: number, to: number): void {
+      if (axis === axes.length)
+        k.copyBox(of(x) + 4 * from, of(y) + 4 * to, a.count, a.from, a.to, b.count, b.from, b.to, c.count, c.from, c.to)
+      else for (let i = 0; i < axes[axis].count; i++) copyFrom(axis + 1, from + i * axes[axis].from, to + i * axes[axis].to)
+    }
+    return {
+      run() {
+        if (clears && volumeOf(box) < y.size) k.fillWith(of(y), 0, y.size)
+        copyFrom(0, box.from, box.to)
+      },
+    }
+  },
   columns: ({ rows, from, to, shift, factor, x, addend, y }, k, { of }) => ({
     run: () => k.columns(of(x), addend ? of(addend) : 0, of(y), rows, from, to, shift, factor),
   }),
@@ -166,18 +163,22 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
         k.resizeChannel(of(x) + 4 * (c % channels), of(y) + 4 * c, batch, height, width, channels, side, factor, offsets[c], scratch)
     },
   }),
-  dropout({ batch, rate, index, x, y }, k, { of, seeds }) {
+  dropout({ batch, rate, index, period, x, y }, k, { of, seeds }) {
     const { threshold, factor } = dropoutOf(rate)
-    return { run: () => k.dropout(of(x), seeds, of(y), batch, x.size / batch, index, threshold, factor) }
+    return { run: () => k.dropout(of(x), seeds, of(y), batch, x.size / batch, period, index, threshold, factor) }
   },
   gelu: ({ x, y }, k, { of }) => ({ run: () => k.gelu(of(x), 0, of(y), y.size) }),
   'gelu-gradient': ({ x, dy, dx }, k, { of }) => ({ run: () => k.gelu(of(x), of(dy), of(dx), dx.size) }),
 
-  'max-pool': ({ shape: { batch, height, width, channels, size }, x, y }, k, { of }) => ({
-    run: () => k.maxPool(of(x), of(y), batch, height, width, channels, size),
+  'max-pool': ({ shape, x, y }, k, { of }) => ({ run: inWindow(shape, k, () => k.maxPool(of(x), of(y))) }),
+  'max-pool-gradient': ({ shape, x, y, dy, dx }, k, { of }) => ({
+    run: inWindow(shape, k, () => k.maxPoolGradient(of(x), of(y), of(dy), of(dx))),
   }),
-  'max-pool-gradient': ({ shape: { batch, height, width, channels, size }, x, y, dy, dx }, k, { of }) => ({
-    run: () => k.maxPoolGradient(of(x), of(y), of(dy), of(dx), batch, height, width, channels, size),
+  'average-pool': ({ shape, countsPadding, x, y }, k, { of }) => ({
+    run: inWindow(shape, k, () => k.averagePool(of(x), of(y), countsPadding, false)),
+  }),
+  'average-pool-gradient': ({ shape, countsPadding, dy, dx }, k, { of }) => ({
+    run: inWindow(shape, k, () => k.averagePool(of(dx), of(dy), countsPadding, true)),
   }),
   'mean-pool': ({ shape: { batch, positions, channels }, x, y }, k, { of }) => ({
     run: () => k.meanPool(of(x), of(y), batch, positions, channels),
@@ -208,10 +209,6 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
       const [ofClass, ofPosition] = [gradient + 4 * classToken.offset, gradient + 4 * position.offset]
       k.tokensGradient(of(dy), ofClass, ofPosition, dx ? of(dx) : 0, batch, rows, columns)
     },
-  }),
-  'first-row': ({ shape: { batch, rows, columns }, x, y }, k, { of }) => ({ run: () => k.firstRow(of(x), of(y), batch, rows, columns) }),
-  'first-row-gradient': ({ shape: { batch, rows, columns }, dy, dx }, k, { of }) => ({
-    run: () => k.firstRowGradient(of(dy), of(dx), batch, rows, columns),
   }),
 
   attention: ({ shape: { batch, tokens, width, heads }, temperature, mask, x, y, logSums }, k, { of }) => ({
@@ -245,16 +242,6 @@ export function stepOf(operation: Operation, kernels: Kernels, layout: Layout): 
   const bound = (makers[operation.op] as Maker<Operation['op']>)(operation, kernels, layout)
   const { base } = layout
   return base && readsBase(operation) ? { ...bound, run: (at) => bound.run({ ...at, parameters: base }) } : bound
-}
-
-/** Whether the faster Winograd kernels support this convolution. */
-function isWinograd({ outHeight, outWidth, channels, outChannels, kernel, stride, pad }: ConvShape): boolean {
-  return kernel === 3 && stride === 1 && pad <= 1 && [outHeight, outWidth, channels, outChannels].every((size) => size % 4 === 0)
-}
-
-/** Returns the sizes in the order in which the kernels take them. */
-function sizes({ batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad }: ConvShape) {
-  return [batch, height, width, channels, outHeight, outWidth, outChannels, kernel, stride, pad] as const
 }
 
 /** @param extent batch, positions and groups as the kernels should see them */

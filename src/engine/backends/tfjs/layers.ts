@@ -1,25 +1,28 @@
 import * as tf from '@tensorflow/tfjs'
 import { tapsOf } from '../../backbone/resized.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
-import { type Layer, WHITENED } from '../../models/types.ts'
+import { type Node, WHITENED } from '../../models/types.ts'
+import { activation } from './activation.ts'
 import { attention } from './attention.ts'
 import { batchNorm } from './batch-norm.ts'
 import { dense } from './dense.ts'
 import { gelu } from './gelu.ts'
 import { evoNorm, groupNorm } from './group-norm.ts'
 import { layerNorm } from './layer-norm.ts'
-import type { LayerContext } from './layer-parts.ts'
+import { type LayerContext, spatialMean } from './layer-parts.ts'
 import { patches } from './patches.ts'
+import { conv, crop, pool } from './windows.ts'
 
 /** Computes a layer with tfjs. Inputs are batches with shape [batch, height, width, channel] or [batch, token, channel]. */
-export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerContext): tf.Tensor {
+export function applyLayer({ layer, shape }: Node, inputs: tf.Tensor[], context: LayerContext): tf.Tensor {
   const [x] = inputs
+  const asImage = () => (x.rank === 4 ? x : x.reshape([x.shape[0], -1, 1, x.shape[x.rank - 1]])) as tf.Tensor4D
   const vector = (parameter: Parameters<typeof context.parameter>[0]) => context.parameter(parameter) as tf.Tensor1D
   switch (layer.op) {
     case 'input':
       return x
     case 'conv': {
-      const y = tf.conv2d(x as tf.Tensor4D, context.parameter(layer.weight) as tf.Tensor4D, layer.stride, layer.pad)
+      const y = conv(x as tf.Tensor4D, context.parameter(layer.weight) as tf.Tensor4D, layer, shape)
       return layer.bias ? tf.add(y, vector(layer.bias)) : y
     }
     case 'whiten': {
@@ -43,11 +46,13 @@ export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerCont
     case 'evo-norm':
       return evoNorm(x as tf.Tensor4D, vector(layer.scale), vector(layer.bias), layer.groups, layer.epsilon)
     case 'batch-norm':
-      return batchNorm(x as tf.Tensor4D, layer, context)
+      return batchNorm(asImage(), layer, context).reshape(x.shape)
     case 'layer-norm':
       return layerNorm(x, vector(layer.scale), vector(layer.bias), layer.epsilon)
     case 'relu':
       return tf.relu(x)
+    case 'activation':
+      return activation(x, layer)
     case 'dropout': {
       if (context.mode === 'evaluation') return x
       if (!context.seeds) throw new Error('a batch to train a model with dropout needs `seeds`')
@@ -55,12 +60,20 @@ export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerCont
     }
     case 'gelu':
       return gelu(x)
-    case 'max-pool':
-      return tf.maxPool(x as tf.Tensor4D, layer.size, layer.size, 'valid')
-    case 'mean-pool': {
-      const [batch, height, width, channels] = x.shape
-      return tf.avgPool(x as tf.Tensor4D, [height, width as number], 1, 'valid').reshape([batch, channels])
+    case 'pool':
+      return pool(x as tf.Tensor4D, layer, shape)
+    case 'mean-pool':
+      return spatialMean(asImage()).reshape([-1, ...shape])
+    case 'broadcast': {
+      const b = layer.parameter ? context.parameter(layer.parameter).reshape([1, 1, -1]) : inputs[1].reshape([x.shape[0], 1, -1])
+      return (layer.kind === 'add' ? tf.add : tf.mul)(x.reshape([x.shape[0], -1, b.shape[2] as number]), b).reshape(x.shape)
     }
+    case 'concat':
+      return tf.concat(inputs, x.rank - 1)
+    case 'crop':
+      return crop(x, layer.from, layer.step, shape)
+    case 'transpose':
+      return tf.transpose(x, [0, ...layer.order.map((axis) => axis + 1)])
     case 'add':
       return tf.add(x, inputs[1])
     case 'add-columns': {
@@ -76,8 +89,8 @@ export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerCont
       const both = resizedLastAxis(across.transpose([0, 1, 3, 2]), layer.side).transpose([0, 3, 2, 1])
       return tf.add(tf.mul(both, layer.factors), layer.offsets)
     }
-    case 'flatten':
-      return x.reshape([x.shape[0], -1])
+    case 'reshape':
+      return x.reshape([-1, ...shape])
     case 'dense':
       return dense(x, context.parameter(layer.weight) as tf.Tensor2D, layer.bias && vector(layer.bias))
     case 'patches':
@@ -96,10 +109,8 @@ export function applyLayer(layer: Layer, inputs: tf.Tensor[], context: LayerCont
     }
     case 'attention':
       return attention(x as tf.Tensor3D, layer.heads, layer.temperature && vector(layer.temperature), layer.mask)
-    case 'first-token': {
-      const [batch, , width] = x.shape
-      return tf.slice(x, [0, 0, 0], [batch, 1, width as number]).reshape([batch, width as number])
-    }
+    case 'first-token':
+      return tf.slice(x, [0, 0, 0], [-1, 1, -1]).reshape([-1, ...shape])
     default:
       layer satisfies never
       throw new Error('unreachable')

@@ -121,9 +121,9 @@ function outputOf(model: Model, parameters: tf.Tensor[], batch: Batch, context: 
   const byName = new Map([...model.parameters, ...(model.base?.parameters ?? [])].map((parameter, i) => [parameter.name, parameters[i]]))
   const parameter: LayerContext['parameter'] = ({ name }) => byName.get(name) as tf.Tensor
   const values: tf.Tensor[] = []
-  for (const { layer, inputs } of model.nodes) {
-    const tensors = layer.op === 'input' ? [imageTensor(batch, model)] : inputs.map((i) => values[i])
-    values.push(applyLayer(layer, tensors, { ...context, parameter }))
+  for (const node of model.nodes) {
+    const tensors = node.layer.op === 'input' ? [imageTensor(batch, model)] : node.inputs.map((i) => values[i])
+    values.push(applyLayer(node, tensors, { ...context, parameter }))
   }
   return values[values.length - 1]
 }

@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { shapes10 } from '../../data/index.ts'
-import { buildModel, type ModelName, modelNames } from '../../models/index.ts'
+import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
+import { buildModel, type Model, modelNames } from '../../models/index.ts'
 import { compilePlan } from '../../plan/index.ts'
 import { shaderOf } from './kernel.ts'
 import { kernelsOf } from './kernels/index.ts'
@@ -22,8 +23,7 @@ const allTiles = [
 ]
 
 /** Training with several workers, with frozen BatchNorm and in float16, and evaluation, each with every variant. */
-function shadersOf(name: ModelName): string[] {
-  const model = buildModel(name, shapes10.manifest)
+function shadersOf(model: Model): string[] {
   const [several, halves] = [0, 1].map(() => compilePlan(model, 16, 'gradient'))
   storeAsHalves(halves.operations)
   return [several, halves, compilePlan(model, 16, 'gradient', 'frozen'), compilePlan(model, 16, 'evaluation')].flatMap((plan) =>
@@ -48,7 +48,8 @@ function validate(shaders: string[]): string {
 
 describe.runIf(spawnSync('naga', ['--version']).status === 0)('naga', () => {
   it('accepts every shader of every model, and those for vectors', async ({ annotate }) => {
-    const shaders = new Set([...Object.values(vectorShaders).map(({ code }) => code), ...modelNames.flatMap(shadersOf)])
+    const models = [...modelNames.map((name) => buildModel(name, shapes10.manifest)), ...modelsWithEveryLayer]
+    const shaders = new Set([...Object.values(vectorShaders).map(({ code }) => code), ...models.flatMap(shadersOf)])
     expect(validate([...shaders])).toBe('')
     await annotate(`${shaders.size} shaders`)
   })

@@ -2,6 +2,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import { type ImageShape, idxFormats, imageBytes, normalize, type StoredImages, shapes10 } from '../../data/index.ts'
 import { ModelBuilder } from '../../models/builder.ts'
+import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
 import { buildModel, type DataShape, initialParameters, type ModelName } from '../../models/index.ts'
 import { batchOf } from '../../speed/index.ts'
 import { hasHalves } from '../gpu.ts'
@@ -68,6 +69,14 @@ describe('training on wgsl', () => {
     expect(found?.loss).toBeLessThan(1e-4)
     expect(found?.gradient).toBeLessThan(1e-3)
     runner.dispose()
+  })
+
+  it.each(modelsWithEveryLayer)('passes its own test with the kernels that GPUs get for $name, also in float16', async (model) => {
+    for (const name of (await hasHalves()) ? (['wgsl', 'wgsl-f16'] as const) : (['wgsl'] as const)) {
+      const runner = (await openBackend({ ...(await chooseBackend(name)), hardware: true })).runner(model)
+      expect((await runner.prepare(8, () => {}))?.loss).toBeLessThan(name === 'wgsl' ? 1e-4 : 4e-3)
+      runner.dispose()
+    }
   })
 
   it('goes on after tens of thousands of commands', async () => {

@@ -3,7 +3,7 @@
 
 import { byPatches, FILTER_GRADIENT, FORWARD, hasQuantizedPatches, INPUT_GRADIENT, movePatches, PATCHES } from './im2col'
 import { BLOCK, int16Multiply, int16Scratch, isQuantized } from './int16-matmul'
-import { addTo, copyTo } from './lanes'
+import { copyTo } from './lanes'
 import {
   multiply,
   multiplyRows,
@@ -222,16 +222,6 @@ export function convFilterGradient(
         multiplyTransposedLines(from, apart, many, stride * pitch, by, outChannels, to, outChannels, line, outWidth, outChannels, adds)
       }
     }
-  }
-}
-
-/** Sums matrix [rows, columns] over its rows: sums [columns]. */
-export function rowSum(matrix: usize, rows: i32, columns: i32, sums: usize): void {
-  const size = (<usize>columns) << 2
-  memory.fill(sums, 0, size)
-  for (let r = 0; r < rows; r++) {
-    addTo(sums, matrix, columns)
-    matrix += size
   }
 }
 

@@ -1,5 +1,5 @@
+import { add } from './arithmetic'
 import { addTo } from './lanes'
-import { add } from './pointwise'
 
 /** Computes y [batch, rows, columns]: the embedding of each token in x [batch, rows], with that of its position added. */
 export function embedding(x: usize, token: usize, position: usize, y: usize, batch: i32, rows: i32, columns: i32): void {

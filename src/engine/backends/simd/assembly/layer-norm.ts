@@ -55,7 +55,8 @@ export function layerNormGradient(
     for (let c = 0; c < columns; c += 4) {
       const at = (<usize>c) << 2
       const given = v128.load(dy + at)
-      const normal = f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses)
+      // What lies behind the last row may be no number, which a factor of zero would not remove.
+      const normal = firstLanes(f32x4.mul(f32x4.sub(v128.load(x + at), means), inverses), columns - c)
       const scaled = firstLanes(f32x4.mul(given, v128.load(scale + at)), columns - c)
       sums = f32x4.add(sums, scaled)
       products = multiplyAdd(scaled, normal, products)

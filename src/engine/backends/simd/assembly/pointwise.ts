@@ -21,33 +21,39 @@ export function reluGradient(y: usize, dy: usize, dx: usize, count: i32): void {
   }
 }
 
-export function add(a: usize, b: usize, y: usize, count: i32): void {
-  // @widen
-  for (let i = 0; i < count; i += 4) {
-    const at = (<usize>i) << 2
-    const result = f32x4.add(v128.load(a + at), v128.load(b + at))
-    storeLanes(y + at, result, count - i)
-  }
-}
-
 /**
  * Computes y [batch, size] from x: each value times `factor`, or 0 if its random bits are below `threshold`. They follow from the seed of its image, the
- * layer's index and its place (models/dropout.ts).
+ * layer's index and its place within the period (models/dropout.ts).
  */
-export function dropout(x: usize, seeds: usize, y: usize, batch: i32, size: i32, index: i32, threshold: u32, factor: f32): void {
+export function dropout(
+  x: usize,
+  seeds: usize,
+  y: usize,
+  batch: i32,
+  size: i32,
+  period: i32,
+  index: i32,
+  threshold: u32,
+  factor: f32,
+): void {
   const least = i32x4.splat(threshold)
   const factors = f32x4.splat(factor)
-  const next = i32x4.splat(4)
+  // With a period of 1, a whole image is one row whose values all have the same place.
+  const row = period === 1 ? size : period
+  const lanes = period === 1 ? i32x4.splat(0) : i32x4(0, 1, 2, 3)
+  const next = i32x4.splat(period === 1 ? 0 : 4)
   for (let n = 0; n < batch; n++) {
     const ofImage = mixBits(i32x4.splat(load<i32>(seeds + ((<usize>n) << 2)) + index))
-    let place = i32x4.add(ofImage, i32x4(0, 1, 2, 3))
-    for (let i = 0; i < size; i += 4) {
-      const at = (<usize>i) << 2
-      storeLanes(y + at, v128.and(f32x4.mul(v128.load(x + at), factors), i32x4.ge_u(mixBits(place), least)), size - i)
-      place = i32x4.add(place, next)
+    for (let first = 0; first < size; first += row) {
+      let place = i32x4.add(ofImage, lanes)
+      for (let i = 0; i < row; i += 4) {
+        const at = (<usize>i) << 2
+        storeLanes(y + at, v128.and(f32x4.mul(v128.load(x + at), factors), i32x4.ge_u(mixBits(place), least)), row - i)
+        place = i32x4.add(place, next)
+      }
+      x += (<usize>row) << 2
+      y += (<usize>row) << 2
     }
-    x += (<usize>size) << 2
-    y += (<usize>size) << 2
   }
 }
 

@@ -1,64 +1,99 @@
-import { storeLanes } from './lanes'
+// Pooling over windows, whose shape is that of window.ts, and over whole images.
 
-/** Computes y, the largest value of each size x size square of x [batch, height, width, channels]. */
-export function maxPool(x: usize, y: usize, batch: i32, height: i32, width: i32, channels: i32, size: i32): void {
-  const outHeight = height / size
-  const outWidth = width / size
-  const pixel = (<usize>channels) << 2
+import { storeLanes } from './lanes'
+import { addScaled } from './vector'
+import { batch, channels, height, kernelX, kernelY, outHeight, outWidth, padX, padY, pixelAt, strideX, strideY, width } from './window'
+
+/** Computes y, the largest value of each window. */
+export function maxPool(x: usize, y: usize): void {
+  const floats = channels
+  const pixel = (<usize>floats) << 2
   const line = <usize>width * pixel
   for (let n = 0; n < batch; n++)
-    for (let row = 0; row < outHeight; row++)
+    for (let row = 0; row < outHeight; row++) {
+      const rows = rowsOf(row)
       for (let column = 0; column < outWidth; column++) {
-        const corner = x + <usize>(n * height + row * size) * line + <usize>(column * size) * pixel
-        for (let i = 0, from = corner; i < size; i++, from += line)
-          for (let j = 0, at = from; j < size; j++, at += pixel) {
+        const columns = columnsOf(column)
+        const corner = cornerOf(x, n, row, column)
+        for (let i = 0, from = corner; i < rows; i++, from += line)
+          for (let j = 0, at = from; j < columns; j++, at += pixel) {
             const before = at === corner ? at : y
             // @widen
-            for (let c = 0; c < channels; c += 4) {
+            for (let c = 0; c < floats; c += 4) {
               const k = (<usize>c) << 2
               const largest = f32x4.pmax(v128.load(before + k), v128.load(at + k))
-              storeLanes(y + k, largest, channels - c)
+              storeLanes(y + k, largest, floats - c)
             }
           }
         y += pixel
       }
+    }
 }
 
-/** Gives the gradient to the largest value of each square, or to the first of several. Values outside all squares get zero. */
-export function maxPoolGradient(
-  x: usize,
-  y: usize,
-  dy: usize,
-  dx: usize,
-  batch: i32,
-  height: i32,
-  width: i32,
-  channels: i32,
-  size: i32,
-): void {
-  const outHeight = height / size
-  const outWidth = width / size
-  const pixel = (<usize>channels) << 2
+/** Gives the gradient to the largest value of each window, or to the first of several. Values outside all windows get zero. */
+export function maxPoolGradient(x: usize, y: usize, dy: usize, dx: usize): void {
+  const floats = channels
+  const pixel = (<usize>floats) << 2
   const line = <usize>width * pixel
-  if (height % size || width % size) memory.fill(dx, 0, <usize>(batch * height) * line)
+  const overlaps = strideY < kernelY || strideX < kernelX
+  const tiles = strideY === kernelY && strideX === kernelX && outHeight * strideY - padY >= height && outWidth * strideX - padX >= width
+  if (!tiles) memory.fill(dx, 0, <usize>(batch * height) * line)
   for (let n = 0; n < batch; n++)
-    for (let row = 0; row < outHeight; row++)
+    for (let row = 0; row < outHeight; row++) {
+      const rows = rowsOf(row)
       for (let column = 0; column < outWidth; column++) {
-        const corner = <usize>(n * height + row * size) * line + <usize>(column * size) * pixel
+        const columns = columnsOf(column)
+        const corner = cornerOf(0, n, row, column)
         // @widen
-        for (let c = 0; c < channels; c += 4) {
+        for (let c = 0; c < floats; c += 4) {
           const largest = v128.load(y + ((<usize>c) << 2))
           let left = v128.load(dy + ((<usize>c) << 2))
-          for (let i = 0, from = corner + ((<usize>c) << 2); i < size; i++, from += line)
-            for (let j = 0, at = from; j < size; j++, at += pixel) {
+          for (let i = 0, from = corner + ((<usize>c) << 2); i < rows; i++, from += line)
+            for (let j = 0, at = from; j < columns; j++, at += pixel) {
               const takes = f32x4.eq(v128.load(x + at), largest)
-              storeLanes(dx + at, v128.and(left, takes), channels - c)
+              let given = v128.and(left, takes)
+              if (overlaps) given = f32x4.add(given, v128.load(dx + at))
+              storeLanes(dx + at, given, floats - c)
               left = v128.andnot(left, takes)
             }
         }
         y += pixel
         dy += pixel
       }
+    }
+}
+
+/** Computes y, the mean of each window. With `isGradient`, it computes dx from dy instead, which it takes as x and y. */
+export function averagePool(x: usize, y: usize, countsPadding: bool, isGradient: bool): void {
+  memory.fill(isGradient ? x : y, 0, (<usize>(batch * (isGradient ? height * width : outHeight * outWidth) * channels)) << 2)
+  for (let n = 0; n < batch; n++)
+    for (let row = 0; row < outHeight; row++)
+      for (let column = 0; column < outWidth; column++) {
+        const rows = rowsOf(row)
+        const columns = columnsOf(column)
+        const corner = cornerOf(x, n, row, column)
+        const share = <f32>1 / <f32>(countsPadding ? kernelY * kernelX : rows * columns)
+        for (let i = 0; i < rows; i++)
+          for (let j = 0; j < columns; j++) {
+            const at = pixelAt(corner, i * width + j, channels)
+            addScaled(isGradient ? at : y, share, isGradient ? y : at, channels)
+          }
+        y += (<usize>channels) << 2
+      }
+}
+
+/** Returns the first pixel of a window that is inside the image. */
+function cornerOf(x: usize, n: i32, row: i32, column: i32): usize {
+  return pixelAt(x, (n * height + max(0, row * strideY - padY)) * width + max(0, column * strideX - padX), channels)
+}
+
+/** Returns how many rows of a window are inside the image. */
+function rowsOf(row: i32): i32 {
+  return min(height, row * strideY - padY + kernelY) - max(0, row * strideY - padY)
+}
+
+function columnsOf(column: i32): i32 {
+  return min(width, column * strideX - padX + kernelX) - max(0, column * strideX - padX)
 }
 
 /** Computes y [batch, channels], the mean over the positions of x [batch, positions, channels]. */

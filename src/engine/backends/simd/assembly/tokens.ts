@@ -1,4 +1,4 @@
-import { add } from './pointwise'
+import { add } from './arithmetic'
 import { addScaled } from './vector'
 
 /** Computes y [batch, patches, features] from x [batch, height, width, channels], or with a shift from x and its four shifted copies. */
@@ -50,18 +50,6 @@ export function tokensGradient(
   memory.copy(classGradient, positionGradient, row)
   if (!dx) return
   for (let n = 0; n < batch; n++) memory.copy(dx + <usize>n * (image - row), dy + <usize>n * image + row, image - row)
-}
-
-/** Copies the first row of each image in x [batch, rows, columns]. */
-export function firstRow(x: usize, y: usize, batch: i32, rows: i32, columns: i32): void {
-  const row = (<usize>columns) << 2
-  for (let n = 0; n < batch; n++) memory.copy(y + <usize>n * row, x + <usize>(n * rows) * row, row)
-}
-
-export function firstRowGradient(dy: usize, dx: usize, batch: i32, rows: i32, columns: i32): void {
-  const row = (<usize>columns) << 2
-  memory.fill(dx, 0, <usize>(batch * rows) * row)
-  for (let n = 0; n < batch; n++) memory.copy(dx + <usize>(n * rows) * row, dy + <usize>n * row, row)
 }
 
 /** Computes y [rows, to] = addend (or zero) + factor x [rows, from], whose columns move right by `shift`. The narrower lies within the wider. */

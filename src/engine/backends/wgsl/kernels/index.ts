@@ -1,37 +1,46 @@
 /* Which program of the GPU computes which operation. There may be two: one that runs everywhere, and a faster one for real GPUs. */
 
-import { type Operation, type OperationOf, pairUp, readsBase, regionsOf } from '../../../plan/index.ts'
+import { type ConvShape, isPlain, type Operation, type OperationOf, pairUp, readsBase, regionsOf } from '../../../plan/index.ts'
 import type { Kernel } from '../kernel.ts'
 import { scaleLoss } from '../storage.ts'
 import type { Tiles } from '../tiles.ts'
+import { anyConv, anyConvFilterGradient, anyConvInputGradient } from './any-conv.ts'
 import { attention, attentionGradient } from './attention.ts'
 import { batchNorm, batchNormGradient } from './batch-norm.ts'
+import { broadcast, broadcastGradient } from './broadcast.ts'
 import { conv, convInputGradient } from './conv.ts'
+import { copy } from './copy.ts'
 import { crossEntropy } from './cross-entropy.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
 import { convFilterGradient, sharedFilterGradient } from './filter-gradient.ts'
 import { groupNorm, groupNormGradient } from './group-norm.ts'
 import { images, resize, whiten } from './images.ts'
 import { layerNorm, layerNormGradient } from './layer-norm.ts'
-import { add, columns, dropout, gelu, geluGradient, relu, reluGradient } from './pointwise.ts'
-import { maxPool, maxPoolGradient, meanPool, meanPoolGradient } from './pool.ts'
+import { activation, add, columns, dropout, gelu, geluGradient, relu, reluGradient } from './pointwise.ts'
+import { averagePool, averagePoolGradient, maxPool, maxPoolGradient, meanPool, meanPoolGradient } from './pool.ts'
 import { rowSum } from './row-sum.ts'
 import { squaredError } from './squared-error.ts'
-import { firstRow, firstRowGradient, patches, tokens, tokensGradient } from './tokens.ts'
+import { patches, tokens, tokensGradient } from './tokens.ts'
 import * as workgroups from './workgroups/index.ts'
 import { Slices } from './workgroups/slices.ts'
 
 type Maker<K extends Operation['op']> = (operation: OperationOf<K>, tiles: Tiles, slices: Slices) => Kernel[]
 
+/** Tiled kernels keep a row of the window in registers, which is too much for larger ones. */
+const isTiled = (shape: ConvShape) => isPlain(shape) && shape.kernel <= 5
+
 /** The kernels of every operation in which each thread works alone. Software adapters get only these. */
 const makers: { [K in Operation['op']]: Maker<K> } = {
   images: (operation) => [images(operation)],
-  conv: (operation, tiles) => [conv(operation, tiles.conv)],
+  conv: (operation, tiles) => [isTiled(operation.shape) ? conv(operation, tiles.conv) : anyConv(operation)],
   whiten: (operation) => [whiten(operation)],
-  'conv-input-gradient': (operation, tiles) => [convInputGradient(operation, tiles.inputGradient)],
+  'conv-input-gradient': (operation, tiles) => [
+    isTiled(operation.shape) ? convInputGradient(operation, tiles.inputGradient) : anyConvInputGradient(operation),
+  ],
   'conv-filter-gradient'(operation, tiles) {
-    const { dy, bias } = operation
-    return [...convFilterGradient(operation, tiles.filterGradient), ...(bias ? rowSum(dy, bias, tiles.chunk) : [])]
+    const { shape, dy, bias } = operation
+    const ofWeights = isTiled(shape) ? convFilterGradient(operation, tiles.filterGradient) : anyConvFilterGradient(operation, tiles.chunk)
+    return [...ofWeights, ...(bias ? rowSum(dy, bias, tiles.chunk) : [])]
   },
   'group-norm': (operation, tiles) => groupNorm(operation, tiles.chunk),
   'group-norm-gradient': (operation, tiles) => groupNormGradient(operation, tiles.chunk),
@@ -46,18 +55,23 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   'embedding-gradient': (operation) => embeddingGradient(operation),
   tokens: (operation) => [tokens(operation)],
   'tokens-gradient': (operation) => tokensGradient(operation),
-  'first-row': (operation) => [firstRow(operation)],
-  'first-row-gradient': (operation) => [firstRowGradient(operation)],
+  copy: (operation) => [copy(operation)],
   attention: (operation, tiles) => [attention(operation, tiles.tokens.forward)],
   'attention-gradient': (operation, tiles) => attentionGradient(operation, tiles.tokens.gradient),
   relu: (operation) => [relu(operation)],
   'relu-gradient': (operation) => [reluGradient(operation)],
+  activation: (operation) => [activation(operation)],
+  'activation-gradient': (operation) => [activation(operation)],
   add: (operation) => [add(operation)],
+  broadcast: (operation) => [broadcast(operation)],
+  'broadcast-gradient': (operation, tiles) => broadcastGradient(operation, tiles.chunk),
   columns: (operation) => [columns(operation)],
   resize: (operation) => [resize(operation)],
   dropout: (operation) => [dropout(operation)],
   'max-pool': (operation) => [maxPool(operation)],
   'max-pool-gradient': (operation) => maxPoolGradient(operation),
+  'average-pool': (operation) => [averagePool(operation)],
+  'average-pool-gradient': (operation) => [averagePoolGradient(operation)],
   'mean-pool': (operation) => [meanPool(operation)],
   'mean-pool-gradient': (operation) => [meanPoolGradient(operation)],
   'squared-error': (operation) => [squaredError(operation)],
@@ -73,6 +87,7 @@ const byWorkgroups: { [K in Operation['op']]?: (...given: Parameters<Maker<K>>) 
   'conv-input-gradient': (operation, tiles) => workgroups.convInputGradient(operation, tiles),
   'conv-filter-gradient'(operation, tiles, slices) {
     const { shape, dy, bias } = operation
+    if (!isTiled(shape)) return null
     // Only a 1x1 kernel reads every row, so others need a separate sum for the bias.
     const apart = bias && (shape.kernel > 1 || shape.pad > 0)
     return [sharedFilterGradient(operation, tiles.filterGradient, slices), ...(apart ? rowSum(dy, bias, tiles.chunk) : [])]

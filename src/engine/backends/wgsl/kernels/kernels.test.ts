@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type ImageShape, shapes10 } from '../../../data/index.ts'
-import { buildModel, modelNames } from '../../../models/index.ts'
+import { modelsWithEveryLayer } from '../../../models/every-layer.fixture.ts'
+import { buildModel, type Model, modelNames } from '../../../models/index.ts'
 import { compilePlan } from '../../../plan/index.ts'
 import { integersOf, type Kernel, type KernelMemory } from '../kernel.ts'
 import { storeAsHalves } from '../storage.ts'
@@ -46,16 +47,21 @@ const others: ImageShape[] = [
   [64, 64, 3],
   [24, 24, 1],
 ]
-const cases = [...modelNames.map((name) => [name, usual] as const), ...others.map((shape) => ['resnet20-gn', shape] as const)]
+const builtIn = [...modelNames.map((name) => [name, usual] as const), ...others.map((shape) => ['resnet20-gn', shape] as const)]
+type Case = [name: string, imageShape: ImageShape, modelFor: (classes: number) => Model]
+const cases = [
+  ...builtIn.map(([name, imageShape]): Case => [name, imageShape, (classes) => buildModel(name, { imageShape, classes })]),
+  ...modelsWithEveryLayer.map((model): Case => [model.name, model.imageShape, () => model]),
+]
 
-describe.each(cases)('the dispatches of %s for images of %j', (name, imageShape) => {
+describe.each(cases)('the dispatches of %s for images of %j', (_name, _shape, modelFor) => {
   // Odd and even batch sizes use different kernels. With 7 classes, offsets of parameters are not multiples of 4.
   const dispatches = [
     [1, 10],
     [16, 7],
   ].flatMap(([batch, classes]) =>
     (['gradient', 'evaluation'] as const).flatMap((purpose) => {
-      const model = buildModel(name, { imageShape, classes })
+      const model = modelFor(classes)
       return [false, true].flatMap((halves) => {
         const { operations, memory } = compilePlan(model, batch, purpose)
         const lossScale = halves ? storeAsHalves(operations) : 1

@@ -1,3 +1,4 @@
+import { activate, arithmeticOf } from '../../../models/activations.ts'
 import { dropoutOf } from '../../../models/dropout.ts'
 import type { OperationOf, Region } from '../../../plan/index.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
@@ -8,6 +9,26 @@ export const reluGradient = ({ y, dy, dx }: OperationOf<'relu-gradient'>): Kerne
   pointwise('relu gradient', { y, dy }, dx, (type) => `select(${type}(), dy, y > ${type}())`)
 
 export const add = ({ a, b, y }: OperationOf<'add'>): Kernel => pointwise('add', { a, b }, y, () => 'a + b')
+
+const symbols: Record<string, string> = { add: '+', sub: '-', mul: '*', div: '/' }
+
+/** Writes a row of the table of activations as one expression. Compilers find the parts that it repeats. */
+export function activation(operation: OperationOf<'activation' | 'activation-gradient'>): Kernel {
+  const { fn, x } = operation
+  const formula = (dy?: string) => (type: string) => {
+    const arithmetic = arithmeticOf<string>(
+      (name, ...operands) => {
+        const [a, b] = operands.map((operand) => (typeof operand === 'number' ? `${type}(${operand.toExponential()})` : operand))
+        if (name === 'above') return `select(${type}(), ${type}(1.0), ${a} > ${b})`
+        return name in symbols ? `(${a} ${symbols[name]} ${b})` : `${name}(${a}, ${b})`
+      },
+      (a) => `exp(${a})`,
+    )
+    return activate(arithmetic, operation, 'x', dy)
+  }
+  if (operation.op === 'activation') return pointwise(fn, { x }, operation.y, formula())
+  return pointwise(`${fn} gradient`, { x, dy: operation.dy }, operation.dx, formula('dy'))
+}
 
 export const gelu = ({ x, y }: OperationOf<'gelu'>): Kernel => pointwise('gelu', { x }, y, () => geluOf('x'), 1)
 
@@ -27,7 +48,7 @@ const PHI = (x: string) => {
 }
 
 /** Each thread computes one value. The random bits are those of models/dropout.ts, and `mixed` is `mixBits` in random.ts. */
-export function dropout({ batch, rate, index, x, y }: OperationOf<'dropout'>): Kernel {
+export function dropout({ batch, rate, index, period, x, y }: OperationOf<'dropout'>): Kernel {
   const { threshold, factor } = dropoutOf(rate)
   const mixed = (name: string) => `
 ${name} = (${name} ^ (${name} >> 16u)) * 0x85ebca6bu;
@@ -36,11 +57,11 @@ ${name} = ${name} ^ (${name} >> 16u);`
   return {
     name: 'dropout',
     buffers: { x: { at: x, as: 'f32' }, seeds: { at: 'seeds', as: 'u32' }, y: { at: y, as: 'f32', writes: true } },
-    integers: { size: x.size / batch, index },
+    integers: { size: x.size / batch, index, period },
     threads: x.size,
     body: `
 var bits = load_seeds(i / g.size) + u32(g.index);${mixed('bits')}
-bits += u32(i % g.size);${mixed('bits')}
+bits += u32(i % g.period);${mixed('bits')}
 store_y(i, select(load_x(i) * ${factor}, 0.0, bits < ${threshold}u));`,
   }
 }

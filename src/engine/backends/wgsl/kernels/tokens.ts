@@ -87,29 +87,3 @@ if (i < g.columns) { store_gradient(g.classToken + i, sum); }`,
   }
   return [sums, rest]
 }
-
-export function firstRow({ shape: { rows, columns }, x, y }: OperationOf<'first-row'>): Kernel {
-  const width = widthFor(columns)
-  return {
-    name: 'first row',
-    buffers: { x: { at: x, as: typeOf(width), floats: y.size }, y: { at: y, as: typeOf(width), writes: true } },
-    integers: { rows, columns: columns / width },
-    threads: y.size / width,
-    body: 'store_y(i, load_x(i / g.columns * g.rows * g.columns + i % g.columns));',
-  }
-}
-
-export function firstRowGradient({ shape: { rows, columns }, dy, dx }: OperationOf<'first-row-gradient'>): Kernel {
-  const width = widthFor(columns)
-  const as = typeOf(width)
-  return {
-    name: 'first row gradient',
-    buffers: { dy: { at: dy, as }, dx: { at: dx, as, writes: true } },
-    integers: { rows, columns: columns / width },
-    threads: dx.size / width,
-    body: `
-let perImage = g.rows * g.columns;
-let at = i % perImage;
-store_dx(i, select(${as}(), load_dy(i / perImage * g.columns + min(at, g.columns - 1)), at < g.columns));`,
-  }
-}

@@ -1,6 +1,6 @@
 /* Fast convolutions for real GPUs: threads work in groups, which load pixels and weights once and share them. */
 
-import { type ConvShape, convFlops, type OperationOf, type Region } from '../../../../plan/index.ts'
+import { type ConvShape, convFlops, isPlain, type OperationOf, type Region } from '../../../../plan/index.ts'
 import { arrayOf, type Kernel, lines, widthFor } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
 import { geluOf, geluSlope } from '../pointwise.ts'
@@ -76,7 +76,7 @@ function product({ name, shape, input, output, weight, bias, addend, direction, 
   const { batch, kernel, stride, pad } = shape
   const outside = { height: shape.outHeight, width: shape.outWidth, channels: shape.outChannels }
   const [from, to] = direction === 1 ? [shape, outside] : [outside, shape]
-  if (from.channels % DEPTH !== 0 || to.channels % DEPTH !== 0 || widthFor(weight, bias ?? 0) === 1) return null
+  if (!isPlain(shape) || from.channels % DEPTH !== 0 || to.channels % DEPTH !== 0 || widthFor(weight, bias ?? 0) === 1) return null
   const rows = batch * to.height * to.width
   const tile = tileFor(rows, to.channels, tiles.productPixels)
   const { down, across, pixels, vectors } = tile

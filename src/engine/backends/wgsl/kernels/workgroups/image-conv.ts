@@ -3,7 +3,7 @@
  * reading it again.
  */
 
-import { type ConvShape, convFlops, type Region } from '../../../../plan/index.ts'
+import { type ConvShape, convFlops, isPlain, type Region } from '../../../../plan/index.ts'
 import { arrayOf, type Kernel, lines } from '../../kernel.ts'
 
 /** number of neighboring pixels in a column that a lane computes; the rows that they are in are a band */
@@ -36,7 +36,7 @@ export function convolveImage({ shape, input, weight, direction }: ImageConv, ve
   const lanes = (to.height / PIXELS) * to.width * vectors
   const even = shape.height === outside.height * shape.stride && shape.width === outside.width * shape.stride
   // Kernels of 1x1 and 3x3 that keep or halve the size of the image.
-  if (!even || kernel !== 2 * pad + 1 || pad > 1 || shape.stride > 2) return null
+  if (!isPlain(shape) || !even || kernel !== 2 * pad + 1 || pad > 1 || shape.stride > 2) return null
   if (to.height % PIXELS !== 0 || lanes % MIN_LANES !== 0 || lanes > mostLanes) return null
 
   // A 1x1 kernel never sees the pixels that its stride skips, so they are not loaded.

@@ -1,0 +1,16 @@
+import * as tf from '@tensorflow/tfjs'
+import { type Activation, activate, arithmeticOf } from '../../models/activations.ts'
+
+const { add, sub, mul, div, minimum: min, maximum: max } = tf
+const above = (a: tf.Tensor | number, b: tf.Tensor | number) => tf.cast(tf.greater(a, b), 'float32')
+const arithmetic = arithmeticOf<tf.Tensor>((name, a, b) => ({ add, sub, mul, div, min, max, above })[name](a, b), tf.exp)
+
+/** Computes a row of the table of activations. Its derivative comes from there too, because tfjs has others at the kinks. */
+export function activation(x: tf.Tensor, row: Activation): tf.Tensor {
+  const run = tf.customGrad((...args) => {
+    const [x, save] = args as unknown as [tf.Tensor, tf.GradSaveFunc]
+    save([x])
+    return { value: activate(arithmetic, row, x), gradFunc: (dy: tf.Tensor, [x]: tf.Tensor[]) => activate(arithmetic, row, x, dy) }
+  })
+  return run(x)
+}
