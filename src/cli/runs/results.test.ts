@@ -12,7 +12,7 @@ import { type BackendChoice, type MetricEvent, parseRunConfig } from '../../engi
 import { zeroPayload } from '../../p2p/index.ts'
 import { readInterrupted } from './interrupted-run.ts'
 import { resultTable } from './result-table.ts'
-import { makeResultsFolder, ResultsError, type RunRecorder, recordRun } from './results.ts'
+import { CheckpointSkipped, makeResultsFolder, ResultsError, type RunRecorder, recordRun } from './results.ts'
 
 const config = parseRunConfig({ workers: 2 })
 const backend: BackendChoice = { name: 'wasm', reason: 'as asked', adapter: null, hardware: false, selfTest: null }
@@ -207,6 +207,19 @@ describe('results on disk', () => {
     expect(error).toBeFalsy()
     expect(summary).toMatchObject({ status: 'finished' })
     expect((await readdir(folder)).filter((name) => name.startsWith('saved-run'))).toEqual([])
+  })
+
+  it('warn of a checkpoint that a worker is missing for, and go on', async () => {
+    const told: string[] = []
+    const progress = { event: () => {}, done: () => {}, tell: (line: string) => void told.push(line) }
+    const summary = await recordRun({ root, progress, signal: new AbortController().signal }, async ({ onBegin, onSave }) => {
+      const running = new RunningSummary(facts)
+      onBegin(running)
+      await onSave({ [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new CheckpointSkipped('worker 1 is away')) }) })
+      return { summary: running.now('finished') }
+    })
+    expect(told).toEqual(['warning: worker 1 is away'])
+    expect(summary.status).toBe('finished')
   })
 
   it('that can no longer be written stop the run, with a sentence that says so', async () => {

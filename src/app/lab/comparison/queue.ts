@@ -3,6 +3,7 @@
 import { RunRefused } from '../../../cluster/index.ts'
 import { messageOf, sleep } from '../../../engine/index.ts'
 import { keyOf, keysIn, type PlannedRun, type SweepPlan, wantedRuns } from '../../../sweep/index.ts'
+import { takeLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
 import { hasDiverged } from '../../record/past-runs/kept-run.ts'
@@ -40,7 +41,10 @@ export async function runComparison(actions: Steering, { afterReload = false } =
   underWay = own
   const { draft, simulated } = useLab.getState()
   setComparison({ ...comparison, isRunning: true })
+  // A duplicated tab has the storage of the first, and would train the same runs beside it.
+  const release = await takeLock(`tabswarm-comparison ${comparison.simulated} ${comparison.text}`)
   try {
+    if (!release) return addToLog('warning', comparisonTexts.elsewhere)
     const { plan } = planOfText(comparison.text)
     if (plan && afterReload && !comparison.simulated) await stopDisturbed(plan, actions, own.signal)
     if (plan) await trainMissing(plan, comparison.simulated, actions, own.signal)
@@ -48,6 +52,7 @@ export async function runComparison(actions: Steering, { afterReload = false } =
     // A refusal is in the log already.
     if (!(error instanceof RunRefused)) addToLog('error', messageOf(error))
   } finally {
+    release?.()
     if (underWay === own) cancelComparison()
     // Each run has put its settings into the form.
     if (!underWay) useLab.setState({ draft, simulated })

@@ -20,6 +20,7 @@ export const comparisonTexts = {
   needsTabs: (wanted: number, free: number) =>
     `Its runs need ${wanted} tabs, and the room has ${free} that can train. Open or close tabs, or simulate the workers.`,
   busy: 'A comparison is under way. Cancel it before you begin another.',
+  elsewhere: 'Another tab of this browser is training this comparison.',
   cancel: 'Cancel',
   notes: (count: number) => `${count} ${count === 1 ? 'note' : 'notes'} on the settings`,
   closed: 'The comparison is closed. Its runs stay under “Runs”.',

@@ -16,18 +16,23 @@ import type { DevicePace } from '../threads/jobs.ts'
 const MEASURE_AFTER_MS = 600
 /** A batch has few parts, so one worker gains little from more cores than these. */
 const CORES_PER_WORKER = 2
+/** Runs of faster models are over before a second measurement would pay. */
+const SLOW_SECONDS_PER_IMAGE = 0.001
+/** Each has a model of its own in memory. */
+const MAX_MEASURING_THREADS = 8
 
 /** @param waitsForUse The thread's code is a fifth of the page. With this, a class that only opens the address does not load it. */
 export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse: boolean) {
   const cores = useLab((state) => state.cores)
   const inThisBrowser = useLab(({ room }) => freeTabs(room).filter(({ self, browser }) => self || browser === 'this').length)
   const here = isSimulated ? config.workers : Math.min(config.workers, Math.max(1, inThisBrowser))
+  const threads = Math.min(cores, CORES_PER_WORKER * here)
   return {
-    pace: usePace(config, isSimulated, waitsForUse),
+    pace: usePace(config, isSimulated, waitsForUse, threads),
     hasOtherDevices: here < config.workers,
     /** @param run the same with any length */
     secondsOf(run: RunConfig, { speed, exchangeSecondsPerStep }: DevicePace): number {
-      const computing = computingSeconds(run, speed) / (speed.isOnGpu ? 1 : Math.min(cores, CORES_PER_WORKER * here))
+      const computing = computingSeconds(run, speed) / (speed.isOnGpu ? 1 : threads)
       return (here / run.workers) * (computing + run.steps * exchangeSecondsPerStep)
     },
   }
@@ -39,10 +44,14 @@ type Pace = DevicePace | 'measuring' | 'unknown'
 const paces = new Map<string, Pace>()
 
 /** Measures in a thread of its own, but not beside a run or in a hidden tab. */
-function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean): Pace {
+function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, threads: number): Pace {
   const { algorithm, compressor, aggregation, topology, float16, links, workers } = config
   const compression = [compressor, config.compressUpdates, config.valueBits, config.compressDownlink]
-  const key = JSON.stringify([speedKeyOf(config), isSimulated || [algorithm, compression, aggregation, topology, float16, links, workers]])
+  const key = JSON.stringify([
+    speedKeyOf(config),
+    threads,
+    isSimulated || [algorithm, compression, aggregation, topology, float16, links, workers],
+  ])
   const isBusy = useLab(({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden))
   const isUsed = useIsUsed()
   const waits = isBusy || (waitsForUse && !isUsed)
@@ -53,7 +62,7 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean):
     const ending = new AbortController()
     const measure = async () => {
       // Start will say why a backend does not work.
-      const alone = () => inThread((jobs) => jobs.measurePace(config, isSimulated), ending.signal).catch(() => 'unknown' as const)
+      const alone = () => measurePace(config, isSimulated, threads, ending.signal).catch(() => 'unknown' as const)
       // Tabs that measured at the same time would each find the device slow. An aborted thread may never answer.
       const aborted = new Promise<Pace>((resolve) => ending.signal.addEventListener('abort', () => resolve('unknown')))
       const inTurn = () => (ending.signal.aborted ? aborted : Promise.race([alone(), aborted]))
@@ -70,6 +79,19 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean):
     }
   }, [key, waits])
   return paces.get(key) ?? (waits ? 'unknown' : 'measuring')
+}
+
+/** Hyper-threads share a core, and a busy CPU lowers its clock. So a slow model is measured again, in as many threads at once as its run will have. */
+async function measurePace(config: RunConfig, isSimulated: boolean, threads: number, signal: AbortSignal): Promise<DevicePace> {
+  const alone = await inThread((jobs) => jobs.measurePace(config, isSimulated), signal)
+  if (alone.speed.isOnGpu || threads === 1 || alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE) return alone
+  const together = Array.from({ length: Math.min(threads, MAX_MEASURING_THREADS) }, () =>
+    inThread((jobs) => jobs.measurePace(config, true), signal),
+  )
+  const speeds = (await Promise.all(together)).map(({ speed }) => speed)
+  // Each thread reports its best moment, at which others may have been done already.
+  const slowest = (time: 'secondsPerImage' | 'secondsPerUpdate') => Math.max(...speeds.map((speed) => speed[time]))
+  return { ...alone, speed: { isOnGpu: false, secondsPerImage: slowest('secondsPerImage'), secondsPerUpdate: slowest('secondsPerUpdate') } }
 }
 
 /** Whether somebody has pointed, clicked or typed on this screen. */
