@@ -59,9 +59,9 @@ function withTokens(): Model {
   const block = g.add('block', x, g.scaleBy('layer', h, [6]))
   const context = g.add('context', block, dense('global', g.meanPool('mean', block), 6))
 
-  const placed = g.shiftBy('position', dense('widen', g.reshape('rows', context, [15, 6]), 48), [15, 48])
+  const placed = g.shiftBy('position', dense('widen', g.reshape('rows', context, [15, 6]), 16), [15, 16])
   const tokens = g.tokens('tokens', placed)
-  const seen = g.attention('attention', dense('qkv', g.batchNorm('rows.norm', tokens), 144), { heads: 1, temperature: null, mask: 'none' })
+  const seen = g.attention('attention', dense('qkv', g.batchNorm('rows.norm', tokens), 48), { heads: 1, temperature: null, mask: 'none' })
   const gated = g.multiply('gated', seen, g.activation('gate', tokens, 'sigmoid'))
   const byChannel = dense('mixer', g.transpose('channels', gated, [1, 0]), 3)
   g.dense('head', g.concat('features', [g.meanPool('pool', byChannel), g.firstToken('class', gated)]), CLASSES, withBias)

@@ -173,8 +173,8 @@ store_gradient(g.temperature + i, sum);`,
   return [queries, keys, factors]
 }
 
-/** From this width on, a single token fills the registers. */
-const WIDE_HEAD = 64
+/** Above this width, a single token fills the registers. */
+const WIDE_HEAD = 32
 
 /** Returns the common parts of the three kernels. Each thread computes a block of tokens for one head of one image. */
 function layOf({ shape, temperature, mask }: AttentionOperation, most: number) {
@@ -182,7 +182,7 @@ function layOf({ shape, temperature, mask }: AttentionOperation, most: number) {
   const size = width / heads
   const loaded = widthFor(size)
   const parts = size / loaded
-  const together = divisorUpTo(tokens, size < WIDE_HEAD ? most : 1)
+  const together = divisorUpTo(tokens, size <= WIDE_HEAD ? most : 1)
   const factor = temperature ? 'load_parameters(g.temperature + head)' : `f32(${1 / Math.sqrt(size)})`
   return {
     as: typeOf(loaded),
