@@ -14,6 +14,7 @@ import {
 } from '../engine/index.ts'
 import { chosenIn, type Draft, draftFor, draftOf, isAsked, resolvedDraft, without } from './draft.ts'
 import { flagOf } from './fields.ts'
+import { fileSettings, isTooLongToQuote } from './file-settings.ts'
 import { issueText } from './issue-text.ts'
 
 /*
@@ -52,12 +53,16 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
     ([path, value]) => {
       const flag = flagOf({ path })
       if (value === true) return [flag]
+      if (isTooLongToQuote(path, value)) return []
+      if (longFilesIn(draft).some((file) => file.path === path)) return [flag, 'FILE']
       if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
       return PLAIN.test(String(value)) ? [flag, String(standardValue(path, value))] : [`${flag}=${value}`]
     },
   )
   return { words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words], note: noteOn(run, draft) }
 }
+
+const longFilesIn = (draft: Draft) => fileSettings.filter(({ content }) => isTooLongToQuote(content, draft[content] ?? ''))
 
 /** The file of a sweep that repeats a run, and does the same with two more seeds. */
 export function sweepOf(run: PastRun): string {
@@ -119,6 +124,8 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
   }
   const user = userDataOf(config)
   if (user) return `The command has none of the ${nounsOf(config.dataset).data}: put ${user.place} in place of PATH.`
+  const [long] = longFilesIn(draft)
+  if (long) return `A command has no room for the ${long.content} of this run: put ${long.expected} in place of FILE.`
   if (from) return `This run began with the trained model ${from}: put the path of that file after --from.`
   if (seats.some(({ lost }) => lost)) return 'A worker left during this run, so the same settings give another model.'
   if (config.maxStaleRounds > 0) return 'Workers did not wait for late messages, so each repetition gives a slightly different model.'

@@ -2,6 +2,7 @@ export { commandOf, datasetFlagOf, IN_CHECKOUT, type PastRun, repetitionOf, swee
 export type { DatasetStatus, DatasetStatuses } from './dataset-status.ts'
 export * from './draft.ts'
 export * from './fields.ts'
+export * from './file-settings.ts'
 export { fieldAdvice, fieldNote, issueText, numberIn, numberNote, withNumbers } from './issue-text.ts'
 export * from './length.ts'
 export { type TableWords, tableWords } from './table-words.ts'

@@ -223,8 +223,10 @@ export interface SchemaSettings {
   links?: 'webrtc' | 'direct'
   /** Chance that a gossip message is lost for good; the receiver then uses its own vector instead; 0 to 0.9 */
   dropRate?: number
-  /** Who gossips with whom; the last three change every round, and base-2 reaches the exact mean in a few of them */
-  topology?: 'ring' | 'complete' | 'torus' | 'exponential' | 'chain' | 'star' | 'one-peer-exponential' | 'random-matching' | 'base-2'
+  /** Who gossips with whom; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix */
+  topology?: 'ring' | 'complete' | 'torus' | 'exponential' | 'chain' | 'star' | 'one-peer-exponential' | 'random-matching' | 'base-2' | 'own-graph'
+  /** The graph of the topology own-graph, with a node for each worker: edges such as 0 1;1 2, which get Metropolis weights, or the rows of a doubly stochastic mixing matrix. Semicolons or line ends separate them */
+  graph?: string
   /** Partial participation: share of the workers that takes part in each round, drawn from the seed. In federated algorithms, the others rest; in gossip, they train on alone; above 0, at most 1 */
   participation?: number
   /** How many times as fast the fastest worker is as the slowest; who is how fast is drawn from the seed. In federated algorithms, the slower ones take fewer local steps in each round; 1 to 100 */

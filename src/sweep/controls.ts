@@ -3,12 +3,13 @@
 import { optimizerOf, type RunConfig } from '../engine/index.ts'
 import { type Draft, draftOf } from '../form/index.ts'
 
-/** Local optimizer, schedule and batch size stay, even if the algorithm has brought them. */
+/** Local optimizer, schedule, batch size and workers stay, even if the algorithm or its graph has brought them. */
 const alone = (id: string, config: RunConfig): Draft =>
   draftOf({
     algorithm: { id },
     schedule: config.schedule,
     batchSize: config.batchSize,
+    workers: config.workers,
     ...(optimizerOf(config).id !== 'sgd' && { optimizer: optimizerOf(config) }),
     compressUpdates: false,
     valueBits: 32,

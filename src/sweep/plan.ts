@@ -105,7 +105,8 @@ export function planOfSweep(
     for (const path of Object.keys(draftIn(entries)).filter(isActive)) used.add(path)
     const control = entries.find((entry) => entry.control)?.control
     const varied = Object.keys(draftIn(entries.slice(base.length).filter((entry) => !entry.control))).filter(isActive)
-    return { key: (data?.keyOf ?? keyOf)(config), config, settings: { ...(control && { control }), ...settingsAt(resolved, varied) } }
+    const settings = withFileNames(settingsAt(resolved, varied), entries)
+    return { key: (data?.keyOf ?? keyOf)(config), config, settings: { ...(control && { control }), ...settings } }
   }
 
   /** A control changes the run of `base`, with the first value of each axis that this leaves open. */
@@ -187,6 +188,17 @@ function settingsAt({ config, values, chosen }: Resolved, varied: string[]): Set
       return [path.replace(/\.id$/, ''), Number.isNaN(number) ? value : number]
     }),
   )
+}
+
+/** A row is called after the file that it has, and not after its content. */
+function withFileNames(settings: Settings, entries: readonly SweepEntry[]): Settings {
+  const named = { ...settings }
+  for (const { draft, written } of entries) {
+    if (!written || !Object.keys(draft).every((path) => settings[path] === draft[path])) continue
+    for (const path of Object.keys(draft)) delete named[path]
+    Object.assign(named, written)
+  }
+  return named
 }
 
 function product(axes: readonly Axis[]): SweepEntry[][] {

@@ -30,6 +30,8 @@ export interface SweepEntry {
   place: string
   /** the settings inside an algorithm or compressor, each with its own place */
   inner?: SweepEntry[]
+  /** the name of a file as it was written, if `draft` has its content */
+  written?: Draft
   /** the control run that these settings make */
   control?: ControlId
 }

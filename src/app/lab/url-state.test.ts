@@ -17,6 +17,16 @@ describe('parseUrl', () => {
     ])
   })
 
+  it('a link has the user’s own graph whole, or else a form that asks for it', () => {
+    const reopened = (graph: string) => {
+      const link = writeUrl(base, { draft: { topology: 'own-graph', graph }, simulated: true, lesson: null, room: '', secret: '' })
+      return checkDraft(parseUrl(link).draft)
+    }
+    const star = Array.from({ length: 99 }, (_, i) => `0 ${i + 1}`).join(';')
+    expect(reopened(star).config).toMatchObject({ graph: star, workers: 100 })
+    expect(reopened(`${star};`.repeat(5)).issues).toEqual({ graph: expect.stringContaining('allowed with own-graph: edges') })
+  })
+
   it('takes the defaults from an empty address', () => {
     expect(parseUrl(base)).toEqual({ notes: [], draft: {}, simulated: false, lesson: null, room: 'lobby', secret: '', problems: [] })
   })
@@ -78,7 +88,7 @@ describe('parseUrl', () => {
       expect.stringMatching(/^algo: not a field of a run; left out\. Did you mean algorithm\.id or /),
       'lernrate: not a field of a run; left out. Did you mean learningRate?',
       'nonsense: not a field of a run; left out',
-      expect.stringMatching(/^topology: got "rng"; allowed: .*base-2\. Did you mean ring\?$/),
+      expect.stringMatching(/^topology: got "rng"; allowed: .*base-2, own-graph\. Did you mean ring\?$/),
     ])
   })
 

@@ -19,7 +19,18 @@ import {
   versionOfChoices,
   withVersion,
 } from '../../engine/index.ts'
-import { activeFields, chosenIn, type Draft, draftOf, fieldAt, recipeField, resolvedDraft, without } from '../../form/index.ts'
+import {
+  activeFields,
+  chosenIn,
+  type Draft,
+  draftOf,
+  fieldAt,
+  isFileContent,
+  isTooLongToQuote,
+  recipeField,
+  resolvedDraft,
+  without,
+} from '../../form/index.ts'
 import { connectionParameters, DEFAULT_ROOM, mendedLink, readRoomPlace, withoutTail } from '../../p2p/index.ts'
 import { parsePlace, writePlace } from './lessons/address.ts'
 import { draftsAt, type LessonPlace } from './lessons/place.ts'
@@ -85,7 +96,7 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
         message: `got ${text.length} characters; allowed: ${MAX_CLASSES} names of ${MAX_CLASS_NAME_LENGTH} characters`,
       })
     else if (kind === 'names') draft[path] = text
-    else if (kind === 'lines' || path === 'layers') draft[path] = text
+    else if (kind === 'lines' || path === 'layers' || isFileContent(path)) draft[path] = text
     else if (kind === 'text') draft[path] = text.slice(0, 200)
     else if (kind !== 'switch') draft[path] = storedValue(path, withoutTail(text).slice(0, 60))
     else {
@@ -164,7 +175,7 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
   // The layout of a table says something about its rows, and is worked out anew for each run.
   const paths = [recipeField, ...activeFields(draft, draft.recipe ? ['valueBits'] : [])]
     .map(({ path }) => path)
-    .filter((path) => path in draft && path !== 'table')
+    .filter((path) => path in draft && path !== 'table' && !isTooLongToQuote(path, draft[path]))
   const settings = paths.filter((path) => simulated || !ONLY_SIMULATED.has(path)).map((path) => [path, draft[path]] as const)
   if (simulated !== (lesson?.lesson.simulated ?? false)) settings.push(['simulated', simulated])
   for (const [name, value] of settings) url.searchParams.set(name, String(value))

@@ -19,11 +19,13 @@ import {
   type RunConfig,
   resolve,
   resolveStored,
+  shortened,
   shown,
   standardValue,
   TextError,
   tryResolve,
   type Values,
+  valuesWhere,
 } from '../../engine/index.ts'
 import {
   allFields,
@@ -32,7 +34,9 @@ import {
   type Draft,
   draftOf,
   fieldAt,
+  fileSettings,
   flagOf,
+  isFileContent,
   issueText,
   numberIn,
   numberNote,
@@ -45,6 +49,7 @@ import { readTextFile } from '../system/read-files.ts'
 import { AliasedOption, withValueAliases } from './aliased-option.ts'
 import { defaultOf, groupOf, helpOf } from './flag-help.ts'
 import { offering, oneOf, parseNumber } from './flag-values.ts'
+import { withNamedFiles } from './named-files.ts'
 
 /** Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha, `algorithm.localSteps` becomes --local-steps. */
 export function addConfigFlags(command: Command): Command {
@@ -149,10 +154,13 @@ export async function refuseChanges(options: Record<string, unknown>, config: Ru
     .filter(([path, value]) => value !== saved[path] && (numberIn(path, value) ?? Number.NaN) !== Number(saved[path]))
     .map(([path, value]) => ({
       field: flagOf({ path }),
-      message: `got ${standardValue(path, value)}, but a run that is resumed keeps its settings; this one has ${standardValue(path, saved[path] ?? 'none')}`,
+      message: `got ${shortly(path, value)}, but a run that is resumed keeps its settings; this one has ${shortly(path, saved[path] ?? 'none')}`,
     }))
   if (issues.length > 0) throw new ConfigError(issues)
 }
+
+const shortly = (path: string, value: string | boolean) =>
+  isFileContent(path) ? shortened(String(value || 'none')) : standardValue(path, value)
 
 function flagsDraft(options: Record<string, unknown>): Draft {
   const draft: Record<string, string | boolean> = {}
@@ -167,7 +175,7 @@ function flagsDraft(options: Record<string, unknown>): Draft {
 
 /** Reads what flags take from files. @throws ConfigError naming the file */
 async function withLines(flags: Draft): Promise<Draft> {
-  const read: Record<string, string | boolean> = { ...flags }
+  const read: Record<string, string | boolean> = { ...(await withNamedFiles(flags, nameOfFlag)) }
   for (const { path } of allFields(runFields).filter(({ kind }) => kind === 'lines')) {
     const value = flags[path]
     // Whoever repeats a run has the lines themselves in the command. Each has an equals sign, which names of files rarely have.
@@ -226,9 +234,14 @@ const defaults = parseRunConfig({})
  * @param resumed the settings of a run that continues
  */
 export async function givenSettings(flags: Record<string, unknown>, resumed?: RunConfig) {
+  const draft = await withNamedFiles(flagsDraft(flags), nameOfFlag)
+  const ofFiles = valuesWhere(draft, (path) => fileSettings.some((file) => path === file.path || path === file.content))
+  const { values, origins } = tryResolve(ofFiles)
   const given: Record<string, unknown> = {
     ...(typeof flags.config === 'string' && draftOf((await readConfigFile(flags.config)).values)),
+    ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
+    ...ofFiles,
     ...resumed,
   }
   const numberOf = (path: 'workers' | 'batchSize') => numberIn(path, String(given[path] ?? defaults[path])) ?? defaults[path]

@@ -19,6 +19,7 @@ import {
   type RunConfig,
   type RunConfigInput,
   sum,
+  topologyOf,
   type WaitedFor,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
@@ -221,8 +222,8 @@ function changesOf({ config, oneBrowser }: RunPace): Change[] {
   changes.push({ change: 'With 16-bit values', input: { float16: true } })
   if (partners === 'neighbors')
     changes.push(
-      { change: 'With a ring as the topology', input: { topology: 'ring' } },
-      { change: 'With one partner at a time, by random matching', input: { topology: 'random-matching' } },
+      { change: 'With a ring as the topology', input: { topology: 'ring', graph: '' } },
+      { change: 'With one partner at a time, by random matching', input: { topology: 'random-matching', graph: '' } },
     )
   const { beta = 0, localSteps = 1 } = algorithm
   // More local steps would make the model worse (docs/benchmarks.md, Slow links).
@@ -252,7 +253,7 @@ function smallerModels(config: RunConfig): Change[] {
 function configWith(config: RunConfig, input: Partial<RunConfigInput>): RunConfig | null {
   try {
     const changed = parseRunConfig({ ...config, ...input })
-    if (!isChanging(changed.topology)) mixingMatrix(changed.topology, changed.workers)
+    if (!isChanging(changed.topology)) mixingMatrix(topologyOf(changed), changed.workers)
     return isSameConfig(changed, config) ? null : changed
   } catch (error) {
     if (error instanceof ConfigError || error instanceof LabError) return null

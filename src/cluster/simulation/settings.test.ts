@@ -96,6 +96,7 @@ const changes = chosenOf({
     links: 'direct',
     dropRate: 0.5,
     topology: 'chain',
+    graph: '0 1;1 2;2 3;2 4',
     participation: 0.6,
     speedRatio: 3,
     workers: 4,

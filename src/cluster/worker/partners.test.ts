@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { mixingMatrix, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import { mixingMatrix, parseRunConfig, type RunConfigInput, topologyOf } from '../../engine/index.ts'
 import { totalBytes } from '../../p2p/index.ts'
 import { members, swarm } from '../../p2p/memory/swarm.fixture.ts'
 import { partnersOf } from './partners.ts'
@@ -12,13 +12,14 @@ const runs: [name: string, size: number, config: RunConfigInput, most: number][]
   ['one peer at a time', 20, { topology: 'one-peer-exponential' }, 19],
   ['random pairs', 12, { topology: 'random-matching' }, 11],
   ['the Base-2 graph', 40, { topology: 'base-2' }, 20],
+  ['a graph of the user’s', 12, { topology: 'own-graph', graph: Array.from({ length: 11 }, (_, i) => `${i >> 1} ${i + 1}`).join(';') }, 11],
   ['a server', 12, { algorithm: { id: 'dmsgd' }, aggregation: 'server' }, 11],
   ['ring all-reduce', 40, { algorithm: { id: 'dmsgd' }, aggregation: 'ring' }, 18],
 ]
 
 it.each(runs)('%s of %i: whoever anything is sent to is a partner', async (_, size, input, most) => {
   const config = parseRunConfig({ ...input, workers: size })
-  const mixing = (n: number, round: number) => mixingMatrix(config.topology, n, { seed: config.seed, round })
+  const mixing = (n: number, round: number) => mixingMatrix(topologyOf(config), n, { seed: config.seed, round })
   const { exchanges, net } = swarm(size, { mixing, aggregation: config.aggregation })
   const arrays = () => [{ kind: 'model' as const, values: new Float32Array(3) }]
   for (let round = 0; round < 6; round++) {

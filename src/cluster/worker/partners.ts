@@ -14,6 +14,8 @@ import {
   participantsOf,
   type RunConfig,
   spectralGap,
+  type Topology,
+  topologyOf,
 } from '../../engine/index.ts'
 import { gatherPartners, type PeerId, type Roster } from '../../p2p/index.ts'
 
@@ -48,19 +50,24 @@ function find(config: RunConfig, { members }: Roster, self: PeerId): PeerId[] {
 }
 
 /** @throws LabError if the topology does not exist for this number of workers */
-export function refuseMissingTopology({ topology, workers, seed }: RunConfig): void {
-  mixingMatrix(topology, workers, { seed, round: 0 })
+export function refuseMissingTopology(config: RunConfig): void {
+  mixingMatrix(topologyOf(config), config.workers, { seed: config.seed, round: 0 })
 }
 
-/** Returns the ring if the topology does not exist for this size, as a torus of a prime number. This can happen after a loss. */
-export function topologyFor({ topology }: Pick<RunConfig, 'topology'>, size: number): RunConfig['topology'] {
+/**
+ * When workers have left or joined, the topology may not exist for their number: a torus of a prime number, or the user's own graph. Then they form
+ * a ring, or a chain if the algorithm needs a tree. Null while it exists.
+ */
+export function standInFor(config: RunConfig, size: number): 'ring' | 'chain' | null {
   try {
-    mixingMatrix(topology, size)
-    return topology
+    mixingMatrix(topologyOf(config), size)
+    return null
   } catch {
-    return 'ring'
+    return findAlgorithm(config.algorithm)?.topologies?.names.includes('ring') === false ? 'chain' : 'ring'
   }
 }
+
+const topologyFor = (config: RunConfig, size: number): Topology => standInFor(config, size) ?? topologyOf(config)
 
 /** Cached, because it takes up to 0.2 s for 128 workers and the dashboard asks at every evaluation. */
 const gaps = new Map<string, number | null>()
@@ -70,14 +77,13 @@ const gaps = new Map<string, number | null>()
  * the mean over the rounds. Null if the topology does not exist for this number of workers, or if only some of them take part in each round.
  */
 export function spectralGapOf(config: RunConfig): number | null {
-  const { algorithm, topology, workers, participation } = config
+  const { algorithm, topology, graph, workers, participation } = config
   if (participation < 1) return null
   const lazily = findAlgorithm(algorithm)?.mixesLazily ?? false
-  const key = `${topology} ${workers} ${lazily}`
+  const key = `${topology} ${workers} ${lazily} ${graph}`
   if (!gaps.has(key)) {
-    const exists = topologyFor(config, workers) === topology
-    const gap = () => (lazily ? spectralGap(mixingOf(config)(workers, 0)) : gapPerRound(topology, workers))
-    gaps.set(key, exists ? gap() : null)
+    const gap = () => (lazily ? spectralGap(mixingOf(config)(workers, 0)) : gapPerRound(topologyOf(config), workers))
+    gaps.set(key, standInFor(config, workers) ? null : gap())
   }
   return gaps.get(key) ?? null
 }
@@ -90,7 +96,7 @@ export function mixingOf(config: RunConfig): (size: number, round: number) => Mi
     return findAlgorithm(config.algorithm)?.mixesLazily ? lazy(matrix) : matrix
   }
   const whole = (size: number, round: number) => {
-    if (isChanging(config.topology)) return mixingMatrix(config.topology, size, { seed: config.seed, round })
+    if (isChanging(config.topology)) return mixingMatrix(topologyOf(config), size, { seed: config.seed, round })
     const matrix = matrices.get(size) ?? matrixOf(size)
     matrices.set(size, matrix)
     return matrix

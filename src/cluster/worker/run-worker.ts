@@ -51,7 +51,7 @@ import {
 import { crc32, type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
 import type { LoadBackbone, RowsOf } from '../backbone/embeddings.ts'
 import { cifar10Model } from '../model-files/cifar10-model.ts'
-import { refuseMissingTopology, topologyFor } from './partners.ts'
+import { refuseMissingTopology, standInFor } from './partners.ts'
 import { runModelOf, sharedOf } from './run-model.ts'
 import { loadWorkerData } from './worker-data.ts'
 import { WorkerDevice, withModel } from './worker-device.ts'
@@ -332,8 +332,10 @@ function runWorkerOf(
       exchange.changeRoster(next)
       trainer.onRoster()
       const workers = next.members.length
-      const weakened = weakenedAggregation({ ...config, workers, topology: topologyFor(config, workers) })
-      const told = weakened ? `${message} ${weakened}` : message
+      const standIn = standInFor(config, workers)
+      const replaced = standIn && `The topology does not exist for ${workers} workers, so they gossip on a ${standIn}.`
+      const weakened = weakenedAggregation({ ...config, workers, topology: standIn ?? config.topology })
+      const told = [message, workers > 1 && replaced, weakened].filter(Boolean).join(' ')
       onEvent({ type: 'view', rank: worker, step: trainer.steps, view: next.number, members: workers, message: told })
       // The others may still be in their last evaluation, which needs every worker.
       if (concluded) void trainer.rejoin()

@@ -27,6 +27,7 @@ export const d2: AlgorithmDefinition<typeof hyperparameters.shape> = {
   topologies: {
     names: ['ring', 'complete', 'chain', 'star', 'torus'],
     reason: 'It needs a fixed, symmetric mixing matrix: on other graphs the models drift further and further apart.',
+    own: { needs: 'a symmetric matrix', fits: ({ isSymmetric }) => isSymmetric },
   },
   mixesLazily: true,
   lacksMomentum: true,

@@ -35,6 +35,10 @@ export const gut: AlgorithmDefinition<typeof hyperparameters.shape> = {
     names: ['ring', 'complete', 'chain', 'star'],
     reason:
       'It needs a fixed mixing matrix without large negative eigenvalues: on other graphs the models drift further and further apart.',
+    own: {
+      needs: 'a symmetric matrix without eigenvalues below -1/3, such as (I + W) / 2',
+      fits: ({ isSymmetric, eigenvalueFloor }) => isSymmetric && eigenvalueFloor >= -1 / 3,
+    },
   },
   lacksMomentum: true,
   compressors: 0,

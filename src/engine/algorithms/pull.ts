@@ -4,13 +4,14 @@
  * A lazy matrix, (I + W) / 2, would mend the torus, but no directed or time-varying graph.
  */
 
-import { isChanging, type TopologyName } from '../topology/index.ts'
+import { isChanging, ownGraphOf, type TopologyName } from '../topology/index.ts'
 
 const PULL = { fixed: 0.25, timeVarying: 0.15, compressed: 0.1 }
 
 interface Gossip {
   algorithm: { id: string }
-  topology: TopologyName
+  topology: TopologyName | 'own-graph'
+  graph?: string
   participation?: number
   dropRate?: number
   compressUpdates?: boolean
@@ -28,8 +29,11 @@ function pullWithCompression({ compressUpdates, compressor, valueBits = 32 }: Go
   return !compressUpdates || isNearlyExact ? 1 : Math.min(PULL.compressed, ratio / 2)
 }
 
-function pullOnGraph({ algorithm, topology, participation = 1, dropRate = 0 }: Gossip): number {
-  if (isChanging(topology) || participation < 1) return PULL.timeVarying
+function pullOnGraph({ algorithm, topology, graph, participation = 1, dropRate = 0 }: Gossip): number {
+  const own = ownGraphOf({ topology, graph })
+  // A directed graph of the user's may mix far more slowly than the exponential one.
+  if (isChanging(topology) || participation < 1 || own?.isSymmetric === false) return PULL.timeVarying
+  if (own && own.eigenvalueFloor < -1 / 3) return PULL.fixed
   // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep their results.
   const isUpset = dropRate > 0 && algorithm.id !== 'qg-dsum'
   return topology === 'torus' || topology === 'exponential' || isUpset ? PULL.fixed : 1

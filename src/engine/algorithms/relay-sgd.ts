@@ -39,6 +39,7 @@ export const relaySgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
   topologies: {
     names: ['chain', 'star'],
     reason: 'It needs a tree: in a graph with a cycle, or one that changes, a model would be counted twice.',
+    own: { needs: 'an undirected tree', fits: ({ isSymmetric, links }) => isSymmetric && links.flat().length < 2 * links.length },
   },
   whyNoRobustAggregation: 'Workers receive sums of models, which hide what a single worker sent.',
   hyperparameters,

@@ -9,6 +9,7 @@ import type { Vector } from '../base/vector.ts'
 import type { Averaging, Message } from '../compression/message.ts'
 import type { Compressor } from '../compression/types.ts'
 import type { LocalStepParts, OptimizerConfig } from '../optimizers/index.ts'
+import type { OwnGraph } from '../topology/index.ts'
 import type { VectorKind } from '../trainer/events.ts'
 import type { Equations } from './notation.ts'
 
@@ -200,7 +201,12 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   /** whether all workers take nearly the same steps, so that one bit for each change of a model is enough beside a quantized tracker */
   hasCloseModels?: true
   /** topologies on which it works, and one sentence on why it fails on others; absent: it works on all */
-  topologies?: { names: readonly string[]; reason: string }
+  topologies?: {
+    names: readonly string[]
+    reason: string
+    /** what the user's own graph, which is fixed, must be like; absent: any will do */
+    own?: { needs: string; fits(graph: OwnGraph): boolean }
+  }
   /** one sentence: why it allows no defense against attackers; absent: it allows all */
   whyNoRobustAggregation?: string
   /** one sentence: why masks cannot hide what each worker sends to its averages; absent: they can */

@@ -5,7 +5,7 @@
 
 import { findAlgorithm } from '../algorithms/index.ts'
 import type { Examples } from '../data/shard.ts'
-import { graphOf, type TopologyName } from '../topology/index.ts'
+import { graphOf, type Topology, type TopologyName, topologyOf } from '../topology/index.ts'
 import { participantsOf, type Sampled } from '../trainer/participation.ts'
 
 export const attackNames = ['none', 'sign-flip', 'times-1000', 'nan', 'zeros', 'wrong-labels'] as const
@@ -16,7 +16,7 @@ export const byzantineBoundNames = ['attackers', 'fixed-share'] as const
  * Topologies on which a defense works. In the others, some workers receive from a single neighbor in some rounds, and have nobody to compare it
  * with.
  */
-export const robustTopologies: readonly TopologyName[] = ['ring', 'complete', 'torus', 'exponential']
+export const robustTopologies: readonly RobustRun['topology'][] = ['ring', 'complete', 'torus', 'exponential']
 
 interface Attacked {
   attack: (typeof attackNames)[number]
@@ -28,7 +28,8 @@ interface Attacked {
 export interface RobustRun extends Attacked, Sampled {
   defence: (typeof robustAggregationNames)[number]
   defendAgainst: (typeof byzantineBoundNames)[number]
-  topology: TopologyName
+  topology: TopologyName | 'own-graph'
+  graph?: string
 }
 
 /** Says why a defense cannot withstand as many attackers as it should; null if it can. */
@@ -76,18 +77,18 @@ export function weakenedAggregation(config: RobustRun): string | null {
 
 /** How many vectors honest workers combine, their own included, and how many of these can be false. The attackers are the last workers. */
 function combinedVectors(config: RobustRun): { combined: number; wrong: number }[] {
-  const { algorithm, attackers, topology, workers } = config
+  const { algorithm, attackers, workers } = config
   const present = participantsOf(config, workers, 0).length
   if (findAlgorithm(algorithm)?.partners !== 'neighbors')
     return workers === 1 ? [] : [{ combined: present, wrong: Math.min(attackers, present) }]
   if (present < workers) return [{ combined: present, wrong: Math.min(attackers, present - 1) }]
   const honest = Math.max(1, workers - attackers)
-  const heard = heardBy(topology, workers)
+  const heard = heardBy(topologyOf(config), workers)
   return heard.slice(0, honest).map((from) => ({ combined: from.length + 1, wrong: from.filter((rank) => rank >= honest).length }))
 }
 
 /** Whom each worker hears. Empty if the topology does not exist for so many workers, which is reported elsewhere. */
-function heardBy(topology: TopologyName, workers: number): number[][] {
+function heardBy(topology: Topology, workers: number): number[][] {
   try {
     const heard: number[][] = Array.from({ length: workers }, () => [])
     graphOf(topology, workers).forEach((targets, from) => {

@@ -17,6 +17,7 @@ import { derivedFrom, type Layer, type Merged, merge, type Stage, type StageInpu
 import { dataRecipe, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
 import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
+import { ownWorkers } from './recipes/own-files.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
 import { CONFIG_VERSION, editionOf, fixedBy, isComplete } from './versions/versions.ts'
 
@@ -132,6 +133,7 @@ function attempt(typed: Values, options: ResolveOptions, withdrawn: readonly str
 /** Each sees what those before it have decided. That is not the order of their layers: the model's recipe depends on a named one, which wins over it. */
 const stages: readonly Stage[] = [
   namedChoices,
+  ownWorkers,
   dataRecipe,
   textOptimizer,
   namedTuning,

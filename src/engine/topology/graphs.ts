@@ -73,24 +73,46 @@ export type TopologyName = keyof typeof definitions
 export const topologyNames = Object.keys(definitions) as [TopologyName, ...TopologyName[]]
 const topologies: Record<TopologyName, TopologyDefinition> = definitions
 
+/** A fixed graph that the user has brought: see own-graph.ts. */
+export interface OwnGraph {
+  /** the short form that settings have */
+  text: string
+  links: Graph
+  matrix: MixingMatrix
+  /** whether it is an edge list with weights, in whose place it has Metropolis weights */
+  hasUnusedWeights: boolean
+  isSymmetric: boolean
+  /** the highest of a few bounds below which the matrix has no eigenvalue */
+  eigenvalueFloor: number
+}
+
+export type Topology = TopologyName | OwnGraph
+
 /** Whether workers have other neighbors in each round. */
-export const isChanging = (topology: TopologyName): boolean => topologies[topology].period !== undefined
+export const isChanging = (topology: Topology | 'own-graph'): boolean =>
+  typeof topology === 'string' && topology !== 'own-graph' && topologies[topology].period !== undefined
 
 /** Topologies in which every link goes both ways. */
 export const twoWayTopologies = topologyNames.filter((name) => !topologies[name].hasOneWayLinks)
 
 /** Number of rounds after which the graph of n workers begins again: 1 if it never changes, Infinity if it is drawn at random. */
-export const periodOf = (topology: TopologyName, n: number): number => Math.max(1, topologies[topology].period?.(n) ?? 1)
+export const periodOf = (topology: Topology, n: number): number =>
+  typeof topology === 'string' ? Math.max(1, topologies[topology].period?.(n) ?? 1) : 1
 
 /**
  * Returns the graph of a topology with n workers in a round. Neighbors are ascending, without the worker itself.
  * @throws LabError `topology` when the topology does not exist for n workers.
  */
-export const graphOf = (topology: TopologyName, n: number, at: GossipRound = { seed: 0, round: 0 }): Graph =>
-  topologies[topology].graph(n, at)
+export const graphOf = (topology: Topology, n: number, at: GossipRound = { seed: 0, round: 0 }): Graph =>
+  typeof topology === 'string' ? topologies[topology].graph(n, at) : ofSize(topology, n).links
+
+function ofSize(own: OwnGraph, n: number): OwnGraph {
+  if (own.links.length === n) return own
+  throw new LabError('topology', `topology: got a graph of ${own.links.length} nodes with ${n} workers; it needs one worker for each node`)
+}
 
 /** Returns the graph of all links that a topology uses in any round. */
-export function everyLink(topology: TopologyName, n: number): Graph {
+export function everyLink(topology: Topology, n: number): Graph {
   const period = periodOf(topology, n)
   if (period === Number.POSITIVE_INFINITY) return graphOf('complete', n)
   const rounds = Array.from({ length: period }, (_, round) => graphOf(topology, n, { seed: 0, round }))
@@ -127,22 +149,34 @@ function torusShape(n: number): [rows: number, columns: number] {
 export type MixingMatrix = number[][]
 
 /**
- * Returns the mixing matrix of a topology in a round. If all workers have the same degree, weights are equal for the worker and its
- * in-neighbors. Otherwise they are Metropolis weights, 1 / (1 + max(deg_i, deg_j)), which make the matrix doubly stochastic on every graph.
- * Only the pairs of `base-2` have weights of their own.
+ * Returns the mixing matrix of a topology in a round. Only the pairs of `base-2` and the user's own matrix have other than Metropolis weights.
  * @throws LabError `topology` when the topology does not exist for n workers.
  */
-export function mixingMatrix(topology: TopologyName, n: number, at?: GossipRound): MixingMatrix {
-  const W = Array.from({ length: n }, () => new Array<number>(n).fill(0))
-  if (topology === 'base-2') {
-    for (const [a, b, weight] of base2Pairs(n, at?.round ?? 0)) W[a][b] = W[b][a] = weight
-  } else {
-    const graph = graphOf(topology, n, at)
-    // If j sends to i, then row i has a weight for j.
-    graph.forEach((targets, j) => {
-      for (const i of targets) W[i][j] = 1 / (1 + Math.max(targets.length, graph[i].length))
-    })
-  }
-  for (let i = 0; i < n; i++) W[i][i] = 1 - W[i].reduce((sum, w, j) => (j === i ? sum : sum + w), 0)
+export function mixingMatrix(topology: Topology, n: number, at?: GossipRound): MixingMatrix {
+  if (typeof topology !== 'string') return ofSize(topology, n).matrix
+  if (topology !== 'base-2') return metropolisMatrix(graphOf(topology, n, at))
+  const W = zeros(n)
+  for (const [a, b, weight] of base2Pairs(n, at?.round ?? 0)) W[a][b] = W[b][a] = weight
+  return withDiagonal(W)
+}
+
+/**
+ * Metropolis weights, 1 / (1 + max(deg_i, deg_j)), make the matrix doubly stochastic on every undirected graph. If all workers have the same degree,
+ * they are equal for the worker and its in-neighbors.
+ */
+export function metropolisMatrix(graph: Graph): MixingMatrix {
+  const W = zeros(graph.length)
+  // If j sends to i, then row i has a weight for j.
+  graph.forEach((targets, j) => {
+    for (const i of targets) W[i][j] = 1 / (1 + Math.max(targets.length, graph[i].length))
+  })
+  return withDiagonal(W)
+}
+
+/** Sets the diagonal to what each row lacks to 1. */
+export function withDiagonal(W: MixingMatrix): MixingMatrix {
+  for (const [i, row] of W.entries()) row[i] = 1 - row.reduce((sum, w, j) => (j === i ? sum : sum + w), 0)
   return W
 }
+
+const zeros = (n: number) => Array.from({ length: n }, () => new Array<number>(n).fill(0))

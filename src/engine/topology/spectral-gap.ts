@@ -1,5 +1,5 @@
 import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
-import { type MixingMatrix, mixingMatrix, periodOf, type TopologyName } from './graphs.ts'
+import { type MixingMatrix, mixingMatrix, periodOf, type Topology } from './graphs.ts'
 
 // Workers need not agree on the last bits of these numbers, so the functions of Math are good enough.
 
@@ -10,7 +10,7 @@ import { type MixingMatrix, mixingMatrix, periodOf, type TopologyName } from './
 export function spectralGap(W: MixingMatrix): number {
   const n = W.length
   if (n === 1) return 1
-  const symmetric = W.every((row, i) => row.every((w, j) => w === W[j][i]))
+  const symmetric = W.every((row, i) => row.every((w, j) => Math.abs(w - W[j][i]) <= 1e-6 * w))
   return 1 - Math.max(...(symmetric ? symmetricSizes(W) : circulantSizes(W[0])))
 }
 
@@ -40,8 +40,9 @@ function circulantSizes(row: number[]): number[] {
  *    then all have the exact mean.
  *  - Base-2 graph: rho is 0, because all have the exact mean at the end of the sequence.
  *  - random matching: rho^2 = lambda_2(E[W^T W]), over all ways to make pairs.
+ *  - the user's own matrix: rho^2 = lambda_2(W^T W), which gives the spectral gap if W is symmetric, and holds for directed graphs too.
  */
-export function gapPerRound(topology: TopologyName, n: number): number {
+export function gapPerRound(topology: Topology, n: number): number {
   if (n === 1 || topology === 'base-2') return 1
   if (topology === 'one-peer-exponential') {
     const rounds = Array.from({ length: periodOf(topology, n) }, (_, round) => new Matrix(mixingMatrix(topology, n, { seed: 0, round })))
@@ -54,5 +55,7 @@ export function gapPerRound(topology: TopologyName, n: number): number {
     const m = n % 2 === 0 ? n - 1 : n
     return 1 - Math.sqrt(1 - n / (2 * m))
   }
-  return spectralGap(mixingMatrix(topology, n))
+  if (typeof topology === 'string') return spectralGap(mixingMatrix(topology, n))
+  const W = new Matrix(mixingMatrix(topology, n))
+  return 1 - Math.sqrt(Math.max(0, 1 - spectralGap(W.transpose().mmul(W).to2DArray())))
 }

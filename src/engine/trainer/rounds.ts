@@ -1,6 +1,7 @@
 import { findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { RunConfig } from '../settings/index.ts'
+import { type Topology, topologyOf } from '../topology/index.ts'
 
 type Rounds = Pick<RunConfig, 'algorithm'>
 type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio'>> &
@@ -61,12 +62,13 @@ export function exchangeGraph({
   aggregation,
   compressor,
   topology,
+  graph,
   compressUpdates,
   valueBits = 32,
-}: Compressing & Pick<RunConfig, 'aggregation' | 'compressor' | 'topology'> & { valueBits?: number }): RunConfig['topology'] | null {
+}: Compressing & Pick<RunConfig, 'aggregation' | 'compressor' | 'topology'> & { valueBits?: number; graph?: string }): Topology | null {
   const partners = partnersOf({ algorithm })
   if (partners === 'nobody') return null
-  if (partners === 'neighbors') return topology
+  if (partners === 'neighbors') return topologyOf({ topology, graph })
   if (aggregation === 'server') return 'star'
   const dense = !isCompressed({ algorithm, compressUpdates }) || (compressor.id === 'identity' && valueBits === 32)
   return aggregation === 'ring' && dense ? 'ring' : 'complete'

@@ -318,7 +318,8 @@ async function mixArrays(
   const arrived = await round.exchange({ send: toEach(targets, sent), from: sources, expect: expectLike(arrays, form) })
   const own = arrays.map(({ kind, message, float16 }) => ({ kind, message: asReceived(message, float16) }))
   const admitted = guard.admitNeighbors(arrived, own, form === 'message')
-  const ranks = weights.map((_, j) => j).filter((j) => weights[j] !== 0)
+  // A worker without a weight of its own still keeps its surplus.
+  const ranks = weights.map((_, j) => j).filter((j) => weights[j] !== 0 || (j === round.rank && surplus !== 0))
   return arrays.map((array, a) => {
     const mixed = guard.defence
       ? defended(own[a], admitted, a, weights, guard.defence)

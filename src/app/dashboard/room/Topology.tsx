@@ -136,7 +136,8 @@ const linkKey = (i: number, j: number) => `${i} ${j}`
 function exchangeLabel(config: RunConfig): string {
   const graph = exchangeGraph(config)
   if (graph === null) return swarmTexts.noExchange
-  return partnersOf(config) === 'neighbors' ? optionLabel(graph) : (swarmTexts.averagedOver[graph] ?? optionLabel(graph))
+  if (partnersOf(config) === 'neighbors' || typeof graph !== 'string') return optionLabel(config.topology)
+  return swarmTexts.averagedOver[graph] ?? optionLabel(graph)
 }
 
 function hint(graph: ExchangeGraph, workers: Participant[], different: boolean, present: PresentRound | null): string {

@@ -85,7 +85,7 @@ const ownRuleIn = (draft: Draft) => String(fieldValue(draft, ruleField))
 /** What the equations and their letters depend on. */
 const methodIn = (run: RunConfig) =>
   JSON.stringify([
-    [run.algorithm, run.optimizer, run.topology, run.learningRate, run.schedule, run.weightDecay],
+    [run.algorithm, run.optimizer, run.topology, run.graph, run.learningRate, run.schedule, run.weightDecay],
     [run.compressor, run.resetCompressor, run.compressUpdates, run.valueBits, run.compressDownlink],
   ])
 

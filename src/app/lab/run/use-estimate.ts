@@ -45,12 +45,12 @@ const paces = new Map<string, Pace>()
 
 /** Measures in a thread of its own, but not beside a run or in a hidden tab. */
 function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, threads: number): Pace {
-  const { algorithm, compressor, aggregation, topology, float16, links, workers } = config
+  const { algorithm, compressor, aggregation, topology, graph, float16, links, workers } = config
   const compression = [compressor, config.compressUpdates, config.valueBits, config.compressDownlink]
   const key = JSON.stringify([
     speedKeyOf(config),
     threads,
-    isSimulated || [algorithm, compression, aggregation, topology, float16, links, workers],
+    isSimulated || [algorithm, compression, aggregation, topology, graph, float16, links, workers],
   ])
   const isBusy = useLab(({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden))
   const isUsed = useIsUsed()

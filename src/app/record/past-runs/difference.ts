@@ -7,8 +7,9 @@ import {
   ruleApart,
   ruleInOneLine,
   ruleLabel,
+  shortened,
 } from '../../../engine/index.ts'
-import { activeFields, draftOf, fieldValue, isAsked } from '../../../form/index.ts'
+import { activeFields, draftOf, fieldValue, isAsked, isFileContent } from '../../../form/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/index.ts'
 import { chartTexts } from '../charts/texts.ts'
@@ -155,6 +156,7 @@ const lowerFirst = (text: string) => text.charAt(0).toLowerCase() + text.slice(1
 export function fieldText(path: string, value: string, others: readonly string[] = []): string {
   if (path === 'algorithm.id') return methodOf(value)
   if (path === RULE) return (others.length > 0 && ruleLabel(value, others)) || value
+  if (isFileContent(path)) return shortened(value)
   return value === 'true' || value === 'false' ? chartTexts.runs.switch[value] : optionLabel(value, path)
 }
 

@@ -4,6 +4,7 @@ import { stepsPerRound } from '../../algorithms/index.ts'
 import { takesDownlink } from '../../compression/updates.ts'
 import { hasUnevenShards } from '../../data/partition.ts'
 import { isChanging, twoWayTopologies } from '../../topology/graphs.ts'
+import { ownGraphOf } from '../../topology/own-graph.ts'
 import { exchangeGraph, isCompressed } from '../../trainer/rounds.ts'
 import { hasClients } from '../fields/clients.ts'
 import {
@@ -80,11 +81,36 @@ export const ofCommunication: Constraint[] = [
       isCompressed(run) && !('rule' in run.algorithm) && `it is for dense vectors, and compressed ones have ${run.name('valueBits')}`,
   ),
   inert('links', (run) => run.isSimulated && 'simulated workers have no links'),
-  tolerated('topology', unlessGossip),
+  tolerated(['topology', 'graph'], unlessGossip),
+  refused('topology', (run) => {
+    const { title, topologies } = run.definition
+    if (!topologies) return null
+    const own = ownGraphOf(run)
+    if (own) return topologies.own?.fits(own) === false && `allowed with ${title}: ${topologies.own.needs}. ${topologies.reason}`
+    return !topologies.names.includes(run.topology) && `${title} runs on: ${topologies.names.join(', ')}. ${topologies.reason}`
+  }),
+  inapplicable('graph', (run) => run.topology !== 'own-graph' && `it is for ${run.name('topology')} own-graph`),
   refused(
-    'topology',
-    ({ topology, definition: { title, topologies } }) =>
-      topologies && !topologies.names.includes(topology) && `${title} runs on: ${topologies.names.join(', ')}. ${topologies.reason}`,
+    'graph',
+    (run) =>
+      run.topology === 'own-graph' && run.graph === '' && 'allowed with own-graph: edges such as 0 1;1 2, or the rows of a mixing matrix',
+  ),
+  refused('workers', (run) => {
+    const nodes = ownGraphOf(run)?.links.length || run.workers
+    return nodes !== run.workers && `allowed: ${nodes}, one for each node of the graph`
+  }),
+  doubtful(
+    'graph',
+    (run) =>
+      ownGraphOf(run)?.hasUnusedWeights &&
+      'the weights of its edges are not used; gossip has Metropolis weights. For weights of your own, give a mixing matrix',
+  ),
+  doubtful(
+    'graph',
+    (run) =>
+      ownGraphOf(run)?.eigenvalueFloor === -1 &&
+      !run.definition.mixesLazily &&
+      'its mixing matrix can have eigenvalues below -0.7, on which momentum and gradient tracking may diverge. (I + W) / 2 has none',
   ),
   inapplicable(
     'maxStaleRounds',
@@ -106,7 +132,7 @@ export const ofCommunication: Constraint[] = [
     unlessAlgorithm(({ compressors }) => compressors === 0, 'keeps copies of its neighbors, which would be wrong after a loss'),
   ),
 
-  refused('participation', ({ participation, topology, maxStaleRounds, definition }) => {
+  refused('participation', ({ participation, topology, graph, maxStaleRounds, definition }) => {
     const { title, partners, onTimeVaryingTopologies, samplesWorkers } = definition
     if (participation === 1) return null
     if (partners === 'nobody') return `allowed: 1 with ${title}, where nobody exchanges anything`
@@ -115,6 +141,8 @@ export const ofCommunication: Constraint[] = [
     if (!onTimeVaryingTopologies) return `allowed: 1 with ${title}, which needs the same neighbors in every round`
     if (maxStaleRounds > 0) return 'allowed: 1 if vectors may be old, because a worker then has other neighbors in each round'
     // If a worker skips a round, its neighbors keep the weight that they would have given each other.
+    if (topology === 'own-graph')
+      return !ownGraphOf({ topology, graph })?.isSymmetric && 'allowed: 1 with a mixing matrix that is not symmetric'
     return (
       !twoWayTopologies.includes(topology) &&
       `allowed: 1 on ${topology}, whose links go one way; less than 1 on ${twoWayTopologies.join(', ')}`

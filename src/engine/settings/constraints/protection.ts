@@ -88,6 +88,11 @@ export const ofProtection: Constraint[] = [
   }),
   withRobust(
     'topology',
+    (run) => isGossip(run) && run.topology === 'own-graph',
+    `${robustTopologies.join(', ')}. Most of its rules would ignore the weights of your own graph`,
+  ),
+  withRobust(
+    'topology',
     (run) => isGossip(run) && !run.definition.whyNoRobustAggregation && !robustTopologies.includes(run.topology),
     `${robustTopologies.join(', ')}. In the others some workers hear a single one, and cannot compare`,
   ),

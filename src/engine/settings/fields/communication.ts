@@ -2,9 +2,9 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, algorithms } from '../../algorithms/index.ts'
-import { topologyNames } from '../../topology/index.ts'
+import { readGraph, topologyNames } from '../../topology/index.ts'
 import { compression } from './compression.ts'
-import type { Setting } from './setting.ts'
+import { fileContent, type Setting } from './setting.ts'
 
 export const DEFAULT_ALGORITHM = 'd-sum'
 export const MAX_WORKERS = 128
@@ -52,8 +52,13 @@ export const communication = {
     label: 'Drop rate',
   },
   topology: {
-    schema: z.enum(topologyNames).default('ring'),
-    help: 'Who gossips with whom; the last three change every round, and base-2 reaches the exact mean in a few of them',
+    schema: z.enum([...topologyNames, 'own-graph']).default('ring'),
+    help: 'Who gossips with whom; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix',
+    isBasic: true,
+  },
+  graph: {
+    schema: fileContent(readGraph),
+    help: 'The graph of the topology own-graph, with a node for each worker: edges such as 0 1;1 2, which get Metropolis weights, or the rows of a doubly stochastic mixing matrix. Semicolons or line ends separate them',
     isBasic: true,
   },
   participation: {

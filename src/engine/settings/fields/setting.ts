@@ -1,4 +1,4 @@
-import type { z } from 'zod'
+import { z } from 'zod'
 
 /** The groups of the dashboard's form. */
 export const groupNames = ['Workers', 'Data', 'Communication', 'Training'] as const
@@ -23,3 +23,17 @@ export interface Setting<Schema extends z.ZodType = z.ZodType> {
   /** the value that asks for nothing, if it is not a default of 0, false or none. No run is told that it has no use for this one */
   off?: string | number | boolean
 }
+
+/**
+ * The schema of a setting that is the content of a file, which settings keep in a short form. It is empty by default.
+ * @param read returns that form, or says what is wrong
+ */
+export const fileContent = (read: (text: string) => { text: string } | string) =>
+  z
+    .string()
+    .refine((text) => text === '' || typeof read(text) !== 'string', { error: ({ input }) => String(read(String(input))) })
+    .overwrite((text) => {
+      const content = read(text)
+      return typeof content === 'string' ? text : content.text
+    })
+    .default('')
