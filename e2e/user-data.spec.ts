@@ -23,7 +23,7 @@ async function hashInLibrary(settings: object, data: unknown): Promise<string> {
   await writeFile(file, JSON.stringify([settings, data]))
   const program = `
     const [settings, data] = JSON.parse(fs.readFileSync(process.argv[1], 'utf8'), (_, value) => value?.type === 'Buffer' ? Buffer.from(value) : value)
-    ;(async () => { for await (const event of require('tabswarm').simulate(settings, { data })) if (event.type === 'finished') console.log(event.parametersSha256) })()`
+    ;(async () => { for await (const event of require('tabswarm').simulate(settings, { data: data ?? undefined })) if (event.type === 'finished') console.log(event.parametersSha256) })()`
   return (await promisify(execFile)(process.execPath, ['--eval', program, file], { cwd: root })).stdout.split('\n')[0]
 }
 
@@ -52,6 +52,19 @@ async function bring({ page }: Tab, file: string): Promise<void> {
   await page.getByLabel('Choose a CSV or Excel file').setInputFiles(file)
   await expect(part(page, 'Your table')).toContainText('Read area as numbers in m².')
 }
+
+test('a graph and a partition from files give one model in lab simulate, lab run and the library', async () => {
+  const { integer } = randomStream(1, 'shards')
+  const shards = [0, 1, 2].map((rank) => Array.from({ length: 20 + 10 * rank }, (_, i) => 200 * i + 3 * integer(60) + rank).reverse())
+  const [graph, indices] = ['0.5,0.1,0.4\n0.5,0.5,0\n0,0.4,0.6\n', JSON.stringify(shards)]
+  const [topology, partition] = ['weights.csv', 'clients.json'].map((name) => test.info().outputPath(name))
+  await Promise.all([writeFile(topology, graph), writeFile(partition, indices)])
+  const flags = ['--topology', topology, '--partition', partition, ...'--steps 8 --batch-size 4 --test-images 20 --backend simd'.split(' ')]
+  const own = { topology: 'own-graph', graph, partition: 'own-indices', indices }
+  const hash = await hashOf('simulate', ...flags)
+  expect(await hashOf('run', ...flags)).toBe(hash)
+  expect(await hashInLibrary({ ...own, steps: 8, batchSize: 4, testImages: 20, backend: 'simd' }, undefined)).toBe(hash)
+})
 
 test('a folder of PNG files gives one model in the page, lab simulate, lab run and the library', async ({ openTabs }) => {
   const folder = test.info().outputPath('tiles')

@@ -117,7 +117,9 @@ export const without = (draft: Draft, ...paths: string[]): Draft => valuesWhere(
 
 /** Returns the draft with another value in a field. A recipe replaces the choices that it makes itself, and other data a model that cannot learn from it. */
 export function changed(draft: Draft, path: string, value: string | boolean): Draft {
-  const next = { ...draft, [path]: value }
+  // With user data, the form does not ask for the partition, so it could not be corrected.
+  const losesIndices = path === 'dataset' && draft.partition === 'own-indices' && userDataOf({ dataset: String(value) })
+  const next = { ...(losesIndices ? without(draft, 'partition', 'indices') : draft), [path]: value }
   if (path === 'recipe') {
     const { origins } = resolvedDraft({ recipe: value })
     const hasLength = [origins.steps, origins.epochs].includes('recipe')

@@ -1,6 +1,6 @@
 /* Settings that flags and sweeps take from a file: `--topology barbell.edgelist` chooses `own-graph`, and the setting `graph` gets the content. */
 
-import { MAX_GRAPH_FILE_LENGTH, readGraph } from '../engine/index.ts'
+import { MAX_GRAPH_FILE_LENGTH, MAX_INDICES_FILE_LENGTH, readGraph, readIndices } from '../engine/index.ts'
 
 interface FileSetting {
   /** the choice that may be the name of a file */
@@ -23,6 +23,14 @@ export const fileSettings: readonly FileSetting[] = [
     maxBytes: MAX_GRAPH_FILE_LENGTH,
     read: readGraph,
     expected: 'a file with an edge list or a mixing matrix',
+  },
+  {
+    path: 'partition',
+    option: 'own-indices',
+    content: 'indices',
+    maxBytes: MAX_INDICES_FILE_LENGTH,
+    read: readIndices,
+    expected: 'a JSON file with the indices of each worker',
   },
 ]
 

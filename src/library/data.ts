@@ -128,6 +128,12 @@ export function checkedPicture(input: unknown, field: string): Pixels {
 export const classesAmong = (labels: readonly string[]): string[] =>
   [...new Map(labels.toReversed().map((name) => [foldedName(name), name])).values()].sort(byName)
 
+/** The positions of the labels that are classes of a run. */
+export function knownAmong(labels: readonly string[], { classNames }: RunConfig): number[] {
+  const classes = new Set(classNames.map(foldedName))
+  return labels.flatMap((name, i) => (classes.has(foldedName(name)) ? [i] : []))
+}
+
 /** Returns what a worker learns from in a run. Images of classes that the run lacks are left out. */
 export function examplesFor(data: OwnData, config: RunConfig): Examples | undefined {
   if (data.modality === 'text') return { images: data.passages, labels: new Uint8Array(data.passages.length / PASSAGE_BYTES) }
@@ -136,7 +142,7 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
     return layout ? encodeTable(data.table, layout) : undefined
   }
   const classes = config.classNames.map(foldedName)
-  const known = data.labels.flatMap((name, i) => (classes.includes(foldedName(name)) ? [i] : []))
+  const known = knownAmong(data.labels, config)
   const isLegacy = readsAsIn5(config)
   const scaled = (shape: ImageShape) => {
     const all = new Uint8Array(known.length * imageBytes(shape))

@@ -19,8 +19,10 @@ export interface SchemaSettings {
   testImages?: number
   /** Training examples set aside as a validation set, so that you can tune settings without looking at the test set; 0: evaluate on the test set; 0 to 25,000 */
   heldOutImages?: number
-  /** How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; or by owner, so that all examples of one person stay together */
-  partition?: 'iid' | 'dirichlet' | 'dirichlet-uneven' | 'classes' | 'owners'
+  /** How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; by owner, so that all examples of one person stay together; or by your own indices. As a flag, also a JSON file with these */
+  partition?: 'iid' | 'dirichlet' | 'dirichlet-uneven' | 'classes' | 'owners' | 'own-indices'
+  /** The shards of the partition own-indices, as JSON: for each worker or client a list of indices into the training set, in its original order. Settings keep them in a shorter form */
+  indices?: string
   /** Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes; 0.001 to 1,000,000 */
   alpha?: number
   /** Number of classes that each worker has, if each has a fixed number. Classes that nobody gets are never learned; 1 to 100 */

@@ -15,7 +15,7 @@ import {
   userDataOf,
   type Values,
 } from '../engine/index.ts'
-import { classesAmong, examplesFor, type OwnData, ownData } from './data.ts'
+import { classesAmong, examplesFor, knownAmong, type OwnData, ownData } from './data.ts'
 import type { Environment, StartedWorker } from './environment.ts'
 import { modelFrom, outcomeOf } from './model.ts'
 import { labAddress } from './room-link.ts'
@@ -107,7 +107,11 @@ async function planned(given: Values, data: Options['data'], options: ResolveOpt
 /** @param areShards whether each part is a worker's */
 function sourceOf(all: readonly OwnData[], areShards: boolean): Source {
   const [first] = all
-  const load = (config: RunConfig) => ({ parts: all.flatMap((one) => examplesFor(one, config) ?? []), areShards })
+  const load = (config: RunConfig) => ({
+    parts: all.flatMap((one) => examplesFor(one, config) ?? []),
+    areShards,
+    ...('labels' in first && !areShards && { indices: Uint32Array.from(knownAmong(first.labels, config)) }),
+  })
   if (first.modality !== 'tabular') {
     const labels = all.flatMap((one) => ('labels' in one ? one.labels : []))
     const count = labels.length + sum(all.map((one) => ('passages' in one ? one.passages.length / PASSAGE_BYTES : 0)))

@@ -1,6 +1,6 @@
 /* Control runs, which a sweep adds as rows of their own. Each takes one thing away from a run: the label skew, the workers, or their messages. */
 
-import { optimizerOf, type RunConfig } from '../engine/index.ts'
+import { optimizerOf, ownIndicesOf, type RunConfig } from '../engine/index.ts'
 import { type Draft, draftOf } from '../form/index.ts'
 
 /** Local optimizer, schedule, batch size and workers stay, even if the algorithm or its graph has brought them. */
@@ -16,9 +16,21 @@ const alone = (id: string, config: RunConfig): Draft =>
   })
 
 export const controls = {
-  iid: () => ({ partition: 'iid' }),
+  // Workers and training set stay, even if the user's own indices have brought them.
+  iid: ({ indices, workers, trainImages }) => draftOf({ partition: 'iid', ...(indices && { workers, trainImages }) }),
   // As many examples in a step as all workers had together.
-  centralized: (config) => ({ ...alone('centralized', config), workers: '1', batchSize: String(config.workers * config.batchSize) }),
+  centralized: (config) => ({
+    ...alone('centralized', config),
+    workers: '1',
+    batchSize: String(config.workers * config.batchSize),
+    ...(config.indices && {
+      indices: JSON.stringify([
+        ownIndicesOf(config)
+          ?.shards.flat()
+          .sort((a, b) => a - b),
+      ]),
+    }),
+  }),
   'no-communication': (config) => alone('local', config),
 } satisfies Record<string, (config: RunConfig) => Draft>
 

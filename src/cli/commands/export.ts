@@ -2,8 +2,9 @@ import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Command } from 'commander'
 import { peftFiles, writeOnnx, writePage, writeSafetensors } from '../../cluster/index.ts'
-import { ConfigError, usesBackbone } from '../../engine/index.ts'
+import { ConfigError, usesBackbone, valuesWhere } from '../../engine/index.ts'
 import { loadBackbone } from '../pictures/index.ts'
+import { partitionJson } from '../runs/partition-file.ts'
 import { ResultsError, writeWhole } from '../runs/results.ts'
 import { writeTensorBoard } from '../runs/tensorboard.ts'
 import { builtLabFolder } from '../system/paths.ts'
@@ -16,13 +17,19 @@ interface ExportFlags {
   half?: string
   peft?: string
   tensorboard?: string
+  partition?: string
+  dataset?: string
+  owners?: string
 }
 
 /** `lab export model.safetensors --onnx FILE`: converts a model for other programs. */
 export function exportCommand(): Command {
   return new Command('export')
-    .description('Write the model that a run has left in another form, or its metrics for TensorBoard')
-    .argument('<file>', 'model.safetensors; for --tensorboard, the folder of a run or a sweep, or a metrics.jsonl')
+    .description('Write the model that a run has left in another form, its metrics for TensorBoard, or its partition')
+    .argument(
+      '<file>',
+      'model.safetensors; for --partition, the folder of a run; for --tensorboard, the folder of a run or a sweep, or a metrics.jsonl',
+    )
     .option('--onnx <file>', 'for onnxruntime and other programs')
     .option(
       '--html <file>',
@@ -31,7 +38,14 @@ export function exportCommand(): Command {
     .option('--half <file>', 'as safetensors with 16-bit values: half as large, and rounded')
     .option('--peft <folder>', 'the LoRA adapter of dinov2-small, for Hugging Face’s PEFT')
     .option('--tensorboard <folder>', 'event files for TensorBoard, with a folder in it for each run')
-    .action(async (file: string, { onnx, html, half, peft, tensorboard }: ExportFlags) => {
+    .option('--partition <file>', 'the indices of each worker’s training examples, as JSON')
+    .option('--dataset <name>', 'for the partition of a run on your own images: folder:PATH, as in that run')
+    .option('--owners <file>', 'the same for its table of owners')
+    .action(async (file: string, { partition, dataset, owners, ...formats }: ExportFlags) => {
+      const { onnx, html, half, peft, tensorboard } = formats
+      const [other] = Object.keys(partition ? formats : valuesWhere({ dataset, owners }, (_, value) => value))
+      if (other) throw new ConfigError([{ field: `--${other}`, message: `allowed only ${partition ? 'without' : 'with'} --partition` }])
+      if (partition) return write('--partition', partition, await partitionJson(file, { dataset, owners }))
       if (tensorboard && (onnx || html || half || peft))
         throw new ConfigError([
           { field: '--tensorboard', message: 'got a format for a model too; allowed: metrics or a model in one command' },
@@ -39,7 +53,10 @@ export function exportCommand(): Command {
       if (tensorboard) return writeTensorBoard(file, tensorboard)
       if (!onnx && !html && !half && !peft)
         throw new ConfigError([
-          { field: 'lab export', message: 'got no file to write; name one with --onnx, --html, --half, --peft or --tensorboard' },
+          {
+            field: 'lab export',
+            message: 'got no file to write; name one with --onnx, --html, --half, --peft, --tensorboard or --partition',
+          },
         ])
       const trained = await readModel(file)
       if (onnx) await write('--onnx', onnx, writeOnnx(trained))

@@ -1,10 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import sharp from 'sharp'
 import { afterAll, describe, expect, it } from 'vitest'
 import { resolve, storedConfig } from '../../engine/index.ts'
 import { repetitionOf } from '../../form/index.ts'
 import { planOfSweep } from '../../sweep/index.ts'
+import { partitionJson } from '../runs/partition-file.ts'
+import { preparedBy } from '../runs/user-data.fixture.ts'
 import { readSweepFile } from '../sweep/index.ts'
 import { refuseChanges, resolveFlags } from './config-flags.ts'
 
@@ -61,5 +64,45 @@ describe('--topology FILE', () => {
       words: ['simulate', '--topology', 'FILE'],
       note: expect.stringContaining('put a file with an edge list or a mixing matrix in place of FILE'),
     })
+  })
+})
+
+describe('--partition FILE', () => {
+  const partition = fileWith('clients.json', '{"0": [30, 1, 2], "1": [7, 8], "2": [9999]}')
+
+  it('becomes settings that need the file no more, and is exported as it came', async () => {
+    const config = await configOf({ partition })
+    expect(config).toMatchObject({ partition: 'own-indices', workers: 3, trainImages: 10_000 })
+    expect(await configOf({ config: fileWith('config.json', JSON.stringify(storedConfig(config))) })).toEqual(config)
+    expect(JSON.parse(await partitionJson(folder, {}))).toEqual({ 0: [30, 1, 2], 1: [7, 8], 2: [9_999] })
+    await refuseChanges({ partition }, config)
+    await expect(refuseChanges({ partition: fileWith('other.json', '[[1]]') }, config)).rejects.toThrow('keeps its settings')
+    await expect(configOf({ partition: fileWith('twice.json', '[[1], [1]]') })).rejects.toThrow(/^--partition: got ".*twice.json"; shard 1/)
+    await expect(partitionJson(partition, {})).rejects.toThrow('allowed with --partition: the folder of a run')
+  })
+
+  it('names the rows of a sweep, whose controls keep its workers and images', async () => {
+    const rows = await runsOf(`axes: ${JSON.stringify({ partition: [partition] })}\ncontrols: [iid, centralized, no-communication]`)
+    expect(rows[0].settings).toEqual({ partition })
+    expect(rows.map(({ choices }) => choices[0].runs[0].config)).toMatchObject([
+      { workers: 3 },
+      { workers: 3, partition: 'iid', trainImages: 10_000 },
+      { workers: 1, indices: resolve({ partition: 'own-indices', indices: '[[1, 2, 7, 8, 30, 9999]]' }).config.indices },
+      { workers: 3, partition: 'own-indices' },
+    ])
+  })
+
+  it('takes the exported partition of a folder whose owners have a subfolder each', async () => {
+    for (let i = 0; i < 12; i++) {
+      const place = path.join(folder, 'pets', i < 6 ? 'ada' : 'ben', i % 2 ? 'cat' : 'dog')
+      mkdirSync(place, { recursive: true })
+      await sharp({ create: { width: 4, height: 4, channels: 3, background: { r: i, g: 0, b: 0 } } }).toFile(path.join(place, `${i}.png`))
+    }
+    const dataset = `folder:${path.join(folder, 'pets')}`
+    const first = await preparedBy({ dataset, partition: 'owners' })
+    fileWith('config.json', JSON.stringify(storedConfig(first.config)))
+    await expect(partitionJson(folder, {})).rejects.toThrow('--dataset: got nothing; allowed: folder:PATH')
+    const again = await preparedBy({ dataset, partition: fileWith('pets.json', await partitionJson(folder, { dataset })) })
+    expect(again.shards).toEqual(first.shards)
   })
 })

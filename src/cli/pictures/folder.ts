@@ -57,10 +57,16 @@ interface OwnersChoice {
   table?: string
   /** Whether owners are dealt to the workers. If there is no table, each owner has a folder. Otherwise each owner is a worker. */
   areDealt: boolean
+  /** Whether indices say who gets which image. Owners are then not needed, but may still have a folder each. */
+  isIndexed: boolean
 }
 
 /** Finds classes, pictures and owners in a folder or ZIP file, without reading the pictures. @throws LabError `dataset` */
-export async function listFolder(folder: string, { table: given, areDealt }: OwnersChoice, order: ClassOrder): Promise<PictureFolder> {
+export async function listFolder(
+  folder: string,
+  { table: given, areDealt, isIndexed }: OwnersChoice,
+  order: ClassOrder,
+): Promise<PictureFolder> {
   const cannotBeRead = (error: Error) => {
     throw error instanceof LabError ? error : new LabError('dataset', `${folder} cannot be read (${error.message}); ${EXPECTED}`)
   }
@@ -68,7 +74,11 @@ export async function listFolder(folder: string, { table: given, areDealt }: Own
   const listed = await listFiles(place).catch(cannotBeRead)
   const { images, others } = await sorted(place, listed.files)
   const haveFolders = areDealt && given === undefined && !others.some((file) => path.posix.basename(file) === OWNERS)
-  const found = haveFolders ? classesOfOwners(images) : await findClasses(images, await sideFiles(folder, place, others))
+  const found = haveFolders
+    ? classesOfOwners(images)
+    : await findClasses(images, await sideFiles(folder, place, others)).catch(
+        (error) => (isIndexed && classesOfOwners(images)) || Promise.reject(error),
+      )
   if (!found)
     throw new LabError(
       'dataset',
@@ -82,7 +92,7 @@ export async function listFolder(folder: string, { table: given, areDealt }: Own
   const within = (file: string) => (base === '' ? file : file.slice(base.length + 1))
   const files = classes.flatMap(({ pictures }) => pictures.map((position) => within(images[position])))
   const table = given ?? [base, ''].map((part) => path.posix.join(part, OWNERS)).find((file) => others.includes(file))
-  const most = areDealt ? files.length : MAX_WORKERS
+  const most = areDealt || isIndexed ? files.length : MAX_WORKERS
   const listedOwners = haveFolders ? ownersOfFolders(files) : table ? await readOwners(given ?? path.join(place, table), files, most) : null
   const alike = alikeNames(classNames)
   // A run from before owners were joined must go on with the workers that it has.

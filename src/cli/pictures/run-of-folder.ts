@@ -65,9 +65,11 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   }
   const { given, numberOf } = await givenSettings(flags, earlier.run?.saved.config)
   const areDealt = given.partition === 'owners'
+  const isIndexed = given.partition === 'own-indices'
   const order = await orderFor(given.classNames, earlier)
-  const folder = await listFolder(dataset.slice(FOLDER.length), { table: flags.owners as string | undefined, areDealt }, order)
-  const { classes, files, owners } = folder
+  const folder = await listFolder(dataset.slice(FOLDER.length), { table: flags.owners as string | undefined, areDealt, isIndexed }, order)
+  const { classes, files } = folder
+  const owners = isIndexed ? null : folder.owners
   if (owners && !areDealt && flags.workers !== undefined && numberOf('workers') !== owners.length) {
     const message = `got ${shortened(String(flags.workers))}; allowed: ${owners.length}, for so many people own the images. To give each worker the images of several, add --partition owners`
     throw new ConfigError([{ field: '--workers', message }])
@@ -126,15 +128,24 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
   const readable = unreadable.size === 0 ? all : examplesAt(all, kept)
   const missing = classNames.find((_, label) => !readable.labels.includes(label))
   if (missing !== undefined) throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
-  if (!owners) return { parts: [readable], areShards: false }
+  const whole = { parts: [readable], areShards: false, indices: Uint32Array.from(kept) }
+  if (!owners) return whole
+  if (config.partition === 'own-indices') {
+    tell('The indices say who gets which image, so the owners are not used')
+    return whole
+  }
   if (config.partition === 'owners') {
     const ownerOf = new Uint32Array(files.length)
     for (const [owner, own] of owners.entries()) for (const position of own.pictures) ownerOf[position] = owner
-    return { parts: [readable], areShards: false, owners: Uint32Array.from(kept, (position) => ownerOf[position]) }
+    return { ...whole, owners: Uint32Array.from(kept, (position) => ownerOf[position]) }
   }
   const able = owners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isRead) }))
   refuseFew(able)
-  return { parts: able.map(({ pictures }) => examplesAt(all, pictures)), areShards: true }
+  return {
+    parts: able.map(({ pictures }) => examplesAt(all, pictures)),
+    areShards: true,
+    indices: Uint32Array.from(able.flatMap(({ pictures }) => pictures)),
+  }
 }
 
 /** @throws LabError `dataset` naming an owner with too few pictures to learn from */

@@ -20,8 +20,8 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
     {},
     ...[...sweep.base, ...sweep.axes.flatMap(({ options }) => options.slice(0, 1))].map(({ draft }) => draft),
   )
-  const { workers, partition, pipelineVersion } = first
-  const division: Draft = { ...(workers && { workers }), ...(partition && { partition }) }
+  const { workers, partition, indices, pipelineVersion } = first
+  const division: Draft = { ...(workers && { workers }), ...(partition && { partition }), ...(indices && { indices }) }
   const files = await findUserFiles({
     ...words,
     dataset: prefix + meantInput(place),

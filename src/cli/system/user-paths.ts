@@ -8,7 +8,7 @@ import { byName } from '../../engine/index.ts'
 import { projectFolder, startFolder } from './paths.ts'
 
 /** Options that name a place to write to. All others name a file or folder that must exist. */
-const WRITTEN = ['--out', '--onnx', '--html', '--half', '--peft', '--state', '--scratch']
+const WRITTEN = ['--out', '--onnx', '--html', '--half', '--peft', '--partition', '--state', '--scratch']
 /** How `--dataset` names a place. */
 const OWN_DATA = /^(?:folder|texts|table):/
 

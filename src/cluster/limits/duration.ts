@@ -2,6 +2,7 @@
 
 import {
   chosenOf,
+  dealtImages,
   evaluationCount,
   hasClients,
   learningAtOnce,
@@ -25,7 +26,7 @@ const MAX_REHEARSED = { stepsPerRound: 200, workers: 32 }
 /** The number of images that all workers together learn from. For the same model, a run's cost is proportional to it. */
 export const imagesLearned = (config: RunConfig): number =>
   hasClients(config)
-    ? (config.steps / roundsPerEpoch(config)) * (config.trainImages - config.heldOutImages)
+    ? (config.steps / roundsPerEpoch(config)) * dealtImages(config)
     : (config.steps * learningAtOnce(config, config.workers) + config.fineTuneSteps * config.workers) * config.batchSize
 
 /** Every worker tests its own model, and all workers together test the averaged model. */

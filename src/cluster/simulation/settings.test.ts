@@ -60,6 +60,7 @@ const changes = chosenOf({
     testImages: 12,
     heldOutImages: 10,
     partition: 'classes',
+    indices: '[[0, 1], [2, 3]]',
     alpha: 0.05,
   },
   ...{

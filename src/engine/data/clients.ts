@@ -8,7 +8,7 @@ import { randomStream, shuffle } from '../base/random.ts'
 import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
 import type { Dataset } from './dataset.ts'
 import type { DrawVersion, Partition } from './partition.ts'
-import { readScattered } from './scattered.ts'
+import { readScattered, SCATTERED_GAP } from './scattered.ts'
 import { type Examples, examplesAt, placesOfPieces } from './shard.ts'
 import { charactersIn } from './vocabulary.ts'
 
@@ -33,9 +33,6 @@ type Dealt = ReturnType<typeof placesOfPieces> & { starts: Uint32Array }
 /** The last shards of each partition, because all workers in a thread need the same ones. */
 const opened = new WeakMap<Partition, { inMemory: boolean; shards: Promise<ClientShards> }>()
 
-/** Most images between two wanted ones that are loaded too. */
-const GAP = 50
-
 /** Loads the images of all clients if they are wanted `inMemory`. Otherwise, a client's images are read when it learns. */
 export function openClients(
   dataset: Dataset,
@@ -49,7 +46,7 @@ export function openClients(
   const starts = new Uint32Array(pieces.length + 1)
   for (const [client, own] of pieces.entries()) starts[client + 1] = own.reduce((sum, { count }) => sum + count, starts[client])
   const shards = inMemory
-    ? readScattered(dataset, places, { read: dataset.trainImages, gap: GAP, onProgress }).then((images) =>
+    ? readScattered(dataset, places, { read: dataset.trainImages, gap: SCATTERED_GAP, onProgress }).then((images) =>
         clientsInMemory({ images, labels }, starts),
       )
     : Promise.resolve(clientsInFile(dataset, { places, labels, starts }))

@@ -21,18 +21,20 @@ export interface Partition {
   pieces: Piece[][]
   /** whether workers have whole owners */
   isByOwner?: true
+  /** whether most pieces may be single images */
+  isScattered?: true
 }
 
 /** How images are divided among workers. */
-export const partitionNames = ['iid', 'dirichlet', 'dirichlet-uneven', 'classes', 'owners'] as const
+export const partitionNames = ['iid', 'dirichlet', 'dirichlet-uneven', 'classes', 'owners', 'own-indices'] as const
 export type PartitionName = (typeof partitionNames)[number]
 
 export interface PartitionOptions {
   /** number of images of each class */
   classCounts: number[]
   workers: number
-  /** `owners` needs to know whose each image is: see partitionByOwner */
-  scheme: Exclude<PartitionName, 'owners'>
+  /** `owners` needs to know whose each image is: see partitionByOwner. `own-indices` is not drawn */
+  scheme: Exclude<PartitionName, 'owners' | 'own-indices'>
   /** Dirichlet parameter: large values give even shards, small ones skewed shards */
   alpha: number
   seed: number
@@ -308,4 +310,4 @@ export const hasSmallUnevenShards = ({ partition, sizeAlpha }: Pick<Division, 'p
 
 /** Whether workers have different numbers of images of a common data set, or of rows in their tables. */
 export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>
-  userDataOf({ dataset })?.isWeighted ?? (['dirichlet-uneven', 'classes', 'owners'].includes(partition) || sizeAlpha > 0)
+  userDataOf({ dataset })?.isWeighted ?? (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)

@@ -5,6 +5,9 @@ import { type Dataset, imageBytes } from './dataset.ts'
 /** Most images that are read at once. */
 const AT_ONCE = 5_000
 
+/** A `gap` for images that are spread over the whole file. */
+export const SCATTERED_GAP = 50
+
 export interface ScatteredOptions {
   /** reads images [start, start + count) of the file */
   read(start: number, count: number): Promise<Uint8Array>

@@ -1,10 +1,12 @@
 /* Loads only those images of a data set that a worker learns from. */
 
 import { LabError } from '../base/errors.ts'
+import { sum } from '../base/sums.ts'
 import { type Dataset, imageBytes, recordsIn } from './dataset.ts'
+import { type OwnIndices, ownIndicesOf } from './own-indices.ts'
 import { NOBODY, partitionByOwner, placesByOwner } from './owners.ts'
-import { type DrawVersion, type Partition, type PartitionName, partition } from './partition.ts'
-import { readScattered } from './scattered.ts'
+import { type DrawVersion, type Partition, type PartitionName, type Piece, partition } from './partition.ts'
+import { readScattered, SCATTERED_GAP } from './scattered.ts'
 import { datasetFormats, isFormatName } from './sets/index.ts'
 
 /** Examples of any modality. `images` has their features as bytes, [count, height, width, channels], under the name that recordings store. */
@@ -50,6 +52,8 @@ export interface PartitionChoice {
   /** if there are any, they get the images instead of the workers */
   clients?: number
   partition: PartitionName
+  /** as in the settings */
+  indices?: string
   alpha: number
   seed: number
   classesPerWorker?: number
@@ -66,9 +70,20 @@ const partitions = new WeakMap<Dataset, { key: string; partition: Promise<Partit
  * @throws LabError `partition` or `dataset`
  */
 export function partitionOf(dataset: Dataset, choice: PartitionChoice): Promise<Partition> {
-  const { trainImages, heldOutImages, clients, partition, alpha, seed, classesPerWorker, sizeAlpha, drawVersion } = choice
+  const { trainImages, heldOutImages, clients, partition, indices, alpha, seed, classesPerWorker, sizeAlpha, drawVersion } = choice
   const workers = clients || choice.workers
-  const key = JSON.stringify([trainImages, heldOutImages, workers, partition, alpha, seed, classesPerWorker, sizeAlpha, drawVersion])
+  const key = JSON.stringify([
+    trainImages,
+    heldOutImages,
+    workers,
+    partition,
+    indices,
+    alpha,
+    seed,
+    classesPerWorker,
+    sizeAlpha,
+    drawVersion,
+  ])
   const known = partitions.get(dataset)
   if (known?.key === key) return known.partition
   const made = makePartition(dataset, { ...choice, workers }).catch((error) => {
@@ -87,12 +102,48 @@ const aboutClients = (error: unknown): unknown =>
 
 async function makePartition(dataset: Dataset, choice: PartitionChoice): Promise<Partition> {
   const { trainImages, heldOutImages = 0, partition: scheme } = choice
-  refuseMore(dataset, trainImages)
   const first = trainImages - heldOutImages
+  if (scheme === 'own-indices') return partitionByIndices(dataset, ownIndicesOf(choice), first)
+  refuseMore(dataset, trainImages)
   if (scheme === 'owners')
     return partitionByOwner(await ownersOf(dataset, first, trainImages), { ...choice, enough: first, records: recordsIn(dataset.manifest) })
   const stretches = await recordsBetween(dataset, 0, first)
   return partition({ ...choice, classCounts: stretches.map(({ count }) => count), scheme, records: recordsIn(dataset.manifest) })
+}
+
+/** Finds the user's indices in the file that is sorted by class. Those from `end` on are held out. */
+async function partitionByIndices(dataset: Dataset, own: OwnIndices | null, end: number): Promise<Partition> {
+  if (!own) throw new LabError('partition', 'partition: got own-indices without indices; allowed: a list of them for each worker')
+  const { manifest } = dataset
+  const records = await dataset.trainRecords()
+  if (own.end > records.length)
+    throw new LabError(
+      'partition',
+      `partition: got the index ${own.end - 1}; allowed: 0 to ${records.length - 1}, the training ${recordsIn(manifest)} of ${manifest.title} here`,
+    )
+  const [labelOf, startOf] = [new Uint8Array(records.length), new Uint32Array(records.length)]
+  let place = 0
+  for (const [label, count] of manifest.trainClassCounts.entries())
+    for (let start = 0; start < count; start++, place++) [labelOf[records[place]], startOf[records[place]]] = [label, start]
+  const counts = own.shards.map(() => manifest.trainClassCounts.map(() => 0))
+  const pieces = own.shards.map((shard, rank) => {
+    const found: Piece[] = []
+    for (const index of shard.filter((index) => index < end)) {
+      const last = found.at(-1)
+      if (last?.class === labelOf[index] && last.start + last.count === startOf[index]) last.count++
+      else found.push({ class: labelOf[index], start: startOf[index], count: 1 })
+      counts[rank][labelOf[index]]++
+    }
+    if (found.length > 0) return found
+    throw new LabError('partition', `partition: all indices of worker ${rank} are held out, as are all from ${end} on. Hold out fewer`)
+  })
+  return { shardSize: Math.floor(sum(counts.map(sum)) / counts.length), counts, pieces, isScattered: true }
+}
+
+/** The way back: the original record numbers of each shard, in the order in which its worker has them. */
+export async function indicesOfPartition(dataset: Dataset, { pieces }: Partition): Promise<number[][]> {
+  const records = await dataset.trainRecords()
+  return pieces.map((own) => Array.from(placesOfPieces(dataset, own).places, (place) => records[place]))
 }
 
 /** The owner of each image, class by class. Records [from, to) are held out, so they are nobody's. */
@@ -151,14 +202,14 @@ export function placesOfPieces({ manifest }: Dataset, pieces: Partition['pieces'
 /** Fetches one worker's shard: only its parts of the file sorted by class, or by owner. */
 export async function loadShard(
   dataset: Dataset,
-  { pieces, isByOwner }: Partition,
+  { pieces, isByOwner, isScattered }: Partition,
   rank: number,
   onProgress?: (fraction: number) => void,
 ): Promise<Examples> {
   const { places, labels } = placesOfPieces(dataset, pieces[rank])
   const { trainOwners, trainImagesByOwner, trainImages } = dataset
   if (!isByOwner || !trainOwners || !trainImagesByOwner)
-    return { labels, images: await readScattered(dataset, places, { read: trainImages, gap: 0, onProgress }) }
+    return { labels, images: await readScattered(dataset, places, { read: trainImages, gap: isScattered ? SCATTERED_GAP : 0, onProgress }) }
   // In the file that is sorted by class, an owner's images would need a request each.
   const placeOf = placesByOwner(await trainOwners())
   const byOwner = places.map((place) => placeOf[place])

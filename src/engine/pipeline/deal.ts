@@ -7,6 +7,7 @@ import { firstCopies } from '../data/duplicates.ts'
 import { fingerprintOf } from '../data/fingerprint.ts'
 import { shownImagesOf } from '../data/images-of-run.ts'
 import { setAside } from '../data/own-data.ts'
+import { ownIndicesOf } from '../data/own-indices.ts'
 import { partitionByOwner } from '../data/owners.ts'
 import { partition } from '../data/partition.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
@@ -22,6 +23,8 @@ export interface Pool {
   areShards: boolean
   /** the owner of each example of all parts, if that is known */
   owners?: Uint32Array
+  /** the index of each example of all parts in the user's files, if that is not its position */
+  indices?: Uint32Array
 }
 
 export interface Dealt {
@@ -32,6 +35,8 @@ export interface Dealt {
   provenance: Pick<Provenance, 'fingerprint' | 'split'>
   /** Returns the positions of the test examples among those of all parts. */
   testPositions(): Set<number>
+  /** Returns the partition, in the form that the setting `indices` takes. */
+  indices(): number[][]
 }
 
 /** @throws LabError `dataset` if there are too few examples, or `partition` if they should be divided by owners that nobody knows */
@@ -41,13 +46,21 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
   const isAlone = layout?.version !== undefined && config.workers === 1 && parts.length === 1 && config.partition !== 'classes'
   const areShards = pool.areShards || isAlone
   const { examples } = nounsOf(config.dataset)
+  const isIndexed = config.partition === 'own-indices'
+  if (areShards && isIndexed)
+    throw new LabError(
+      'partition',
+      `partition: got own-indices, but these ${examples} are divided already; allowed: all of them in one part`,
+    )
   if (areShards && parts.length !== config.workers)
     throw new LabError('partition', `workers: got ${config.workers}; allowed: ${parts.length}, one for each owner`)
   const all = joined(parts)
   const firsts = firstCopies(all, layout)
   let next = 0
-  const drawn = areShards ? parts.map(({ labels }) => Array.from(labels, () => next++)) : dealtPositions(all.labels, config, owners)
-  const mayMove = !areShards && config.partition !== 'owners' && config.pipelineVersion > 5
+  const drawn = areShards
+    ? parts.map(({ labels }) => Array.from(labels, () => next++))
+    : dealtPositions(all.labels, config, { owners, ...pool })
+  const mayMove = !areShards && !isIndexed && config.partition !== 'owners' && config.pipelineVersion > 5
   const positions = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
   const parent = readProvenance(config.parent)
   // A model that goes on with the same data keeps its test examples, whoever gets them now.
@@ -56,11 +69,8 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
     ...(areShards ? parts[rank] : examplesAt(all, own)),
     ...(tests && { isTest: testsFor(own, tests, rank, examples) }),
   }))
-  const testPositions = testsAmong(
-    shards,
-    positions.map((own) => Uint32Array.from(own)),
-    config,
-  )
+  const places = positions.map((own) => Uint32Array.from(own))
+  const testPositions = testsAmong(shards, places, config)
 
   const rest = all.labels.length - sum(positions.map(({ length }) => length))
   const notes = rest > 0 ? [`Left out ${rest} of the ${examples}, which the partition gives to no worker.`] : []
@@ -68,15 +78,17 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
   if (tests) notes.push(`The model has learned from these ${examples} before, so its test ${examples} stay the same.`)
   else if (parent && (parent.dataset ?? config.dataset) === config.dataset)
     notes.push(
-      `${parent.fingerprint ? `These ${examples} differ from those of the model’s own run` : 'The model does not record its data'}, so they are split anew. If it has already learned from some of them, test results are too good.`,
+      `${parent.fingerprint ? `These ${examples}${parent.split?.indicesHash ? ', or their indices,' : ''} differ from those of the model’s own run` : 'The model does not record its data'}, so they are split anew. If it has already learned from some of them, test results are too good.`,
     )
   const fingerprint = fingerprintFor(all, differentialPrivacyOf(config) !== null)
-  return { shards, notes, testPositions, provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) } }
+  const indices = indicesAt(places, pool.indices)
+  return { shards, notes, testPositions, indices, provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) } }
 }
 
 /** The positions of a model's test examples; null unless this is the data of its own run. */
 function testsOfModel(pool: Pool, all: Examples, { fingerprint, split, privacy }: Provenance, config: RunConfig): Set<number> | null {
   if (!split || fingerprint !== fingerprintFor(all, privacy !== undefined)) return null
+  if (split.indicesHash && split.indicesHash !== splitOf(config).indicesHash) return null
   const areShards = pool.areShards && pool.parts.length === split.workers
   return deal({ ...pool, areShards }, { ...config, ...split, parent: '' }).testPositions()
 }
@@ -105,6 +117,9 @@ function testsFor(own: readonly number[], tests: ReadonlySet<number>, rank: numb
 /** A function of its own, so that what it returns keeps nothing else of `deal` in memory. */
 const testsAmong = (shards: readonly Examples[], positions: readonly Uint32Array[], config: RunConfig) => () =>
   new Set(shards.flatMap((shard, rank) => [...setAside(shard, config, rank)].map((i) => positions[rank][i])))
+
+const indicesAt = (positions: readonly Uint32Array[], indices?: Uint32Array) => () =>
+  positions.map((own) => Array.from(own, (position) => indices?.[position] ?? position))
 
 function joined(parts: readonly Examples[]): Examples {
   if (parts.length === 1) return parts[0]
@@ -143,7 +158,11 @@ function aboutCopies(firsts: Int32Array, positions: readonly number[][], test: R
 }
 
 /** Returns the positions of what the partition gives each worker. */
-export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: Uint32Array): number[][] {
+export function dealtPositions(
+  labels: Uint8Array,
+  config: RunConfig,
+  { owners, indices }: Pick<Pool, 'owners' | 'indices'> = {},
+): number[][] {
   const { workers, partition: scheme, seed } = config
   const [classes, things] = [shownImagesOf(config).classNames.length, nounsOf(config.dataset).examples]
   if (scheme === 'owners' && !owners)
@@ -152,6 +171,7 @@ export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: U
       `partition: got owners, but nothing says whose these ${things} are. Name their owners, or choose another partition`,
     )
   const total = labels.length
+  if (scheme === 'own-indices') return indexedPositions(config, indices ?? labels.keys())
   if (total < MIN_EXAMPLES * workers)
     throw new LabError(
       'dataset',
@@ -177,4 +197,20 @@ export function dealtPositions(labels: Uint8Array, config: RunConfig, owners?: U
       `partition: with ${scheme}, a worker would get ${least} of the ${total} ${things}, and each needs ${MIN_EXAMPLES}. Take fewer workers, shards that differ less, or another seed`,
     )
   return dealt
+}
+
+/** @param indices of all examples, by position */
+function indexedPositions(config: RunConfig, indices: Iterable<number>): number[][] {
+  const positionOf = new Map(Array.from(indices, (index, position) => [index, position]))
+  return (ownIndicesOf(config)?.shards ?? []).map((shard, rank) => {
+    const refuse = (what: string): never => {
+      throw new LabError('partition', `partition: shard ${rank} has ${what}`)
+    }
+    if (shard.length < MIN_EXAMPLES) refuse(`${shard.length} indices; allowed: at least ${MIN_EXAMPLES}`)
+    return shard.map(
+      (index) =>
+        positionOf.get(index) ??
+        refuse(`the index ${index}; allowed: those of the ${positionOf.size} training images that the lab can read, counted from 0`),
+    )
+  })
 }

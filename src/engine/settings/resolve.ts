@@ -17,7 +17,7 @@ import { derivedFrom, type Layer, type Merged, merge, type Stage, type StageInpu
 import { dataRecipe, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
 import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
-import { ownWorkers } from './recipes/own-files.ts'
+import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
 import { CONFIG_VERSION, editionOf, fixedBy, isComplete } from './versions/versions.ts'
 
@@ -139,6 +139,7 @@ const stages: readonly Stage[] = [
   namedTuning,
   implied,
   modelRecipe,
+  ownTrainImages,
   namedEvaluations,
   ({ edition, run, chosen, frontEnd, file }) => [
     {

@@ -1,5 +1,7 @@
 /* Where a trained model comes from. Its file has this, and so have the settings of a run that begins from it. */
 
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { z } from 'zod'
 import { partitionNames } from '../data/partition.ts'
 
@@ -11,6 +13,8 @@ const split = z.object({
   seed: whole,
   workers: whole.min(1).max(1_024),
   partition: z.enum(partitionNames),
+  /** of the user's own indices, which are too long for a model's file */
+  indicesHash: name.optional(),
   alpha: z.number().positive(),
   classesPerWorker: whole,
   sizeAlpha: z.number().min(0),
@@ -35,7 +39,8 @@ const provenance = z
 
 export type Provenance = z.output<typeof provenance>
 
-export const splitOf = (config: z.input<typeof split>) => split.parse(config)
+export const splitOf = ({ indices, ...config }: z.input<typeof split> & { indices?: string }) =>
+  split.parse({ ...config, ...(indices && { indicesHash: bytesToHex(sha256(utf8ToBytes(indices))).slice(0, 16) }) })
 
 /** Returns null for anything else, such as an empty text. */
 export function readProvenance(json: string | undefined): Provenance | null {

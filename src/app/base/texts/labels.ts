@@ -62,6 +62,7 @@ const optionLabels: Record<string, string> = {
   'dirichlet-uneven': 'skewed, shards of uneven size',
   classes: 'a fixed number of classes each',
   owners: 'by owner',
+  'own-indices': 'your own indices',
   'cnn-tiny': 'Tiny CNN',
   cnn: 'Small CNN',
   'resnet20-gn': 'ResNet20 (GroupNorm)',

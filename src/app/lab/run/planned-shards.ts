@@ -29,6 +29,7 @@ const choiceFields = [
   'clients',
   'clientsPerRound',
   'partition',
+  'indices',
   'alpha',
   'classesPerWorker',
   'sizeAlpha',

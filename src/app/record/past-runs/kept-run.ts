@@ -80,7 +80,9 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
 /** The name of a run until somebody renames it: "D-SUM, ring, 4 workers, Shapes-10, α 0.5". The topology is included only if neighbors gossip. */
 export function runTitle(config: RunConfig): string {
   const { algorithm, topology, workers, clients, partition, alpha, classesPerWorker, dataset } = config
-  const shards = { iid: 'IID', classes: `${classesPerWorker} classes each`, owners: 'by owner' }[partition as string] ?? `α ${alpha}`
+  const shards =
+    { iid: 'IID', classes: `${classesPerWorker} classes each`, owners: 'by owner', 'own-indices': 'own indices' }[partition as string] ??
+    `α ${alpha}`
   const gossip = partnersOf({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
   const who = hasClients(config) ? `${clients} clients` : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
   return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), ...(userDataOf(config)?.staysWithOwners ? [] : [shards])].join(', ')

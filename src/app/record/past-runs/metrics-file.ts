@@ -8,7 +8,7 @@ const SLICE = 500
 
 /** A compressed file may contain far more than its size suggests, so its events and lines are limited. */
 const MAX_EVENTS = 3_000_000
-const MAX_LINE_LENGTH = 200_000
+const MAX_LINE_LENGTH = 600_000
 /** Most bytes of an unpacked file, which is more than `MAX_EVENTS` events need. */
 const MAX_BYTES = 1_500_000_000
 

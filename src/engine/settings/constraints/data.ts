@@ -2,6 +2,7 @@
 
 import { shown } from '../../base/errors.ts'
 import { readLayout } from '../../data/layout.ts'
+import { dealtImages, ownIndicesOf } from '../../data/own-indices.ts'
 import { partitionNames } from '../../data/partition.ts'
 import { userDataOf, WHY_NO_CLIENTS } from '../../modalities/index.ts'
 import type { UserSetting } from '../../modalities/modality.ts'
@@ -9,9 +10,21 @@ import { canHoldCanary } from '../../modalities/text-runs.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { MAX_CLASSES } from '../../text/class-names.ts'
 import { hasClients } from '../fields/clients.ts'
+import { MAX_WORKERS } from '../fields/communication.ts'
 import { ownedDatasets } from '../fields/data.ts'
 import { stepsOf } from '../fields/training.ts'
-import { algorithmsWith, type Constraint, ignored, inapplicable, inert, type Judged, refused, tolerated, unlessImages } from './row.ts'
+import {
+  algorithmsWith,
+  type Constraint,
+  doubtful,
+  ignored,
+  inapplicable,
+  inert,
+  type Judged,
+  refused,
+  tolerated,
+  unlessImages,
+} from './row.ts'
 
 /** Most clients times rounds for which a page can count in a second who took part. */
 const MAX_COUNTED = 20_000_000
@@ -21,6 +34,11 @@ const has = (run: Judged, setting: UserSetting) => Boolean(userDataOf(run)?.sett
 /** What clients cannot be combined with, as the value that a run must have instead. */
 const withClients = { participation: 1, speedRatio: 1, attack: 'none', defence: 'none', shift: 'none', secret: 'none' } as const
 const samplers = algorithmsWith('samplesWorkers')
+
+function unlessOneForEachShard(run: Judged, count: number, most = Number.POSITIVE_INFINITY): string | false {
+  const shards = ownIndicesOf(run)?.shards.length ?? count
+  return shards !== count && shards <= most && `allowed: ${shards}, one for each shard of the partition`
+}
 
 export const ofData: Constraint[] = [
   inapplicable('classNames', (run) => !has(run, 'classNames') && 'only own images and texts have classes of their own'),
@@ -50,6 +68,38 @@ export const ofData: Constraint[] = [
     if (partition !== 'owners' || ownedDatasets.includes(dataset)) return null
     const others = partitionNames.filter((name) => name !== partition).join(', ')
     return `allowed with ${dataset}: ${others}. Nothing says whose its images are; owners are known for ${ownedDatasets.join(', ')}`
+  }),
+  refused(
+    'partition',
+    (run) =>
+      run.partition === 'own-indices' &&
+      userDataOf(run) &&
+      run.dataset !== 'own' &&
+      `allowed with own ${run.modality.nouns.data}: the others. Indices are for data sets and own images; give each worker a file of its own instead`,
+  ),
+  inapplicable('indices', (run) => run.partition !== 'own-indices' && `they are for ${run.name('partition')} own-indices`),
+  refused('indices', (run) => {
+    if (run.partition !== 'own-indices') return null
+    const shards = ownIndicesOf(run)?.shards.length
+    if (!shards) return 'allowed with own-indices: a list of indices for each worker, such as [[0, 1], [2, 3]]'
+    const isTooMany = shards > MAX_WORKERS && !hasClients(run)
+    return (
+      isTooMany && `these are ${shards} shards; allowed: ${MAX_WORKERS} for workers. For more, set ${run.name('clients')} to their number`
+    )
+  }),
+  refused('workers', (run) => !hasClients(run) && unlessOneForEachShard(run, run.workers, MAX_WORKERS)),
+  refused('clients', (run) => hasClients(run) && unlessOneForEachShard(run, run.clients)),
+  refused('trainImages', (run) => {
+    const end = ownIndicesOf(run)?.end ?? 0
+    return !userDataOf(run) && end > run.trainImages && `allowed: at least ${end}, because the partition has the index ${end - 1}`
+  }),
+  doubtful('heldOutImages', (run) => {
+    const lost = userDataOf(run) ? 0 : (ownIndicesOf(run)?.count ?? 0) - dealtImages(run)
+    return (
+      lost > 0 &&
+      run.heldOutImages > 0 &&
+      `these are the last of ${run.named('trainImages')}, so the shards lose their ${lost} indices from ${run.trainImages - run.heldOutImages} on`
+    )
   }),
   inert('alpha', (run) => !['dirichlet', 'dirichlet-uneven'].includes(run.partition) && `${run.named('partition')} has no Dirichlet skew`),
   inert('classesPerWorker', (run) => run.partition !== 'classes' && `it is for ${run.name('partition')} classes`),

@@ -1,6 +1,7 @@
 /* Client sampling: many clients, of which a few take part in each round, as in federated learning with phones. The run's workers play them. */
 
 import { z } from 'zod'
+import { dealtImages } from '../../data/own-indices.ts'
 import { MAX_WORKERS } from './communication.ts'
 import type { Setting } from './setting.ts'
 
@@ -29,7 +30,7 @@ export const roundsPerEpoch = ({ clients, clientsPerRound, localEpochs }: Client
 
 /** Number of images that a worker learns from in a step; with clients, in a round on average. */
 export const imagesPerStep = (run: Clients & { workers: number; batchSize: number; trainImages: number; heldOutImages: number }): number =>
-  hasClients(run) ? (run.trainImages - run.heldOutImages) / roundsPerEpoch(run) / run.workers : run.batchSize
+  hasClients(run) ? dealtImages(run) / roundsPerEpoch(run) / run.workers : run.batchSize
 
 export const clients = {
   clients: {

@@ -2,12 +2,13 @@
 
 import { z } from 'zod'
 import { ownDatasets, pictureSizes } from '../../data/dataset.ts'
+import { readIndices } from '../../data/own-indices.ts'
 import { drawVersions, hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../../data/partition.ts'
 import { datasetFormats, formatNames } from '../../data/sets/index.ts'
 import { shiftNames } from '../../data/shift.ts'
 import { canaryProblem } from '../../protection/canary.ts'
 import { MAX_CLASS_NAME_LENGTH, MAX_CLASSES } from '../../text/class-names.ts'
-import type { Setting } from './setting.ts'
+import { fileContent, type Setting } from './setting.ts'
 
 export const datasetNames = ['shapes10', ...formatNames, 'speeches', ...ownDatasets] as const
 
@@ -93,7 +94,12 @@ export const data = {
   },
   partition: {
     schema: z.enum(partitionNames).default('dirichlet'),
-    help: 'How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; or by owner, so that all examples of one person stay together',
+    help: 'How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; by owner, so that all examples of one person stay together; or by your own indices. As a flag, also a JSON file with these',
+  },
+  indices: {
+    schema: fileContent(readIndices),
+    help: 'The shards of the partition own-indices, as JSON: for each worker or client a list of indices into the training set, in its original order. Settings keep them in a shorter form',
+    isBasic: true,
   },
   alpha: {
     schema: z.number().min(MIN_ALPHA).max(1e6).default(0.5),

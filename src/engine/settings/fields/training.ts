@@ -1,6 +1,7 @@
 /* How long and how each worker trains, when it is evaluated, and what computes. */
 
 import { z } from 'zod'
+import { dealtImages } from '../../data/own-indices.ts'
 import { optimizerSchema } from '../../optimizers/index.ts'
 import { viewCounts } from '../../trainer/test-time-augmentation.ts'
 import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
@@ -21,11 +22,8 @@ interface Length extends Clients {
 }
 
 /** Mean number of images in a shard, which is also the largest possible batch: smaller shards are repeated. */
-export const imagesPerWorker = ({
-  trainImages,
-  heldOutImages,
-  workers,
-}: Pick<Length, 'trainImages' | 'heldOutImages' | 'workers'>): number => Math.floor((trainImages - heldOutImages) / workers)
+export const imagesPerWorker = (run: Pick<Length, 'trainImages' | 'heldOutImages' | 'workers'>): number =>
+  Math.floor(dealtImages(run) / run.workers)
 
 /**
  * Returns the number of gradient steps for each worker. As in BatchStream, an epoch consists of the whole batches in a worker's shard, and all

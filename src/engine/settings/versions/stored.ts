@@ -33,6 +33,7 @@ export function versionOfNew(config: RunConfig): number {
     config.valueBits === 4 ||
     config.parent !== '' ||
     config.topology === 'own-graph' ||
+    config.partition === 'own-indices' ||
     (userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise) ||
     (config.compressUpdates && hasClients(config))
   )
@@ -117,7 +118,7 @@ export function readPastConfig(stored: unknown): RunConfig {
 /** Settings that came with a later version and cannot be off. They change nothing at their defaults. */
 const later = new Set([
   ...['participation', 'speedRatio', 'pictureSize', 'biasRate', 'cropBy', 'cropFill', 'mirroring', 'testViews', 'valueBits'],
-  ...['clientsPerRound', 'localEpochs', 'table', 'parent', 'graph', 'layers', 'fineTuneRate', ...Object.keys(loraSettings)],
+  ...['clientsPerRound', 'localEpochs', 'table', 'parent', 'graph', 'indices', 'layers', 'fineTuneRate', ...Object.keys(loraSettings)],
 ])
 
 /** What tells a run from others. Settings that are off are left out, so that it stays the same when a later version adds settings. */

@@ -1,0 +1,155 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { randomStream, shuffle } from '../base/random.ts'
+import { prepare, type Source } from '../pipeline/index.ts'
+import { identityOf, resolve, storedConfig, textsOf } from '../settings/index.ts'
+import { readIndices } from './own-indices.ts'
+import { shapes10 } from './shapes10.ts'
+import { indicesOfPartition, loadEvaluationSet, loadShard, partitionOf } from './shard.ts'
+
+const own = (shards: unknown, more: object = {}) => ({ partition: 'own-indices', indices: JSON.stringify(shards), ...more })
+const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, i) => first + i)
+
+it('lists and objects mean the same, and their short form keeps the order', () => {
+  const shards = [
+    [4, 5, 29],
+    [0, 7],
+  ]
+  for (const text of ['{"1": [0, 7], "0": [4, 5, 29]}', '{"ben": [4, 5, 29], "ada": [0, 7]}', JSON.stringify(shards), 'ICwB.AO'])
+    expect(readIndices(text)).toEqual({ text: 'ICwB.AO', shards, count: 5, end: 30 })
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.nat(999_999), { minLength: 2 }), ([first, ...others]) => {
+      const { indices } = resolve(own([others, [first]], { dataset: 'own', classNames: ['a', 'b'] })).config
+      expect(readIndices(indices)).toMatchObject({ shards: [others, [first]] })
+    }),
+  )
+})
+
+it('60,000 indices in any order fit into the settings', () => {
+  const farApart = upTo(60_000).map((i) => (i % 2) * 30_000 + (i >> 1))
+  expect(readIndices(JSON.stringify([farApart]))).toMatchObject({ count: 60_000 })
+  expect(readIndices(JSON.stringify([shuffle(upTo(90_000), randomStream(1, 'partition'))]))).toContain('allowed: 250000. Sorted lists')
+})
+
+it.each([
+  ['', 'it is empty'],
+  ['{}', 'it has no shards'],
+  ['[0, 1]', 'shard 0 is 0; allowed: a list of indices for each worker'],
+  ['[[0], []]', 'shard 1 is []'],
+  ['[[0], [1.5]]', 'shard 1 has 1.5; allowed: whole numbers from 0 to 999999'],
+  ['[[-1]]', 'shard 0 has -1'],
+  ['[["3"]]', 'shard 0 has "3"'],
+  ['[[3, 4], [5, 3]]', 'shard 1 has the index 3, which shard 0 has already'],
+  ['[[3', 'it is no JSON'],
+  ['clients.json', 'it is no JSON'],
+  [`${'g'.repeat(500)}A`, 'shard 0 has null'],
+  ['C'.repeat(300_000), 'more indices than the 250000 that are allowed'],
+])('wrong text %# is refused', (text, message) => {
+  expect(readIndices(text)).toContain(message)
+})
+
+describe('in the settings', () => {
+  const shards = [upTo(40, 20_000), upTo(20), upTo(30, 100)]
+
+  it('indices say the number of workers, the training set and the length of an epoch', () => {
+    const { config } = resolve(own(shards, { epochs: 2, batchSize: 10 }))
+    expect(storedConfig(config)).toMatchObject({ version: 7, workers: 3, trainImages: 20_040, steps: 6 })
+    expect(identityOf(resolve({}).config)).not.toHaveProperty('indices')
+    expect(
+      resolve(
+        own(
+          upTo(200).map((i) => [i]),
+          { clients: 200, algorithm: 'fedavg' },
+        ),
+      ).config.workers,
+    ).toBe(4)
+  })
+
+  it.each([
+    [own(shards, { workers: 2 }), 'workers: got 2; allowed: 3, one for each shard of the partition'],
+    [own(shards, { clients: 20, algorithm: 'fedavg' }), 'clients: got 20; allowed: 3, one for each shard'],
+    [own(shards, { topology: 'own-graph', graph: '0 1' }), 'workers: got 2; allowed: 3'],
+    [own(shards, { trainImages: 500 }), 'trainImages: got 500; allowed: at least 20040, because the partition has the index 20039'],
+    [own(upTo(200).map((i) => [i])), 'these are 200 shards; allowed: 128 for workers. For more, set clients'],
+    [own(shards, { dataset: 'own-texts' }), 'Indices are for data sets and own images'],
+    [{ partition: 'own-indices' }, 'indices: got ""; allowed with own-indices: a list'],
+    [{ indices: '[[0]]' }, 'but they are for partition own-indices'],
+  ])('%# is refused', (chosen, message) => {
+    expect(() => resolve(chosen)).toThrow(message)
+  })
+})
+
+describe('of a data set', () => {
+  it('indices count its original order, although it is stored by class', async () => {
+    // Held-out images are read in their original order: here the records 50 to 99.
+    const original = await loadEvaluationSet(shapes10, { trainImages: 100, heldOutImages: 50, testImages: 10 })
+    const { config } = resolve(own([[0], [99, 50, 73, 60]]))
+    const { images, labels } = await loadShard(shapes10, await partitionOf(shapes10, config), 1)
+    expect([...labels]).toEqual([49, 0, 23, 10].map((i) => original.labels[i]))
+    expect(images.subarray(2 * 3_072, 3 * 3_072)).toEqual(original.images.subarray(23 * 3_072, 24 * 3_072))
+  })
+
+  it.each(['iid', 'dirichlet', 'dirichlet-uneven', 'classes', 'owners'])(
+    'the exported partition %s gives the same shards',
+    async (name) => {
+      const drawn = await partitionOf(shapes10, resolve({ partition: name, trainImages: 2_000, workers: 2 }).config)
+      const indices = await indicesOfPartition(shapes10, drawn)
+      expect(await partitionOf(shapes10, resolve(own(indices)).config)).toEqual({ ...drawn, isByOwner: undefined, isScattered: true })
+    },
+  )
+
+  it('held-out images are nobody’s, and a note says so', async () => {
+    const { config, notes } = resolve(own([upTo(50), upTo(50, 50)], { trainImages: 100, heldOutImages: 20 }))
+    expect(await indicesOfPartition(shapes10, await partitionOf(shapes10, config))).toEqual([upTo(50), upTo(30, 50)])
+    expect(textsOf(notes)).toEqual([
+      'heldOutImages 20: these are the last of trainImages 100, so the shards lose their 20 indices from 80 on.',
+    ])
+    await expect(partitionOf(shapes10, { ...config, heldOutImages: 50 })).rejects.toThrow('all indices of worker 1 are held out')
+  })
+
+  it('an index beyond it is refused', async () => {
+    const { length } = await shapes10.trainRecords()
+    await expect(partitionOf(shapes10, resolve(own([[length]])).config)).rejects.toThrow(
+      `got the index ${length}; allowed: 0 to ${length - 1}`,
+    )
+  })
+
+  it('scattered images are fetched with few requests', async () => {
+    let requests = 0
+    const trainImages: typeof shapes10.trainImages = async (_, count) => {
+      requests++
+      return new Uint8Array(count * 3_072)
+    }
+    const counting = { ...shapes10, trainImages }
+    await loadShard(counting, await partitionOf(counting, resolve(own([upTo(500).map((i) => 7 * i)])).config), 0)
+    expect(requests).toBeLessThanOrEqual(20)
+  })
+})
+
+describe('of own images', () => {
+  /** Each has its index as the value of its pixels. That with the index 3 is missing. */
+  const indices = Uint32Array.from(upTo(21).filter((index) => index !== 3))
+  const images = Uint8Array.from({ length: 20 * 3_072 }, (_, i) => indices[Math.floor(i / 3_072)])
+  const load = () => ({ parts: [{ images, labels: Uint8Array.from(indices, (index) => index % 2) }], areShards: false, indices })
+  const source: Source = { modality: 'images', classNames: ['a', 'b'], count: 20, ownerCount: 0, notes: [], load }
+
+  it('the exported partition gives the same shards and test images', async () => {
+    const drawn = await prepare(source, { workers: 2, partition: 'iid' })
+    expect(drawn.indices()[1]).toEqual(upTo(10).map((i) => drawn.shards[1].images[i * 3_072]))
+    const again = await prepare(source, own(drawn.indices()))
+    expect([again.shards, again.testPositions()]).toEqual([drawn.shards, drawn.testPositions()])
+  })
+
+  it('a model keeps its test images with the same indices, and says so if they are others', async () => {
+    const { provenance } = await prepare(source, own([upTo(8, 4), upTo(8, 12)]))
+    const notesWith = async (chosen: object) =>
+      (await prepare(source, chosen, { found: { parent: JSON.stringify(provenance) } })).notes.join()
+    expect(await notesWith(own([upTo(8, 4), upTo(8, 12)]))).toContain('its test images stay the same')
+    expect(await notesWith({ workers: 2 })).toContain('These images, or their indices, differ')
+  })
+
+  it('missing images and tiny shards are refused', async () => {
+    await expect(prepare(source, own([upTo(6)]))).rejects.toThrow('shard 0 has the index 3; allowed: those of the 20 training images')
+    await expect(prepare(source, own([upTo(6, 4), [20]]))).rejects.toThrow('shard 1 has 1 indices; allowed: at least 5')
+  })
+})
