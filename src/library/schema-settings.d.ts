@@ -31,8 +31,8 @@ export interface SchemaSettings {
   sizeAlpha?: number
   /** How shards of different sizes and the clients that are asked for their loss are drawn. 4: as in runs of earlier versions, in which shards of up to ten images were equally large, and clients with many images were asked no more often than others */
   drawVersion?: 4 | 5
-  /** How your own data is read, scaled and split. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split */
-  pipelineVersion?: 5 | 6
+  /** How your own data is read, scaled and split. 7: a test set that the files give is kept; new runs take it if there is one. 6: all examples are split anew. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split */
+  pipelineVersion?: 5 | 6 | 7
   /** Feature skew: how the images of each worker look different from those of the others, although their classes are the same */
   featureSkew?: 'none' | 'brightness' | 'rotation' | 'blur' | 'color'
   /** The older name of `featureSkew` */

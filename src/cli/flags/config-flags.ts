@@ -237,8 +237,10 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
   const draft = await withNamedFiles(flagsDraft(flags), nameOfFlag)
   const ofFiles = valuesWhere(draft, (path) => fileSettings.some((file) => path === file.path || path === file.content))
   const { values, origins } = tryResolve(ofFiles)
+  const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
+  const isLeftToData = (path: string) => path === 'pipelineVersion' && Number(file?.version) > 6 && file?.origins[path] === 'schema'
   const given: Record<string, unknown> = {
-    ...(typeof flags.config === 'string' && draftOf((await readConfigFile(flags.config)).values)),
+    ...(file && draftOf(valuesWhere(file.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),
     ...flags,
     ...ofFiles,

@@ -5,7 +5,9 @@ import path from 'node:path'
 import {
   alikeNames,
   classesOfOwners,
+  type FolderOfClasses,
   findClasses,
+  isSplit,
   LabError,
   type LeftOut,
   MAX_CLASS_NAME_LENGTH,
@@ -37,6 +39,8 @@ export interface PictureFolder {
   /** relative to the base, with / between names, sorted by class */
   files: string[]
   labels: Uint8Array
+  /** the part of a divided data set that each file is in, such as train; null if it is in none */
+  splits: (string | null)[]
   /** null if the pictures have no owners */
   owners: Owner[] | null
   leftOut: LeftOut[]
@@ -84,7 +88,7 @@ export async function listFolder(
       'dataset',
       `${folder} does not say who owns which image; expected a folder for each owner, with one subfolder for each class, or the table ${OWNERS}`,
     )
-  const { base, hasFolders, outside, splits, used = [] } = found
+  const { base, hasFolders, outside, used = [] } = found
   const classes = inOrder(folder, found.classes, order)
   const classNames = classes.map(({ name }) => name)
   refuseClasses(folder, classNames, images)
@@ -106,6 +110,7 @@ export async function listFolder(
     hasFolders,
     files,
     labels: Uint8Array.from(classes.flatMap(({ pictures }, label) => pictures.map(() => label))),
+    splits: classes.flatMap(({ pictures }) => pictures.map((position) => splitOf(images[position], position, found))),
     owners,
     leftOut: [
       ...listed.leftOut,
@@ -114,12 +119,17 @@ export async function listFolder(
     ],
     notes: [
       ...(found.notes ?? []),
-      ...(splits.length > 0 ? [`The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`] : []),
       ...(alike === null ? [] : [`${alike}; they stay two classes`]),
       ...notes,
       ...(areKept === null ? [] : [`${areKept}; this run began with two, and keeps them`]),
     ],
   }
+}
+
+function splitOf(file: string, position: number, { hasFolders, splits, listedSplits }: FolderOfClasses): string | null {
+  // A class may be called like a split.
+  const folder = hasFolders ? splits.find((split) => file.startsWith(`${split}/`)) : path.posix.dirname(file)
+  return listedSplits?.get(position) ?? folder?.split('/').findLast(isSplit) ?? null
 }
 
 /** Returns the files that may say the classes: in the folder or ZIP file, and beside it, as when `train` lies beside `train.csv`. */

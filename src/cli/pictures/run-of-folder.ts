@@ -1,11 +1,14 @@
 import path from 'node:path'
 import {
+  CONFIG_VERSION,
   ConfigError,
   cropNotes,
   cutOffLine,
   didYouMean,
   epochOf,
   examplesAt,
+  type GivenSplit,
+  givenSplitOf,
   joinNames,
   LabError,
   type LeftOut,
@@ -22,6 +25,7 @@ import {
   type Source,
   shortened,
   type TrainedModel,
+  USE,
   type Values,
 } from '../../engine/index.ts'
 import { numberIn } from '../../form/index.ts'
@@ -74,14 +78,17 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
     const message = `got ${shortened(String(flags.workers))}; allowed: ${owners.length}, for so many people own the images. To give each worker the images of several, add --partition owners`
     throw new ConfigError([{ field: '--workers', message }])
   }
+  const split = givenSplitOf(folder.splits)
+  const hasTestSet = split !== null && Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) > 6
+  const count = hasTestSet ? split.trainCount : files.length
   if (!areDealt) refuseFew(owners ?? [])
   const workers = workersFor(owners, areDealt ? given.workers : undefined) ?? numberOf('workers')
   const classNames = classes.map(({ name }) => name)
   const notes: string[] = []
-  const load = (config: RunConfig) => readFolder(folder, config, notes, flags.threads as number | undefined)
+  const load = (config: RunConfig) => readFolder(folder, split, config, notes, flags.threads as number | undefined)
   return {
-    source: { modality: 'images', classNames, count: files.length, ownerCount: owners?.length ?? 0, notes, load },
-    found: { classNames, workers, trainImages: epochOf(files.length, workers, numberOf('batchSize')) },
+    source: { modality: 'images', classNames, count, hasTestSet, ownerCount: owners?.length ?? 0, notes, load },
+    found: { classNames, workers, trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet) },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
   }
 }
@@ -98,7 +105,13 @@ export function refuseOwners({ owners }: Record<string, unknown>): void {
 const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
   (wanted === undefined ? null : numberIn('workers', String(wanted))) ?? (owners && Math.min(owners.length, MAX_WORKERS))
 
-async function readFolder(pictures: PictureFolder, config: RunConfig, told: string[], threads?: number): Promise<Pool> {
+async function readFolder(
+  pictures: PictureFolder,
+  split: GivenSplit | null,
+  config: RunConfig,
+  told: string[],
+  threads?: number,
+): Promise<Pool> {
   const progress = progressLine('run')
   const tell = (line: string) => told.includes(line) || told.push(line)
   const isLegacy = readsAsIn5(config)
@@ -111,6 +124,10 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
   }
   tell(classLine(pictures, classNames))
   for (const note of notes) tell(note)
+  const keptSplit = config.pipelineVersion > 6 ? split : null
+  const splits = [...new Set(pictures.splits)].filter((name) => name !== null)
+  if (keptSplit) tell(keptSplit.note)
+  else if (splits.length > 1) tell(`The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`)
   const count = files.length.toLocaleString('en-US')
   const paths = files.map((file) => path.join(place, base, file))
   const report = (done: number) => progress.update('reading images', done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
@@ -128,7 +145,15 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
   const readable = unreadable.size === 0 ? all : examplesAt(all, kept)
   const missing = classNames.find((_, label) => !readable.labels.includes(label))
   if (missing !== undefined) throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
-  const whole = { parts: [readable], areShards: false, indices: Uint32Array.from(kept) }
+  const isTraining = (position: number) => !keptSplit || keptSplit.uses[position] === USE.train
+  let next = 0
+  // Only training images have an index.
+  const indexOf = files.map((_, position) => (isTraining(position) ? next++ : 0))
+  const about = (positions: number[]) => ({
+    indices: Uint32Array.from(positions, (position) => indexOf[position]),
+    ...(split && { uses: Uint8Array.from(positions, (position) => split.uses[position]) }),
+  })
+  const whole = { parts: [readable], areShards: false, ...about(kept) }
   if (!owners) return whole
   if (config.partition === 'own-indices') {
     tell('The indices say who gets which image, so the owners are not used')
@@ -140,11 +165,11 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
     return { ...whole, owners: Uint32Array.from(kept, (position) => ownerOf[position]) }
   }
   const able = owners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isRead) }))
-  refuseFew(able)
+  refuseFew(able.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isTraining) })))
   return {
     parts: able.map(({ pictures }) => examplesAt(all, pictures)),
     areShards: true,
-    indices: Uint32Array.from(able.flatMap(({ pictures }) => pictures)),
+    ...about(able.flatMap(({ pictures }) => pictures)),
   }
 }
 

@@ -42,14 +42,15 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
     ({ draft }) => !leavesModelOpen(chosenIn(draft)),
   )
   const chosen = {
-    ...chosenIn(division),
+    ...chosenIn({ ...division, ...(pipelineVersion && { pipelineVersion }) }),
     mirroring: first.mirroring,
     augment: first.augment,
     ...(isModelFixed && { model: modalities[source.modality].models[0] }),
   }
   const { config, notes } = await prepare(source, chosen, { found, version: defaults, frontEnd: 'sweep' })
-  const { parts, owners } = await source.load(config)
+  const { parts, owners, uses } = await source.load(config)
   const hash = createHash('sha256').update(owners ?? '')
+  if (uses && config.pipelineVersion > 6) hash.update(uses)
   for (const { images, labels, targets } of parts)
     hash
       .update(images)

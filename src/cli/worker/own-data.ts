@@ -18,7 +18,8 @@ export async function readOwnData(dataset: string, words: TableWords): Promise<O
     const choice = choiceOf({ types: words.types, label: table.columns[0].name }, [table])
     return { modality: 'tabular', table, choice, notes: table.notes }
   }
-  const { source } = (await findUserFiles({ ...words, dataset, partition: 'iid' })) ?? {}
+  // In a room, each worker sets its test examples aside itself.
+  const { source } = (await findUserFiles({ ...words, dataset, partition: 'iid', pipelineVersion: '6' })) ?? {}
   if (!source || source.modality === 'tabular') throw refuse('table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab')
   const { modality, notes, classNames } = source
   const side = pictureSizes[1]

@@ -37,6 +37,8 @@ export interface FolderOfClasses {
   outside: number[]
   /** parts of a divided data set that are used together, such as train and val; empty if there are none */
   splits: string[]
+  /** the part that a table names for each image, by its position */
+  listedSplits?: ReadonlyMap<number, string>
   /** sentences that tell the user how the classes were found */
   notes?: string[]
   /** files that say something about the classes */

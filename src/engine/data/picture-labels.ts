@@ -1,6 +1,7 @@
 /*
  * Finds the classes of images where folders do not name them, as in data sets that people download:
  * - a table says what each image shows, as on Kaggle: `train.csv` with the columns id and label
+ * - such a table has no header, as MedMNIST saves it: `TRAIN,train0_2.png,2`
  * - the names of files begin with the class: `cat.0.jpg`
  * - folders have the numbers of ImageNet, such as n01443537, whose names are in `words.txt`
  */
@@ -86,6 +87,8 @@ interface Labeled {
   /** whether the column is called like one with classes, and not only the last that is left */
   isCertain: boolean
   labels: Map<number, string>
+  /** the part of the data set that each image is in, if a column says so */
+  splits: Map<number, string>
 }
 
 async function classesInTables(pictures: readonly string[], tables: readonly SideFile[]): Promise<FolderOfClasses | null> {
@@ -110,7 +113,8 @@ async function classesInTables(pictures: readonly string[], tables: readonly Sid
   if (labels.size === 0 && unclear) throw unclear
   if (labels.size === 0) return null
   const notes = read.map(({ file, column }) => `The column ${shortened(column)} of ${file} says the class of each image`)
-  return { ...grouped(pictures, labels, notes), used: read.map(({ file }) => file) }
+  const listedSplits = new Map(read.flatMap(({ splits }) => [...splits]))
+  return { ...grouped(pictures, labels, notes), listedSplits, used: read.map(({ file }) => file) }
 }
 
 async function labelsIn(
@@ -129,7 +133,10 @@ async function labelsIn(
   })
   const matches = columns.map((_, column) => rows.reduce((sum, { cells }) => sum + Number(positionsOf(cells[column] ?? '').length > 0), 0))
   const fileColumn = matches.indexOf(Math.max(...matches))
-  const others = [...columns.keys()].filter((column) => column !== fileColumn && !NO_LABELS.test(columns[column]))
+  const rest = [...columns.keys()].filter((column) => column !== fileColumn && !NO_LABELS.test(columns[column]))
+  const namesSplits = (column: number) => !isLabel(columns[column]) && rows.every(({ cells }) => isSplit(cells[column] ?? ''))
+  const splitColumn = rest.length > 1 ? rest.find(namesSplits) : undefined
+  const others = rest.filter((column) => column !== splitColumn)
   const certain = others.filter((column) => isLabel(columns[column]))
   const [label, another] = certain.length > 0 ? certain : others
   if (label === undefined) return null
@@ -151,7 +158,7 @@ async function labelsIn(
       'dataset',
       `${table.file} has the columns ${shortened(columns.join(', '))}, and it is not clear which one says the class. Call it label, and no other column class or label`,
     )
-  const labels = new Map<number, string>()
+  const [labels, splits] = [new Map<number, string>(), new Map<number, string>()]
   for (const { cells, line } of rows) {
     const [file, name] = [cells[fileColumn] ?? '', classIn(cells, line)]
     const places = positionsOf(file)
@@ -182,8 +189,10 @@ async function labelsIn(
         `${table.file} names two classes of ${shortened(file)}: ${shortened(before)}, and in line ${line} ${shortened(name)}`,
       )
     labels.set(meant[0], name.normalize())
+    if (splitColumn !== undefined) splits.set(meant[0], cells[splitColumn])
   }
-  return { file: table.file, column: isOneHot ? 'with a 1' : columns[label], isCertain: certain.length > 0, labels }
+  const isCertain = certain.length > 0 || (header < 0 && splitColumn !== undefined)
+  return { file: table.file, column: isOneHot ? 'with a 1' : columns[label], isCertain, labels, splits }
 }
 
 /** What lies beside the folder need not be about its images. */

@@ -15,6 +15,7 @@ import { MIN_EXAMPLES, nounsOf } from '../modalities/index.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
 import type { RunConfig } from '../settings/index.ts'
 import { type Provenance, readProvenance, splitOf } from '../trained/provenance.ts'
+import { dealtTests, USE } from './given-split.ts'
 
 /** All examples of a source. */
 export interface Pool {
@@ -25,6 +26,8 @@ export interface Pool {
   owners?: Uint32Array
   /** the index of each example of all parts in the user's files, if that is not its position */
   indices?: Uint32Array
+  /** what each example of all parts is for, if the files give a split; it is kept from `pipelineVersion` 7 on */
+  uses?: Uint8Array
 }
 
 export interface Dealt {
@@ -56,23 +59,36 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
     throw new LabError('partition', `workers: got ${config.workers}; allowed: ${parts.length}, one for each owner`)
   const all = joined(parts)
   const firsts = firstCopies(all, layout)
-  let next = 0
-  const drawn = areShards
-    ? parts.map(({ labels }) => Array.from(labels, () => next++))
-    : dealtPositions(all.labels, config, { owners, ...pool })
-  const mayMove = !areShards && !isIndexed && config.partition !== 'owners' && config.pipelineVersion > 5
-  const positions = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
   const parent = readProvenance(config.parent)
   // A model that goes on with the same data keeps its test examples, whoever gets them now.
   const tests = parent && testsOfModel({ parts, owners, ...pool }, all, parent, config)
+  const uses = config.pipelineVersion > 6 && !(tests && parent.split?.pipelineVersion !== 7) ? pool.uses : undefined
+  const isDealt = (position: number) => !uses || uses[position] === USE.train
+  const toDeal = [...all.labels.keys()].filter(isDealt)
+  const among = (values?: Uint32Array) => values && Uint32Array.from(toDeal, (position) => values[position])
+  let next = 0
+  const drawn = areShards
+    ? parts.map(({ labels }) => Array.from(labels, () => next++).filter(isDealt))
+    : dealtPositions(
+        Uint8Array.from(toDeal, (position) => all.labels[position]),
+        config,
+        { owners: among(owners), indices: among(pool.indices) },
+      ).map((own) => own.map((i) => toDeal[i]))
+  const mayMove = !areShards && !isIndexed && config.partition !== 'owners' && config.pipelineVersion > 5
+  const dealt = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
+  const ownerOf = () => (areShards ? parts.flatMap(({ labels }, rank) => Array.from(labels, () => rank)) : owners)
+  const given = uses && dealtTests(dealt, uses, all.labels, ownerOf())
+  const positions = given ? dealt.map((own, rank) => [...own, ...given[rank]]) : dealt
   const shards = positions.map((own, rank) => ({
-    ...(areShards ? parts[rank] : examplesAt(all, own)),
-    ...(tests && { isTest: testsFor(own, tests, rank, examples) }),
+    ...(areShards && !given ? parts[rank] : examplesAt(all, own)),
+    ...(given
+      ? { isTest: new Uint8Array(own.length).fill(1, dealt[rank].length) }
+      : tests && { isTest: testsFor(own, tests, rank, examples) }),
   }))
-  const places = positions.map((own) => Uint32Array.from(own))
-  const testPositions = testsAmong(shards, places, config)
+  const compact = (lists: number[][]) => lists.map((own) => Uint32Array.from(own))
+  const testPositions = testsAmong(shards, compact(positions), config)
 
-  const rest = all.labels.length - sum(positions.map(({ length }) => length))
+  const rest = toDeal.length - sum(dealt.map(({ length }) => length))
   const notes = rest > 0 ? [`Left out ${rest} of the ${examples}, which the partition gives to no worker.`] : []
   if (firsts) notes.push(aboutCopies(firsts, positions, testPositions(), examples))
   if (tests) notes.push(`The model has learned from these ${examples} before, so its test ${examples} stay the same.`)
@@ -81,7 +97,7 @@ export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt
       `${parent.fingerprint ? `These ${examples}${parent.split?.indicesHash ? ', or their indices,' : ''} differ from those of the model’s own run` : 'The model does not record its data'}, so they are split anew. If it has already learned from some of them, test results are too good.`,
     )
   const fingerprint = fingerprintFor(all, differentialPrivacyOf(config) !== null)
-  const indices = indicesAt(places, pool.indices)
+  const indices = indicesAt(compact(dealt), pool.indices)
   return { shards, notes, testPositions, indices, provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) } }
 }
 
@@ -123,10 +139,11 @@ const indicesAt = (positions: readonly Uint32Array[], indices?: Uint32Array) => 
 
 function joined(parts: readonly Examples[]): Examples {
   if (parts.length === 1) return parts[0]
-  const all = (name: 'images' | 'labels' | 'fingerprints') => concatBytes(...parts.flatMap((part) => part[name] ?? []))
+  const all = (name: 'images' | 'labels' | 'fingerprints' | 'rows') => concatBytes(...parts.flatMap((part) => part[name] ?? []))
   return {
     images: all('images'),
     labels: all('labels'),
+    ...(parts[0].rows && { rows: all('rows') }),
     ...(parts[0].fingerprints && { fingerprints: all('fingerprints') }),
     ...(parts[0].targets && { targets: Float32Array.from(parts.flatMap(({ targets = [] }) => [...targets])) }),
   }
@@ -158,11 +175,7 @@ function aboutCopies(firsts: Int32Array, positions: readonly number[][], test: R
 }
 
 /** Returns the positions of what the partition gives each worker. */
-export function dealtPositions(
-  labels: Uint8Array,
-  config: RunConfig,
-  { owners, indices }: Pick<Pool, 'owners' | 'indices'> = {},
-): number[][] {
+function dealtPositions(labels: Uint8Array, config: RunConfig, { owners, indices }: Pick<Pool, 'owners' | 'indices'>): number[][] {
   const { workers, partition: scheme, seed } = config
   const [classes, things] = [shownImagesOf(config).classNames.length, nounsOf(config.dataset).examples]
   if (scheme === 'owners' && !owners)

@@ -7,5 +7,5 @@ const [MIN_EPOCH_EXAMPLES, MAX_EPOCH_EXAMPLES] = [10, 60_000]
 export const learnedOf = (count: number): number => Math.round((1 - SET_ASIDE) * count)
 
 /** An epoch is one pass over what there is to learn from, and at least one batch for each worker. */
-export const epochOf = (count: number, workers: number, batchSize: number): number =>
-  Math.max(Math.min(learnedOf(count), MAX_EPOCH_EXAMPLES), workers * batchSize, MIN_EPOCH_EXAMPLES)
+export const epochOf = (count: number, workers: number, batchSize: number, hasTestSet = false): number =>
+  Math.max(Math.min(hasTestSet ? count : learnedOf(count), MAX_EPOCH_EXAMPLES), workers * batchSize, MIN_EPOCH_EXAMPLES)

@@ -1,5 +1,6 @@
 export * from './deal.ts'
 export * from './epoch.ts'
+export * from './given-split.ts'
 export * from './prepare.ts'
 export * from './scale.ts'
 export * from './table-source.ts'

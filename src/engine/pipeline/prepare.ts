@@ -20,6 +20,8 @@ import { isWorthValidating, validatedModel, validationSums } from './validation.
 export type DataFacts = {
   /** how many owners there are; 0 if the examples are nobody's, and are dealt */
   ownerCount: number
+  /** whether the files give a test set that the run keeps; `count` is then that of the training examples */
+  hasTestSet?: boolean
 } & (
   | { modality: 'images' | 'text'; classNames: string[]; count: number }
   | {

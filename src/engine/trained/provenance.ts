@@ -20,7 +20,7 @@ const split = z.object({
   sizeAlpha: z.number().min(0),
   testImages: whole,
   drawVersion: z.literal([4, 5]),
-  pipelineVersion: z.literal([5, 6]),
+  pipelineVersion: z.literal([5, 6, 7]),
 })
 
 const provenance = z

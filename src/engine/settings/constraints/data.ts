@@ -57,7 +57,10 @@ export const ofData: Constraint[] = [
   inapplicable('pictureSize', (run) => !has(run, 'pictureSize') && 'only own images are scaled, and not the images of other data sets'),
   ignored(
     'testImages',
-    (run) => userDataOf(run) && !has(run, 'testImages') && `of own ${run.modality.nouns.data} up to a fifth is set aside to evaluate on`,
+    (run) =>
+      userDataOf(run) &&
+      !has(run, 'testImages') &&
+      `of own ${run.modality.nouns.data} ${run.pipelineVersion > 6 ? 'the given test set is used whole' : 'up to a fifth is set aside to evaluate on'}`,
   ),
   inert('testImages', (run) => run.heldOutImages > 0 && !userDataOf(run) && `${run.name('heldOutImages')} takes the place of the test set`),
   refused(

@@ -125,8 +125,8 @@ export const data = {
     isForOldRuns: true,
   },
   pipelineVersion: {
-    schema: z.literal([5, 6]).default(6),
-    help: 'How your own data is read, scaled and split. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split',
+    schema: z.literal([5, 6, 7]).default(6),
+    help: 'How your own data is read, scaled and split. 7: a test set that the files give is kept; new runs take it if there is one. 6: all examples are split anew. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split',
     label: 'Data prepared as in version',
     isForOldRuns: true,
   },

@@ -26,8 +26,9 @@ export const dataRecipe: Stage = (input) => {
   const { ownerCount } = data
   const workers = 'workers' in given || ownerCount === 0 || ownerCount > MAX_WORKERS ? input.run.workers : ownerCount
   if (data.modality === 'tabular') return [...usual, ...ofTables(data, workers, input)]
-  const trainImages = epochOf(data.count, workers, input.run.batchSize)
-  return [...usual, layer({ dataset, classNames: data.classNames, workers, trainImages, ...edition.ofOwnImages(input, workers) })]
+  const trainImages = epochOf(data.count, workers, input.run.batchSize, data.hasTestSet)
+  const split = data.hasTestSet && { pipelineVersion: 7 }
+  return [...usual, layer({ dataset, classNames: data.classNames, workers, trainImages, ...split, ...edition.ofOwnImages(input, workers) })]
 }
 
 function ofTables(data: DataFacts & { modality: 'tabular' }, workers: number, { run, given, edition }: StageInput): ReturnType<Stage> {

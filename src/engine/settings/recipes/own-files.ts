@@ -18,6 +18,6 @@ export const ownWorkers: Stage = ({ run, chosen }) => {
 export const ownTrainImages: Stage = ({ run, chosen, data }) => {
   const own = ownIndicesOf(run)
   if (!own || 'trainImages' in chosen) return []
-  if (data) return [{ origin: 'implied', values: { trainImages: epochOf(own.count, run.workers, run.batchSize) } }]
+  if (data) return [{ origin: 'implied', values: { trainImages: epochOf(own.count, run.workers, run.batchSize, data.hasTestSet) } }]
   return [!userDataOf(run) && own.end > run.trainImages && { origin: 'implied', values: { trainImages: own.end } }]
 }

@@ -34,6 +34,7 @@ export function versionOfNew(config: RunConfig): number {
     config.parent !== '' ||
     config.topology === 'own-graph' ||
     config.partition === 'own-indices' ||
+    config.pipelineVersion > 6 ||
     (userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise) ||
     (config.compressUpdates && hasClients(config))
   )
