@@ -22,14 +22,13 @@ import { openPieces, readTextFile } from '../system/read-files.ts'
 import { type ClassOrder, inOrder } from './class-order.ts'
 import { listFiles } from './list-files.ts'
 import { joinedOwners, type Owner, readOwners } from './owners.ts'
-import { areImages } from './read-pictures.ts'
+import { isPacked, listPacked } from './packed/index.ts'
+import { areImages, type Picture } from './read-pictures.ts'
 
 /** A folder with one subfolder of pictures for each class. */
 export interface PictureFolder {
   /** the path that the user gave */
   folder: string
-  /** where its files are: the same folder, or the one into which a ZIP file was unpacked */
-  place: string
   /** the subfolder that contains the classes; empty if the folder contains them itself */
   base: string
   /** in the order of their numbers */
@@ -38,11 +37,15 @@ export interface PictureFolder {
   hasFolders: boolean
   /** relative to the base, with / between names, sorted by class */
   files: string[]
+  /** where each of these is read from */
+  pictures: Picture[]
   labels: Uint8Array
   /** the part of a divided data set that each file is in, such as train; null if it is in none */
   splits: (string | null)[]
   /** null if the pictures have no owners */
   owners: Owner[] | null
+  /** whether its files hold many images each; these are then in the order of the files */
+  isPacked?: true
   leftOut: LeftOut[]
   /** sentences that tell the user how the folder was understood */
   notes: string[]
@@ -50,7 +53,8 @@ export interface PictureFolder {
 
 const OWNERS = 'owners.csv'
 const SAY_CLASSES = 'put each into a folder of its own, or add a table labels.csv with the columns file and label'
-const EXPECTED = 'expected a folder or ZIP file with one subfolder of images for each class'
+const EXPECTED =
+  'expected a folder or ZIP file with one subfolder of images for each class, or images as .npz, Parquet, .mat or the JSON of LEAF'
 /** The words of ImageNet have 3 MB. */
 const MAX_TABLE_BYTES = 100_000_000
 /** Files with these names count as images until they are read. */
@@ -74,15 +78,33 @@ export async function listFolder(
   const cannotBeRead = (error: Error) => {
     throw error instanceof LabError ? error : new LabError('dataset', `${folder} cannot be read (${error.message}); ${EXPECTED}`)
   }
-  const place = (await stat(folder).catch(cannotBeRead)).isFile() ? await unpacked(folder).catch(cannotBeRead) : folder
+  const isFile = (await stat(folder).catch(cannotBeRead)).isFile()
+  const ofPacked = async (place: string, packed: string[], leftOut: LeftOut[]) => {
+    if (given !== undefined)
+      throw new LabError('dataset', `--owners: got ${given}; allowed only if each image is a file, and ${packed[0]} has many`)
+    return { ...(await listPacked(folder, place, packed, order)), leftOut }
+  }
+  if (isFile && (await isPacked(folder).catch(cannotBeRead))) return ofPacked(path.dirname(folder), [path.basename(folder)], [])
+  const place = isFile ? await unpacked(folder).catch(cannotBeRead) : folder
   const listed = await listFiles(place).catch(cannotBeRead)
   const { images, others } = await sorted(place, listed.files)
   const haveFolders = areDealt && given === undefined && !others.some((file) => path.posix.basename(file) === OWNERS)
-  const found = haveFolders
-    ? classesOfOwners(images)
-    : await findClasses(images, await sideFiles(folder, place, others)).catch(
+  const finding = haveFolders
+    ? Promise.resolve(classesOfOwners(images))
+    : findClasses(images, await sideFiles(folder, place, others)).catch(
         (error) => (isIndexed && classesOfOwners(images)) || Promise.reject(error),
       )
+  // Files with many images count only if the single ones are no data set, as the figures of a README are not.
+  if (((await finding.catch(() => null))?.classes.length ?? 0) < 2) {
+    const packed = new Set<string>()
+    for (const file of others) if (await isPacked(path.join(place, file)).catch(cannotBeRead)) packed.add(file)
+    const unused = [
+      ...others.filter((file) => !packed.has(file)).map((file): LeftOut => ({ file, why: 'no image' })),
+      ...images.map((file): LeftOut => ({ file, why: 'no label' })),
+    ]
+    if (packed.size > 0) return ofPacked(place, [...packed], [...listed.leftOut, ...unused])
+  }
+  const found = await finding
   if (!found)
     throw new LabError(
       'dataset',
@@ -104,11 +126,11 @@ export async function listFolder(
   const { owners, notes } = listedOwners && !order.isOld ? joinedOwners(listedOwners) : { owners: listedOwners, notes: [] }
   return {
     folder,
-    place,
     base,
     classes,
     hasFolders,
     files,
+    pictures: files.map((file) => path.join(place, base, file)),
     labels: Uint8Array.from(classes.flatMap(({ pictures }, label) => pictures.map(() => label))),
     splits: classes.flatMap(({ pictures }) => pictures.map((position) => splitOf(images[position], position, found))),
     owners,

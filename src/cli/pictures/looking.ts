@@ -6,7 +6,7 @@ import { backbone } from '../../engine/index.ts'
 import { ensureBackbone, hasBackbone } from '../datasets/index.ts'
 import { progressLine } from '../system/progress.ts'
 import { startThread } from '../threads/index.ts'
-import { readPictures } from './read-pictures.ts'
+import { type Picture, readPictures } from './read-pictures.ts'
 
 /** Starting a thread takes as long as looking at about this many pictures. */
 const MIN_FOR_THREAD = 10
@@ -44,7 +44,7 @@ const AT_ONCE = 500
 
 /** Reads pictures at the size that the network takes, and resolves with their rows. Those of unreadable files mean nothing. */
 export function rowsOfFiles(
-  files: readonly string[],
+  files: readonly Picture[],
   looking: Looking = {},
   onProgress?: (done: number) => void,
   isLegacy = false,

@@ -23,6 +23,9 @@ export interface DecodedPictures {
   sizes: Size[]
 }
 
+/** The path of an image, or a function that takes one out of a file with many: decoded, as the bytes of a file, or why there is none. */
+export type Picture = string | (() => Promise<Pixels | Uint8Array | LeftOut['why']>)
+
 type Size = Pick<Pixels, 'width' | 'height'>
 
 /** JPEG decoders round differently anyway, and are many times as fast at a part of the size. This is four times what the backbone takes. */
@@ -30,7 +33,7 @@ const JPEG_SIDE = 392
 
 /** Reads pictures of any common format for a model: cuts out the middle and scales it to the model's input shape. */
 export async function readPictures(
-  files: readonly string[],
+  files: readonly Picture[],
   shape: ImageShape,
   onProgress?: (done: number) => void,
   /** scales with sharp, as `pipelineVersion` 5 does */
@@ -54,11 +57,17 @@ export async function readPictures(
 
 /** Returns a picture in this shape, or why there is none. */
 async function readPicture(
-  file: string,
+  picture: Picture,
   shape: ImageShape,
   isLegacy: boolean,
   onSize: (size: Size) => void,
 ): Promise<{ picture: Uint8Array; isCutOff: boolean } | LeftOut['why']> {
+  const file = typeof picture === 'string' ? picture : await picture()
+  if (typeof picture !== 'string' && typeof file === 'string') return file as LeftOut['why']
+  if (typeof file === 'object' && 'data' in file) {
+    onSize({ width: file.width, height: file.height })
+    return { picture: imageFor(file, shape), isCutOff: false }
+  }
   // Loaded here, because only runs with own pictures need it, and it may not be installed.
   const { default: sharp } = await import('sharp')
   const decoded = async (source: Sharp): Promise<Uint8Array> => {
@@ -74,13 +83,13 @@ async function readPicture(
   const scaled = (source: Sharp) => decoded(source).catch(() => null)
   const whole = await scaled(sharp(file))
   if (whole) return { picture: whole, isCutOff: false }
-  const start = await startOf(file)
+  const start = typeof file === 'string' ? await startOf(file) : file.subarray(0, HEIC_BYTES)
   if (isHeic(start)) return 'heic'
   const signature = String.fromCharCode(...start.subarray(0, 2))
   if (signature === 'BM') {
     const bitmap = await openBitmap(file).catch(() => null)
-    const picture = bitmap && (await scaled(bitmap))
-    return picture ? { picture, isCutOff: false } : 'no image'
+    const fromBitmap = bitmap && (await scaled(bitmap))
+    return fromBitmap ? { picture: fromBitmap, isCutOff: false } : 'no image'
   }
   // Sharp refuses a JPEG file without its last bytes, which other programs show. Of other formats, they show nothing.
   const part = signature === '\xff\xd8' ? await scaled(sharp(file, { failOn: 'none' })) : null
@@ -89,9 +98,9 @@ async function readPicture(
 }
 
 /** Opens a BMP file, which sharp cannot read. */
-async function openBitmap(file: string): Promise<Sharp> {
+async function openBitmap(file: string | Uint8Array): Promise<Sharp> {
   const [{ default: sharp }, { decode }] = await Promise.all([import('sharp'), import('bmp-ts')])
-  const { data, width, height } = decode(await readFile(file), { toRGBA: true })
+  const { data, width, height } = decode(typeof file === 'string' ? await readFile(file) : Buffer.from(file), { toRGBA: true })
   // Most files say nothing about transparency, which looks like a picture that is transparent everywhere.
   let opacity = 0
   for (let i = 3; i < data.length; i += 4) opacity |= data[i]

@@ -68,12 +68,18 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
     return null
   }
   const { given, numberOf } = await givenSettings(flags, earlier.run?.saved.config)
-  const areDealt = given.partition === 'owners'
   const isIndexed = given.partition === 'own-indices'
   const order = await orderFor(given.classNames, earlier)
-  const folder = await listFolder(dataset.slice(FOLDER.length), { table: flags.owners as string | undefined, areDealt, isIndexed }, order)
+  const folder = await listFolder(
+    dataset.slice(FOLDER.length),
+    { table: flags.owners as string | undefined, areDealt: given.partition === 'owners', isIndexed },
+    order,
+  )
   const { classes, files } = folder
-  const owners = isIndexed ? null : folder.owners
+  // LEAF has thousands of owners, and its data is also used without them.
+  const ofOwners = folder.isPacked && folder.owners && given.partition === undefined && { partition: 'owners' }
+  const areDealt = Boolean(ofOwners) || given.partition === 'owners'
+  const owners = isIndexed || (folder.isPacked && !areDealt) ? null : folder.owners
   if (owners && !areDealt && flags.workers !== undefined && numberOf('workers') !== owners.length) {
     const message = `got ${shortened(String(flags.workers))}; allowed: ${owners.length}, for so many people own the images. To give each worker the images of several, add --partition owners`
     throw new ConfigError([{ field: '--workers', message }])
@@ -82,13 +88,15 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   const hasTestSet = split !== null && Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) > 6
   const count = hasTestSet ? split.trainCount : files.length
   if (!areDealt) refuseFew(owners ?? [])
-  const workers = workersFor(owners, areDealt ? given.workers : undefined) ?? numberOf('workers')
+  // A data set may have other owners for its test set.
+  const trainers = owners?.filter(({ pictures }) => !hasTestSet || pictures.some((position) => split.uses[position] === USE.train)) ?? null
+  const workers = workersFor(trainers, areDealt ? given.workers : undefined) ?? numberOf('workers')
   const classNames = classes.map(({ name }) => name)
   const notes: string[] = []
   const load = (config: RunConfig) => readFolder(folder, split, config, notes, flags.threads as number | undefined)
   return {
-    source: { modality: 'images', classNames, count, hasTestSet, ownerCount: owners?.length ?? 0, notes, load },
-    found: { classNames, workers, trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet) },
+    source: { modality: 'images', classNames, count, hasTestSet, ownerCount: trainers?.length ?? 0, notes, load },
+    found: { ...ofOwners, classNames, workers, trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet) },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
   }
 }
@@ -115,7 +123,7 @@ async function readFolder(
   const progress = progressLine('run')
   const tell = (line: string) => told.includes(line) || told.push(line)
   const isLegacy = readsAsIn5(config)
-  const { folder, place, base, files, labels, classes, owners, leftOut, notes } = pictures
+  const { folder, base, files, pictures: paths, labels, classes, owners, leftOut, notes } = pictures
   const { classNames } = config
   if (classNames.length !== classes.length) {
     const names = joinNames(classes.map(({ name }) => name))
@@ -129,7 +137,6 @@ async function readFolder(
   if (keptSplit) tell(keptSplit.note)
   else if (splits.length > 1) tell(`The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`)
   const count = files.length.toLocaleString('en-US')
-  const paths = files.map((file) => path.join(place, base, file))
   const report = (done: number) => progress.update('reading images', done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
   const { images, unreadable, cutOff, sizes } = await readPictures(paths, ownFormatOf(config.pictureSize).imageShape, report, isLegacy)
   for (const note of cropNotes(sizes)) tell(note)
@@ -155,8 +162,8 @@ async function readFolder(
   })
   const whole = { parts: [readable], areShards: false, ...about(kept) }
   if (!owners) return whole
-  if (config.partition === 'own-indices') {
-    tell('The indices say who gets which image, so the owners are not used')
+  if (config.partition === 'own-indices' || (pictures.isPacked && config.partition !== 'owners')) {
+    tell(`With the partition ${config.partition}, the owners of the images are not used`)
     return whole
   }
   if (config.partition === 'owners') {

@@ -7,10 +7,12 @@ import { z } from 'zod'
 import {
   ConfigError,
   type MetricEvent,
+  NPY_MAGIC,
   type PieceReader,
   parseRunConfig,
   type RunConfig,
   readMetricEvent,
+  readNpyHeader,
   readPastConfig,
   storedConfig,
   yieldToMessages,
@@ -318,8 +320,8 @@ const checkpointSchema = z.object({
   workers: z.array(z.looseObject({ steps: count })).refine((workers) => workers.every(({ steps }) => steps === workers[0].steps)),
 })
 
-/** NumPy's format for one array: https://numpy.org/doc/stable/reference/generated/numpy.lib.format.html. Arrays have one dimension here. */
-const MAGIC = [0x93, 0x4e, 0x55, 0x4d, 0x50, 0x59, 1, 0]
+/** Version 1.0 of NumPy's format. Arrays have one dimension here. */
+const MAGIC = [...NPY_MAGIC, 1, 0]
 /** The values begin at a multiple of this offset. */
 const ALIGNMENT = 64
 
@@ -347,10 +349,8 @@ export function npyHeader(array: SavedArray): Uint8Array<ArrayBuffer> {
 
 /** Returns the array of a file that starts where its buffer starts; null if it is no such file. */
 function readNpy(file: Uint8Array<ArrayBuffer>): SavedArray | null {
-  if (!MAGIC.every((byte, i) => file[i] === byte)) return null
-  const start = MAGIC.length + 2 + file[8] + 256 * file[9]
-  const [, type, length] = /'descr': '(.{3})'.*'shape': \((\d+),\)/.exec(new TextDecoder().decode(file.subarray(0, start))) ?? []
-  const Values = types[type as keyof typeof types]
-  if (!Values || file.length !== start + Number(length) * Values.BYTES_PER_ELEMENT) return null
-  return new Values(file.buffer, start, Number(length))
+  const { descr, shape: [length] = [], start = 0 } = readNpyHeader(file) ?? {}
+  const Values = types[descr as keyof typeof types]
+  if (!Values || file.length !== start + length * Values.BYTES_PER_ELEMENT) return null
+  return new Values(file.buffer, start, length)
 }

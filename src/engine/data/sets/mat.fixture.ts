@@ -1,5 +1,6 @@
-/** A structure, or a matrix of numbers given column by column. */
-type Value = { [field: string]: Value } | { rows: number; numbers: Uint8Array | Float64Array }
+/** A structure, or a matrix of numbers given column by column. `rows` may be all sizes but the last. */
+type Value = { [field: string]: Value } | Numbers
+type Numbers = { rows: number | number[]; numbers: Uint8Array | Float64Array }
 
 const words = (...numbers: number[]) => new Uint8Array(Uint32Array.from(numbers).buffer)
 const joined = (...parts: Uint8Array[]) => new Uint8Array(Buffer.concat(parts))
@@ -9,9 +10,9 @@ const element = (type: number, bytes: Uint8Array) => joined(words(type, bytes.le
 function matrix(name: string, value: Value): Uint8Array {
   const nameBytes = element(1, new TextEncoder().encode(name))
   if (value.numbers instanceof Uint8Array || value.numbers instanceof Float64Array) {
-    const { rows, numbers } = value as { rows: number; numbers: Uint8Array | Float64Array }
+    const { rows, numbers } = value as Numbers
     const [kind, type] = numbers instanceof Uint8Array ? [9, 2] : [6, 9]
-    const sizes = element(5, words(rows, numbers.length / rows))
+    const sizes = element(5, words(...[rows].flat(), numbers.length / [rows].flat().reduce((a, b) => a * b)))
     const bytes = new Uint8Array(numbers.buffer, numbers.byteOffset, numbers.byteLength)
     return element(14, joined(element(6, words(kind, 0)), sizes, nameBytes, element(type, bytes)))
   }

@@ -10,6 +10,7 @@ import type { Split } from './file-format.ts'
 import { type IdxFormat, recordsOfImages } from './idx.ts'
 
 const HEADER_BYTES = 128
+const INT64 = 12
 const MATRIX = 14
 const COMPRESSED = 15
 const STRUCTURE = 2
@@ -35,7 +36,6 @@ interface Element {
 }
 
 interface Matrix {
-  name: string
   /** numbers of rows and columns */
   sizes: number[]
   /** column by column; absent for structures */
@@ -45,16 +45,25 @@ interface Matrix {
 
 export const isMat = (bytes: Uint8Array): boolean => textOf(bytes.subarray(0, 10)) === 'MATLAB 5.0'
 
-/** Unpacks the variable `dataset` of a MATLAB file. @throws LabError `dataset` if the file has none, or is damaged */
-export async function unpackMat({ name, bytes }: NamedBytes): Promise<NamedBytes> {
+/** Unpacks the variables of a MATLAB file, one after the other. @throws LabError `dataset` if it is none, or damaged */
+export async function* matVariables({ name, bytes }: NamedBytes): AsyncGenerator<{ name: string; bytes: Uint8Array; read(): Matrix }> {
   if (!isMat(bytes) || textOf(bytes.subarray(126, 128)) !== 'IM')
     throw new LabError('dataset', `${name}: no MATLAB file of level 5. Get it again.`)
   for (let at = HEADER_BYTES; at < bytes.length; ) {
     const element = elementAt(name, bytes, at)
     at = element.next
     const matrix = element.type === COMPRESSED ? elementAt(name, await inflated(name, element.bytes), 0) : element
-    if (matrix.type === MATRIX && matrixOf(name, matrix.bytes).name === 'dataset') return { name, bytes: matrix.bytes }
+    if (matrix.type !== MATRIX) continue
+    // Its name follows its flags and sizes.
+    const own = elementAt(name, matrix.bytes, elementAt(name, matrix.bytes, elementAt(name, matrix.bytes, 0).next).next)
+    yield { name: textOf(own.bytes), bytes: matrix.bytes, read: () => matrixOf(name, matrix.bytes) }
   }
+}
+
+/** Unpacks the variable `dataset` of a MATLAB file. @throws LabError `dataset` if the file has none, or is damaged */
+export async function unpackMat(file: NamedBytes): Promise<NamedBytes> {
+  const { name } = file
+  for await (const variable of matVariables(file)) if (variable.name === 'dataset') return { name, bytes: variable.bytes }
   throw new LabError('dataset', `${name}: has no variable "dataset", which the files of EMNIST have.`)
 }
 
@@ -123,8 +132,8 @@ function matrixOf(file: string, bytes: Uint8Array): Matrix {
     at = element.next
     return element
   }
-  const [flags, sizes, name] = [next(), next(), next()]
-  const matrix = { name: textOf(name.bytes), sizes: [...numbersOf(file, sizes)], fields: new Map<string, Uint8Array>() }
+  const [flags, sizes] = [next(), next(), next()]
+  const matrix = { sizes: [...numbersOf(file, sizes)], fields: new Map<string, Uint8Array>() }
   if (flags.bytes[0] !== STRUCTURE) return at < bytes.length ? { ...matrix, numbers: numbersOf(file, next()) } : matrix
   const [nameLength] = numbersOf(file, next())
   const names = next().bytes
@@ -147,8 +156,9 @@ function elementAt(file: string, bytes: Uint8Array, at: number): Element {
 }
 
 function numbersOf(file: string, { type, bytes }: Element): Numbers {
+  if (type === INT64) return Float64Array.from(new BigInt64Array(bytes.slice().buffer), Number)
   const kind = numberTypes[type as keyof typeof numberTypes]
-  if (!kind) throw new LabError('dataset', `${file}: has data of type ${type} where numbers are expected. This is no file of EMNIST.`)
+  if (!kind) throw new LabError('dataset', `${file}: has data of type ${type} where numbers are expected.`)
   if (kind === Uint8Array) return bytes as Uint8Array<ArrayBuffer>
   // Numbers must begin at a multiple of their size.
   return new kind(bytes.slice().buffer)
