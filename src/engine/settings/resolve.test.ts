@@ -108,3 +108,8 @@ it('a stored configuration that a program passes without its version keeps its t
   expect(resolve(stored).config.trainerVersion).toBe(7)
   expect(resolve({ ...stored, trainerVersion: undefined }).config.trainerVersion).toBe(6)
 })
+
+it('fewer bits ask for compression even if the compressor has a quantizer of its own', () => {
+  const { config } = resolve({ algorithm: 'fedavg', compressor: 'sign', valueBits: 1 }, { frontEnd: 'form' })
+  expect(config).toMatchObject({ compressUpdates: true, compressor: { id: 'sign' }, valueBits: 32 })
+})
