@@ -151,8 +151,7 @@ const stages: readonly Stage[] = [
 
 /** Steps replace the epochs of a recipe or file, and fewer bits ask for compression. */
 function implied({ run, chosen, edition }: StageInput): ReturnType<Stage> {
-  const asksForBits =
-    edition.followsChoices && Number(chosen.valueBits) < 32 && !('compressUpdates' in chosen) && !run.compressUpdates
+  const asksForBits = edition.followsChoices && Number(chosen.valueBits) < 32 && !('compressUpdates' in chosen) && !run.compressUpdates
   const hasSelector = Object.keys(chosen).some((path) => settingAt.get(path) === 'compressor')
   const values = { compressUpdates: true, ...(!hasSelector && { 'compressor.id': 'identity' }) }
   return [

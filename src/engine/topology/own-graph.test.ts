@@ -52,13 +52,15 @@ it('a matrix may be directed, and its rows sum to 1 even if its digits do not', 
   expect(read(read('1.0').text).matrix).toEqual([[1]])
 })
 
-it('the bound of the eigenvalues agrees with a solver', () => {
+it('the spectral gap and the bound of the eigenvalues agree with a solver', () => {
   const extra = fc.array(fc.tuple(fc.nat(7), fc.nat(7)), { maxLength: 3 })
   fc.assert(
     fc.property(fc.integer({ min: 4, max: 8 }), extra, (side, more) => {
-      const { matrix, eigenvalueFloor } = read([bipartite(side), ...more.map((edge) => edge.join(' '))].join(';'))
-      const least = Math.min(...new EigenvalueDecomposition(new Matrix(matrix)).realEigenvalues)
-      expect(eigenvalueFloor).toBe([-1 / 3, -0.7, -1].find((floor) => least >= floor - 1e-5))
+      const graph = read([bipartite(side), ...more.map((edge) => edge.join(' '))].join(';'))
+      const values = new EigenvalueDecomposition(new Matrix(graph.matrix)).realEigenvalues.sort((a, b) => a - b)
+      const [least, second] = [values[0], values[values.length - 2]]
+      expect(1 - gapPerRound(graph, 2 * side)).toBeCloseTo(Math.max(-least, second), 11)
+      expect(graph.eigenvalueFloor).toBe([-1 / 3, -0.7, -1].find((floor) => least >= floor - 1e-5))
     }),
   )
   expect(read('0 1;1 2;2 3;3 0').eigenvalueFloor, 'an even ring has exactly -1/3').toBe(-1 / 3)

@@ -8,6 +8,7 @@ import { shown } from '../base/errors.ts'
 import { remembering } from '../base/remembering.ts'
 import { sum } from '../base/sums.ts'
 import { TextError } from '../text/text-bytes.ts'
+import { hasEigenvaluesAbove } from './eigenvalues.ts'
 import { type Graph, type MixingMatrix, metropolisMatrix, type OwnGraph, withDiagonal } from './graphs.ts'
 
 /** As many as a run can have workers. */
@@ -63,7 +64,7 @@ function parsed(whole: string): OwnGraph {
     links,
     hasUnusedWeights,
     isSymmetric,
-    eigenvalueFloor: eigenvalueFloors.find((floor) => isAbove(matrix, floor)) ?? -1,
+    eigenvalueFloor: eigenvalueFloors.find((floor) => hasEigenvaluesAbove(matrix, floor - TOLERANCE)) ?? -1,
   }
 }
 
@@ -138,18 +139,6 @@ const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /** Quasi-global momentum and GUT are stable down to the first, GT-DSUM down to the second. */
 const eigenvalueFloors = [-1 / 3, -0.7]
-
-/**
- * Whether (W + W^T) / 2 has no eigenvalue below `floor`: then Gaussian elimination of it, less floor times I, has only positive pivots. Workers must
- * agree on the answer, which an eigenvalue solver would not promise.
- */
-function isAbove(W: MixingMatrix, floor: number): boolean {
-  const A = W.map((row, i) => row.map((w, j) => (w + W[j][i]) / 2 + (i === j ? TOLERANCE - floor : 0)))
-  return A.every((pivots, k) => {
-    for (const row of A.slice(k + 1)) for (let j = k + 1; j < A.length; j++) row[j] -= (row[k] / pivots[k]) * pivots[j]
-    return pivots[k] > 0
-  })
-}
 
 /** Stands in for a graph that is missing or wrong, as while it is typed. */
 const noGraph: OwnGraph = { text: '', matrix: [], links: [], hasUnusedWeights: false, isSymmetric: true, eigenvalueFloor: 0 }

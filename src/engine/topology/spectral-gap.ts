@@ -1,4 +1,4 @@
-import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
+import { product, spectralRadius, transposed } from './eigenvalues.ts'
 import { type MixingMatrix, mixingMatrix, periodOf, type Topology } from './graphs.ts'
 
 // Workers need not agree on the last bits of these numbers, so the functions of Math are good enough.
@@ -11,13 +11,8 @@ export function spectralGap(W: MixingMatrix): number {
   const n = W.length
   if (n === 1) return 1
   const symmetric = W.every((row, i) => row.every((w, j) => Math.abs(w - W[j][i]) <= 1e-6 * w))
-  return 1 - Math.max(...(symmetric ? symmetricSizes(W) : circulantSizes(W[0])))
-}
-
-/** Returns the absolute eigenvalues, with that of the all-ones vector replaced by 0. */
-function symmetricSizes(W: MixingMatrix): number[] {
-  const deflated = new Matrix(W.map((row) => row.map((w) => w - 1 / W.length)))
-  return new EigenvalueDecomposition(deflated, { assumeSymmetric: true }).realEigenvalues.map(Math.abs)
+  // Subtracting 1 / n replaces the eigenvalue of the all-ones vector by 0.
+  return 1 - (symmetric ? spectralRadius(W.map((row) => row.map((w) => w - 1 / n))) : Math.max(...circulantSizes(W[0])))
 }
 
 /**
@@ -45,10 +40,10 @@ function circulantSizes(row: number[]): number[] {
 export function gapPerRound(topology: Topology, n: number): number {
   if (n === 1 || topology === 'base-2') return 1
   if (topology === 'one-peer-exponential') {
-    const rounds = Array.from({ length: periodOf(topology, n) }, (_, round) => new Matrix(mixingMatrix(topology, n, { seed: 0, round })))
-    const product = rounds.reduce((before, W) => W.mmul(before)).to2DArray()
+    const rounds = Array.from({ length: periodOf(topology, n) }, (_, round) => mixingMatrix(topology, n, { seed: 0, round }))
+    const whole = rounds.reduce((before, W) => product(W, before))
     // These matrices are circulant, so the norm is the largest size of an eigenvalue.
-    return 1 - Math.max(0, 1 - spectralGap(product)) ** (1 / rounds.length)
+    return 1 - Math.max(0, 1 - spectralGap(whole)) ** (1 / rounds.length)
   }
   if (topology === 'random-matching') {
     // W is a projection, so W^T W = W. Each pair meets with probability 1 / m and then has weights of 1/2.
@@ -56,6 +51,6 @@ export function gapPerRound(topology: Topology, n: number): number {
     return 1 - Math.sqrt(1 - n / (2 * m))
   }
   if (typeof topology === 'string') return spectralGap(mixingMatrix(topology, n))
-  const W = new Matrix(mixingMatrix(topology, n))
-  return 1 - Math.sqrt(Math.max(0, 1 - spectralGap(W.transpose().mmul(W).to2DArray())))
+  const W = mixingMatrix(topology, n)
+  return 1 - Math.sqrt(Math.max(0, 1 - spectralGap(product(transposed(W), W))))
 }
