@@ -19,8 +19,10 @@ export interface SchemaSettings {
   testImages?: number
   /** Training examples set aside as a validation set, so that you can tune settings without looking at the test set; 0: evaluate on the test set; 0 to 25,000 */
   heldOutImages?: number
-  /** How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; or by owner, so that all examples of one person stay together */
-  partition?: 'iid' | 'dirichlet' | 'dirichlet-uneven' | 'classes' | 'owners'
+  /** How the training set is divided into shards: IID; non-IID with Dirichlet label skew, in equal shards or in uneven ones; a fixed number of classes for each worker; by owner, so that all examples of one person stay together; or by your own indices. As a flag, also a JSON file with these */
+  partition?: 'iid' | 'dirichlet' | 'dirichlet-uneven' | 'classes' | 'owners' | 'own-indices'
+  /** The shards of the partition own-indices, as JSON: for each worker or client a list of indices into the training set, in its original order. Settings keep them in a shorter form */
+  indices?: string
   /** Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes; 0.001 to 1,000,000 */
   alpha?: number
   /** Number of classes that each worker has, if each has a fixed number. Classes that nobody gets are never learned; 1 to 100 */
@@ -29,8 +31,8 @@ export interface SchemaSettings {
   sizeAlpha?: number
   /** How shards of different sizes and the clients that are asked for their loss are drawn. 4: as in runs of earlier versions, in which shards of up to ten images were equally large, and clients with many images were asked no more often than others */
   drawVersion?: 4 | 5
-  /** How your own data is read, scaled and split. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split */
-  pipelineVersion?: 5 | 6
+  /** How your own data is read, scaled and split. 7: a test set that the files give is kept; new runs take it if there is one. 6: all examples are split anew. 5: as in release 0.1.0, to repeat its runs: a regression target is one of 41 classes, and duplicates may be on both sides of the split */
+  pipelineVersion?: 5 | 6 | 7
   /** Feature skew: how the images of each worker look different from those of the others, although their classes are the same */
   featureSkew?: 'none' | 'brightness' | 'rotation' | 'blur' | 'color'
   /** The older name of `featureSkew` */
@@ -223,8 +225,10 @@ export interface SchemaSettings {
   links?: 'webrtc' | 'direct'
   /** Chance that a gossip message is lost for good; the receiver then uses its own vector instead; 0 to 0.9 */
   dropRate?: number
-  /** Who gossips with whom; the last three change every round, and base-2 reaches the exact mean in a few of them */
-  topology?: 'ring' | 'complete' | 'torus' | 'exponential' | 'chain' | 'star' | 'one-peer-exponential' | 'random-matching' | 'base-2'
+  /** Who gossips with whom; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix */
+  topology?: 'ring' | 'complete' | 'torus' | 'exponential' | 'chain' | 'star' | 'one-peer-exponential' | 'random-matching' | 'base-2' | 'own-graph'
+  /** The graph of the topology own-graph, with a node for each worker: edges such as 0 1;1 2, which get Metropolis weights, or the rows of a doubly stochastic mixing matrix. Semicolons or line ends separate them */
+  graph?: string
   /** Partial participation: share of the workers that takes part in each round, drawn from the seed. In federated algorithms, the others rest; in gossip, they train on alone; above 0, at most 1 */
   participation?: number
   /** How many times as fast the fastest worker is as the slowest; who is how fast is drawn from the seed. In federated algorithms, the slower ones take fewer local steps in each round; 1 to 100 */

@@ -21,7 +21,19 @@ import {
   withoutSteps,
   withVersion,
 } from '../../engine/index.ts'
-import { activeFields, chosenIn, type Draft, draftOf, fieldAt, plannedIn, recipeField, resolvedDraft, without } from '../../form/index.ts'
+import {
+  activeFields,
+  chosenIn,
+  type Draft,
+  draftOf,
+  fieldAt,
+  isFileContent,
+  isTooLongToQuote,
+  plannedIn,
+  recipeField,
+  resolvedDraft,
+  without,
+} from '../../form/index.ts'
 import { connectionParameters, DEFAULT_ROOM, mendedLink, readRoomPlace, withoutTail } from '../../p2p/index.ts'
 import { parsePlace, writePlace } from './lessons/address.ts'
 import { draftsAt, type LessonPlace } from './lessons/place.ts'
@@ -87,7 +99,7 @@ function parseDraft(query: URLSearchParams, simulated: boolean, problems: Config
         message: `got ${text.length} characters; allowed: ${MAX_CLASSES} names of ${MAX_CLASS_NAME_LENGTH} characters`,
       })
     else if (kind === 'names') draft[path] = text
-    else if (kind === 'lines' || path === 'layers') draft[path] = text
+    else if (kind === 'lines' || path === 'layers' || isFileContent(path)) draft[path] = text
     else if (kind === 'text') draft[path] = text.slice(0, 200)
     else if (kind !== 'switch') draft[path] = storedValue(path, withoutTail(text).slice(0, 60))
     else {
@@ -166,7 +178,7 @@ export function writeUrl(base: URL, state: Pick<UrlState, 'draft' | 'simulated' 
   // The layout of a table says something about its rows, and is worked out anew for each run.
   const paths = [recipeField, ...activeFields(draft, draft.recipe ? ['valueBits'] : [])]
     .map(({ path }) => path)
-    .filter((path) => path in draft && path !== 'table')
+    .filter((path) => path in draft && path !== 'table' && !isTooLongToQuote(path, draft[path]))
   // The graph of an imported model is longer than servers allow, and useless without its weights. Whoever opens the link is asked for the file.
   const valueAt = (path: string) => (path === 'layers' && isImported(plannedIn(draft)) ? withoutSteps(String(draft.layers)) : draft[path])
   const settings = paths.filter((path) => simulated || !ONLY_SIMULATED.has(path)).map((path) => [path, valueAt(path)] as const)

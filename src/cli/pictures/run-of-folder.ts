@@ -1,11 +1,14 @@
 import path from 'node:path'
 import {
+  CONFIG_VERSION,
   ConfigError,
   cropNotes,
   cutOffLine,
   didYouMean,
   epochOf,
   examplesAt,
+  type GivenSplit,
+  givenSplitOf,
   joinNames,
   LabError,
   type LeftOut,
@@ -22,6 +25,7 @@ import {
   type Source,
   shortened,
   type TrainedModel,
+  USE,
   type Values,
 } from '../../engine/index.ts'
 import { numberIn } from '../../form/index.ts'
@@ -64,22 +68,35 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
     return null
   }
   const { given, numberOf } = await givenSettings(flags, earlier.run?.saved.config)
-  const areDealt = given.partition === 'owners'
+  const isIndexed = given.partition === 'own-indices'
   const order = await orderFor(given.classNames, earlier)
-  const folder = await listFolder(dataset.slice(FOLDER.length), { table: flags.owners as string | undefined, areDealt }, order)
-  const { classes, files, owners } = folder
+  const folder = await listFolder(
+    dataset.slice(FOLDER.length),
+    { table: flags.owners as string | undefined, areDealt: given.partition === 'owners', isIndexed },
+    order,
+  )
+  const { classes, files } = folder
+  // LEAF has thousands of owners, and its data is also used without them.
+  const ofOwners = folder.isPacked && folder.owners && given.partition === undefined && { partition: 'owners' }
+  const areDealt = Boolean(ofOwners) || given.partition === 'owners'
+  const owners = isIndexed || (folder.isPacked && !areDealt) ? null : folder.owners
   if (owners && !areDealt && flags.workers !== undefined && numberOf('workers') !== owners.length) {
     const message = `got ${shortened(String(flags.workers))}; allowed: ${owners.length}, for so many people own the images. To give each worker the images of several, add --partition owners`
     throw new ConfigError([{ field: '--workers', message }])
   }
+  const split = givenSplitOf(folder.splits)
+  const hasTestSet = split !== null && Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) > 6
+  const count = hasTestSet ? split.trainCount : files.length
   if (!areDealt) refuseFew(owners ?? [])
-  const workers = workersFor(owners, areDealt ? given.workers : undefined) ?? numberOf('workers')
+  // A data set may have other owners for its test set.
+  const trainers = owners?.filter(({ pictures }) => !hasTestSet || pictures.some((position) => split.uses[position] === USE.train)) ?? null
+  const workers = workersFor(trainers, areDealt ? given.workers : undefined) ?? numberOf('workers')
   const classNames = classes.map(({ name }) => name)
   const notes: string[] = []
-  const load = (config: RunConfig) => readFolder(folder, config, notes, flags.threads as number | undefined)
+  const load = (config: RunConfig) => readFolder(folder, split, config, notes, flags.threads as number | undefined)
   return {
-    source: { modality: 'images', classNames, count: files.length, ownerCount: owners?.length ?? 0, notes, load },
-    found: { classNames, workers, trainImages: epochOf(files.length, workers, numberOf('batchSize')) },
+    source: { modality: 'images', classNames, count, hasTestSet, ownerCount: trainers?.length ?? 0, notes, load },
+    found: { ...ofOwners, classNames, workers, trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet) },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
   }
 }
@@ -96,11 +113,17 @@ export function refuseOwners({ owners }: Record<string, unknown>): void {
 const workersFor = (owners: readonly Owner[] | null, wanted: unknown) =>
   (wanted === undefined ? null : numberIn('workers', String(wanted))) ?? (owners && Math.min(owners.length, MAX_WORKERS))
 
-async function readFolder(pictures: PictureFolder, config: RunConfig, told: string[], threads?: number): Promise<Pool> {
+async function readFolder(
+  pictures: PictureFolder,
+  split: GivenSplit | null,
+  config: RunConfig,
+  told: string[],
+  threads?: number,
+): Promise<Pool> {
   const progress = progressLine('run')
   const tell = (line: string) => told.includes(line) || told.push(line)
   const isLegacy = readsAsIn5(config)
-  const { folder, place, base, files, labels, classes, owners, leftOut, notes } = pictures
+  const { folder, base, files, pictures: paths, labels, classes, owners, leftOut, notes } = pictures
   const { classNames } = config
   if (classNames.length !== classes.length) {
     const names = joinNames(classes.map(({ name }) => name))
@@ -109,8 +132,11 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
   }
   tell(classLine(pictures, classNames))
   for (const note of notes) tell(note)
+  const keptSplit = config.pipelineVersion > 6 ? split : null
+  const splits = [...new Set(pictures.splits)].filter((name) => name !== null)
+  if (keptSplit) tell(keptSplit.note)
+  else if (splits.length > 1) tell(`The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`)
   const count = files.length.toLocaleString('en-US')
-  const paths = files.map((file) => path.join(place, base, file))
   const report = (done: number) => progress.update('reading images', done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
   const { images, unreadable, cutOff, sizes } = await readPictures(paths, ownFormatOf(config.pictureSize).imageShape, report, isLegacy)
   for (const note of cropNotes(sizes)) tell(note)
@@ -126,15 +152,32 @@ async function readFolder(pictures: PictureFolder, config: RunConfig, told: stri
   const readable = unreadable.size === 0 ? all : examplesAt(all, kept)
   const missing = classNames.find((_, label) => !readable.labels.includes(label))
   if (missing !== undefined) throw new LabError('dataset', `${folder} has no image of ${missing} that the lab can read`)
-  if (!owners) return { parts: [readable], areShards: false }
+  const isTraining = (position: number) => !keptSplit || keptSplit.uses[position] === USE.train
+  let next = 0
+  // Only training images have an index.
+  const indexOf = files.map((_, position) => (isTraining(position) ? next++ : 0))
+  const about = (positions: number[]) => ({
+    indices: Uint32Array.from(positions, (position) => indexOf[position]),
+    ...(split && { uses: Uint8Array.from(positions, (position) => split.uses[position]) }),
+  })
+  const whole = { parts: [readable], areShards: false, ...about(kept) }
+  if (!owners) return whole
+  if (config.partition === 'own-indices' || (pictures.isPacked && config.partition !== 'owners')) {
+    tell(`With the partition ${config.partition}, the owners of the images are not used`)
+    return whole
+  }
   if (config.partition === 'owners') {
     const ownerOf = new Uint32Array(files.length)
     for (const [owner, own] of owners.entries()) for (const position of own.pictures) ownerOf[position] = owner
-    return { parts: [readable], areShards: false, owners: Uint32Array.from(kept, (position) => ownerOf[position]) }
+    return { ...whole, owners: Uint32Array.from(kept, (position) => ownerOf[position]) }
   }
   const able = owners.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isRead) }))
-  refuseFew(able)
-  return { parts: able.map(({ pictures }) => examplesAt(all, pictures)), areShards: true }
+  refuseFew(able.map(({ name, pictures }) => ({ name, pictures: pictures.filter(isTraining) })))
+  return {
+    parts: able.map(({ pictures }) => examplesAt(all, pictures)),
+    areShards: true,
+    ...about(able.flatMap(({ pictures }) => pictures)),
+  }
 }
 
 /** @throws LabError `dataset` naming an owner with too few pictures to learn from */

@@ -60,6 +60,7 @@ const changes = chosenOf({
     testImages: 12,
     heldOutImages: 10,
     partition: 'classes',
+    indices: '[[0, 1], [2, 3]]',
     alpha: 0.05,
   },
   ...{
@@ -96,6 +97,7 @@ const changes = chosenOf({
     links: 'direct',
     dropRate: 0.5,
     topology: 'chain',
+    graph: '0 1;1 2;2 3;2 4',
     participation: 0.6,
     speedRatio: 3,
     workers: 4,

@@ -17,6 +17,7 @@ import { derivedFrom, type Layer, type Merged, merge, type Stage, type StageInpu
 import { dataRecipe, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
 import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
+import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
 import { CONFIG_VERSION, editionOf, fixedBy, isComplete } from './versions/versions.ts'
 
@@ -132,11 +133,13 @@ function attempt(typed: Values, options: ResolveOptions, withdrawn: readonly str
 /** Each sees what those before it have decided. That is not the order of their layers: the model's recipe depends on a named one, which wins over it. */
 const stages: readonly Stage[] = [
   namedChoices,
+  ownWorkers,
   dataRecipe,
   textOptimizer,
   namedTuning,
   implied,
   modelRecipe,
+  ownTrainImages,
   namedEvaluations,
   ({ edition, run, chosen, frontEnd, file }) => [
     {
@@ -148,8 +151,7 @@ const stages: readonly Stage[] = [
 
 /** Steps replace the epochs of a recipe or file, and fewer bits ask for compression. */
 function implied({ run, chosen, edition }: StageInput): ReturnType<Stage> {
-  const asksForBits =
-    edition.followsChoices && 'valueBits' in chosen && run.valueBits < 32 && !('compressUpdates' in chosen) && !run.compressUpdates
+  const asksForBits = edition.followsChoices && Number(chosen.valueBits) < 32 && !('compressUpdates' in chosen) && !run.compressUpdates
   const hasSelector = Object.keys(chosen).some((path) => settingAt.get(path) === 'compressor')
   const values = { compressUpdates: true, ...(!hasSelector && { 'compressor.id': 'identity' }) }
   return [
