@@ -2,11 +2,13 @@ import {
   type BackendChoice,
   CONFIG_VERSION,
   chosenOf,
+  isImported,
   isOnGpu,
   isWorthValidating,
   joinNames,
   nounsOf,
   type RunConfig,
+  readLayerGraph,
   readLayout,
   standardName,
   standardValue,
@@ -49,17 +51,25 @@ export interface Repetition {
  */
 export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repetition {
   const draft = settingsOf(run, evaluations)
-  const words = Object.entries(tableFlagsFor(run.config, draft) ?? draftFor(chosenIn(draft), { frontEnd: 'flags' })).flatMap(
-    ([path, value]) => {
-      const flag = flagOf({ path })
-      if (value === true) return [flag]
-      if (isTooLongToQuote(path, value)) return []
-      if (longFilesIn(draft).some((file) => file.path === path)) return [flag, 'FILE']
-      if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
-      return PLAIN.test(String(value)) ? [flag, String(standardValue(path, value))] : [`${flag}=${value}`]
-    },
-  )
+  const words = Object.entries(
+    tableFlagsFor(run.config, draft) ?? withOnnxFile(draftFor(chosenIn(draft), { frontEnd: 'flags' }), run),
+  ).flatMap(([path, value]) => {
+    const flag = flagOf({ path })
+    if (value === true) return [flag]
+    if (isTooLongToQuote(path, value)) return []
+    if (longFilesIn(draft).some((file) => file.path === path)) return [flag, 'FILE']
+    if (path === 'dataset') return [flag, datasetFlagOf(String(value))]
+    return PLAIN.test(String(value)) ? [flag, String(standardValue(path, value))] : [`${flag}=${value}`]
+  })
   return { words: ['simulate', ...(run.from ? [`--from=${run.from}`] : []), ...words], note: noteOn(run, draft) }
+}
+
+/** Names the file of an imported model in place of its graph. */
+function withOnnxFile(draft: Draft, { config }: PastRun): Draft {
+  if (!isImported(config)) return draft
+  const { file, normalization } = readLayerGraph(config.layers)
+  const own = normalization !== 'dataset' && { normalization: `${normalization.mean}/${normalization.std}` }
+  return { ...without(draft, 'layers', 'parent'), model: file, ...own }
 }
 
 const longFilesIn = (draft: Draft) => fileSettings.filter(({ content }) => isTooLongToQuote(content, draft[content] ?? ''))
@@ -67,7 +77,7 @@ const longFilesIn = (draft: Draft) => fileSettings.filter(({ content }) => isToo
 /** The file of a sweep that repeats a run, and does the same with two more seeds. */
 export function sweepOf(run: PastRun): string {
   const draft = settingsOf(run, true)
-  const { seed: _, ...base } = tableFlagsFor(run.config, draft) ?? draftFor(chosenIn(draft), { frontEnd: 'sweep' })
+  const { seed: _, ...base } = tableFlagsFor(run.config, draft) ?? withOnnxFile(draftFor(chosenIn(draft), { frontEnd: 'sweep' }), run)
   const { seed } = run.config
   return sweepText(base, { seed: seed > 2 ? [seed - 2, seed - 1, seed] : [seed, seed + 1, seed + 2] })
 }
@@ -126,6 +136,7 @@ function noteOn({ config, seats = [], backends = [], from }: PastRun, draft: Dra
   if (user) return `The command has none of the ${nounsOf(config.dataset).data}: put ${user.place} in place of PATH.`
   const [long] = longFilesIn(draft)
   if (long) return `A command has no room for the ${long.content} of this run: put ${long.expected} in place of FILE.`
+  if (isImported(config)) return 'This run trained a model from PyTorch: put the path of its file after --model.'
   if (from) return `This run began with the trained model ${from}: put the path of that file after --from.`
   if (seats.some(({ lost }) => lost)) return 'A worker left during this run, so the same settings give another model.'
   if (config.maxStaleRounds > 0) return 'Workers did not wait for late messages, so each repetition gives a slightly different model.'

@@ -51,7 +51,7 @@ async function importedBy(settings?: Settings): Promise<Imported | undefined> {
   if (layers !== undefined) throw wrong('layers', layers, 'none beside an ONNX file, which has its own')
   if (normalization !== undefined && typeof normalization !== 'string') throw wrong('normalization', normalization, 'a string')
   const { importOnnx } = await import('../cluster/import/index.ts')
-  return importOnnx(new Uint8Array(model), { name: 'the ONNX file', normalization }).catch((error: unknown) => {
+  return importOnnx(new Uint8Array(model), { name: 'model.onnx', normalization }).catch((error: unknown) => {
     throw error instanceof LabError ? new ConfigError([{ field: 'model', message: error.message }]) : error
   })
 }

@@ -6,7 +6,7 @@ import {
   buildModel,
   joinedWeights,
   modelOf,
-  readGraph,
+  readLayerGraph,
   resolve,
   type Tensor,
   tensorsOf,
@@ -39,7 +39,7 @@ export async function errorsAgainstPytorch(onnx: Uint8Array, computed: Uint8Arra
   const imported = await importOnnx(onnx, { name: 'case.onnx' })
   const { config } = resolve({ dataset: 'shapes10', ...imported.settings })
   const trained = imported.startOf(config)
-  const graph = readGraph(trained.layers)
+  const graph = readLayerGraph(trained.layers)
   // The case has no dropout, and its images have the model's own size.
   const layers = JSON.stringify({ ...graph, steps: graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step)) })
   const model = buildModel('own-layers', { imageShape: graph.input, classes: 10 }, { layers })

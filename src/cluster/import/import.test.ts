@@ -6,7 +6,7 @@ import {
   LabError,
   modelOf,
   plainModelOf,
-  readGraph,
+  readLayerGraph,
   resolve,
   storedConfig,
   tensorsOf,
@@ -29,7 +29,7 @@ function written(body: (g: OnnxGraph) => string, width = 192): Uint8Array {
   return g.file({ name: 'x', shape: [3, 8, 8] }, { name: 'logits', shape: [10] }, {})
 }
 const opened = (bytes: Uint8Array) => importOnnx(bytes, { name: 'm.onnx' })
-const opsOf = async (bytes: Uint8Array) => readGraph((await opened(bytes)).settings.layers).steps.map(({ op }) => op)
+const opsOf = async (bytes: Uint8Array) => readLayerGraph((await opened(bytes)).settings.layers).steps.map(({ op }) => op)
 
 describe('what both of PyTorch’s exporters write', () => {
   it.each(caseNames)('%s has PyTorch’s logits, gradients and running statistics, under the names of its state_dict', async (name) => {
@@ -45,7 +45,7 @@ describe('what both of PyTorch’s exporters write', () => {
   })
 
   it.each(['mixed.good', 'mixed.legacy'])('%s keeps each kind of dropout', async (name) => {
-    const { steps } = readGraph((await open(name)).settings.layers)
+    const { steps } = readLayerGraph((await open(name)).settings.layers)
     expect(steps.flatMap((step) => (step.op === 'dropout' ? [[step.per, step.rate]] : []))).toEqual([
       ['example', expect.closeTo(0.25)],
       ...(name === 'mixed.good' ? [['channel', expect.closeTo(0.2)]] : []),
@@ -177,7 +177,7 @@ describe('what is refused', () => {
         const bytes = files[file].slice(0, length !== null && length % 4 === 0 ? length % files[file].length : undefined)
         for (const [at, value] of changes) bytes[at % bytes.length] = value
         const imported = await opened(bytes).catch((error: unknown) => void expect(error).toBeInstanceOf(LabError))
-        if (imported) expect(readGraph(imported.settings.layers).steps.length).toBeGreaterThan(0)
+        if (imported) expect(readLayerGraph(imported.settings.layers).steps.length).toBeGreaterThan(0)
       }),
       { numRuns: Number(process.env.TABSWARM_FUZZ_RUNS ?? 200) },
     )

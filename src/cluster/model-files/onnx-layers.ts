@@ -32,6 +32,10 @@ function translated(g: OnnxGraph, node: OnnxStep, inputs: string[], model: Model
     case 'input':
       return x
     case 'resize':
+      throw new LabError(
+        'model',
+        'an imported model whose images are scaled or normalized anew has no ONNX file here; export its state_dict from PyTorch',
+      )
     case 'add-columns':
       throw new Error(`only the pretrained model has ${layer.op}`)
     case 'conv': {

@@ -1,6 +1,6 @@
 /* The way back to PyTorch for a model that came from there: its weights under their original names, and in their original layouts. */
 
-import { headOfGraph, modelOf, productOf, readGraph, type Tensor, type TrainedModel, tensorsOf } from '../../engine/index.ts'
+import { headOfGraph, modelOf, productOf, readLayerGraph, type Tensor, type TrainedModel, tensorsOf } from '../../engine/index.ts'
 import { safetensorsOf } from './safetensors.ts'
 
 export const STATE_DICT_FILE = 'state_dict.safetensors'
@@ -21,7 +21,7 @@ export function permuted(values: Float32Array, shape: readonly number[], order: 
 
 /** BatchNorm's `num_batches_tracked` is in no ONNX file, and `load_state_dict` does not ask for it. @param trained an imported model */
 export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
-  const graph = readGraph(trained.layers)
+  const graph = readLayerGraph(trained.layers)
   const head = headOfGraph(graph)
   const own = new Map(tensorsOf(modelOf(trained), trained.weights).map(({ name, values }) => [name, values]))
   const tensors = graph.steps.flatMap((step) =>

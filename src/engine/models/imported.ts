@@ -72,7 +72,7 @@ export const isOnnxFile = (model: unknown): model is string => typeof model === 
 const refusal = (message: string) => new LabError('model', message)
 
 /** @throws LabError `model` */
-export function readGraph(json = ''): LayerGraph {
+export function readLayerGraph(json = ''): LayerGraph {
   let written: unknown
   try {
     written = JSON.parse(json)
@@ -95,7 +95,7 @@ export const headOfGraph = ({ steps }: LayerGraph): Step | undefined => steps.fi
 
 /** The head gets an output for each class of the data. @throws LabError `model` */
 export function importedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
-  const graph = readGraph(extras.layers)
+  const graph = readLayerGraph(extras.layers)
   const head = headOfGraph(graph)
   const g = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
   const wires = [fittedImages(g, graph, extras.pixels)]

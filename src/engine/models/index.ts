@@ -113,7 +113,7 @@ export {
   isOnnxFile,
   type LayerGraph,
   type OriginalTensor,
-  readGraph,
+  readLayerGraph,
   type Step,
   withoutSteps,
 } from './imported.ts'

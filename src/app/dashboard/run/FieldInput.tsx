@@ -12,7 +12,7 @@ import { FieldOrigin } from './Origins.tsx'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
-import { countedIn, describeRange, isImported, modalities, nounsOf, readGraph, settings } from '../../../engine/index.ts'
+import { countedIn, describeRange, isImported, modalities, nounsOf, readLayerGraph, settings } from '../../../engine/index.ts'
 import { type FieldSpec, fieldAdvice, fieldNote } from '../../../form/index.ts'
 import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/index.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -54,7 +54,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   }
   // The graph of an imported model is nothing to type in.
   if (path === 'layers' && !issue && isImported({ model: 'own-layers', layers: String(value) }))
-    return <TextInput className="field wide" name={path} label={label} readOnly value={readGraph(String(value)).file} />
+    return <TextInput className="field wide" name={path} label={label} readOnly value={readLayerGraph(String(value)).file} />
   switch (field.kind) {
     case 'switch':
       return (
