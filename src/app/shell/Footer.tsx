@@ -6,13 +6,13 @@ import './footer.css'
 import { useDisclosure } from '@mantine/hooks'
 import { CircleHelpIcon, DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
-import { hasAdapters, peftZip, writeOnnx, writeSafetensors } from '../../cluster/index.ts'
+import { hasAdapters, peftZip, writeSafetensors } from '../../cluster/index.ts'
 import { download } from '../base/download.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { type Exportable, ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
 import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
-import { savePage, useTrained } from '../lab/predictions/insight-store.ts'
+import { saveOnnx, savePage, useTrained } from '../lab/predictions/insight-store.ts'
 import { isKeptApart, ownTabs } from '../lab/run/own-tabs.ts'
 import { runTexts } from '../lab/run/texts.ts'
 import { sentence } from '../lab/sentence.ts'
@@ -173,7 +173,7 @@ function ModelItems({ run }: { run: ShownRun }) {
         </Menu.Item>
       )}
       {!whyNot.onnx && !usesBackbone(run.config) && (
-        <Menu.Item {...common} onClick={() => save('onnx', writeOnnx)}>
+        <Menu.Item {...common} onClick={() => model && void saveOnnx(model.name, model.trained)}>
           {words.onnx}
         </Menu.Item>
       )}

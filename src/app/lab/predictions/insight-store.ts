@@ -102,3 +102,7 @@ export async function savePage(name: string, trained: TrainedModel): Promise<voi
     addToLog('error', teachTexts.noPage(messageOf(error)))
   }
 }
+
+/** Saves a model for onnxruntime. The log says why if that is not possible. */
+export const saveOnnx = (name: string, trained: TrainedModel): Promise<void> =>
+  import('./save-onnx.ts').then((files) => files.saveOnnx(name, trained)).catch((error: unknown) => addToLog('error', messageOf(error)))

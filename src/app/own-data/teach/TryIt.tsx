@@ -1,7 +1,7 @@
 import { Button, FileButton, Group, Progress, SimpleGrid, Stack, Tooltip } from '@mantine/core'
 import { CameraIcon, DownloadIcon, ImageIcon, PencilIcon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
-import { writeOnnx, writeSafetensors } from '../../../cluster/index.ts'
+import { writeSafetensors } from '../../../cluster/index.ts'
 import { type ImageShape, imageBytes, messageOf, pictureShapeOf, shapeOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
 import { download } from '../../base/download.ts'
 import { Picture } from '../../base/widgets/Picture.tsx'
@@ -9,7 +9,7 @@ import { largestPicture } from '../../lab/own-data/own-pictures.ts'
 import { usePhotos } from '../../lab/own-data/photo-rows.ts'
 import { shrunk } from '../../lab/own-data/shrink.ts'
 import { teachTexts as words } from '../../lab/own-data/teach-texts.ts'
-import { savePage } from '../../lab/predictions/insight-store.ts'
+import { saveOnnx, savePage } from '../../lab/predictions/insight-store.ts'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { Camera } from './Camera.tsx'
 import { cardOf, saveCard } from './card.ts'
@@ -264,7 +264,7 @@ function TakeAlong({ trained, shown }: TakeAlongProps) {
         </Tooltip>
       )}
       {!usesBackbone(trained) && (
-        <Button variant="default" leftSection={<DownloadIcon />} onClick={() => save('onnx', writeOnnx(trained))}>
+        <Button variant="default" leftSection={<DownloadIcon />} onClick={() => void saveOnnx(name, trained)}>
           ONNX
         </Button>
       )}
