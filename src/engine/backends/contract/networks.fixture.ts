@@ -209,8 +209,6 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
       for (const used of [x, g, runner]) used.dispose()
     })
 
-    it.each(modelsWithEveryLayer)('$name', (model) => compareModel(5, model))
-
     if (networks === 'few') return
 
     it('a convolution of any shape, group normalization, ReLU', () => {
@@ -277,4 +275,6 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     it('a regression with the squared error, behind a piecewise linear encoding', () =>
       compareModel(37, encodingMlp({ imageShape: [1, 7, 1], classes: CLASSES }, { regression: true })))
   })
+
+  it.each(modelsWithEveryLayer)('$name computes what it does on tfjs', (model) => compareModel(5, model))
 }

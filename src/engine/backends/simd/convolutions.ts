@@ -11,8 +11,8 @@ interface Convolution {
   filterGradient(x: number, dy: number, gradient: number, scratch: number): void
 }
 
-/** With more weights than this, and rows of at most so many pixels, reading all weights for each row takes longer than gathering pixels. */
-const [MANY_WEIGHTS, SHORT_ROW] = [2 ** 16, 8]
+/** With more weights than this, reading all of them for each row of an image takes longer than gathering pixels. */
+const MANY_WEIGHTS = 2 ** 16
 
 /** The choice must not depend on the batch, which threads divide as they like (shared-layers.ts). */
 export function convolutionFor(shape: ConvShape, k: Kernels): Convolution {
@@ -22,7 +22,7 @@ export function convolutionFor(shape: ConvShape, k: Kernels): Convolution {
   if (kernel === 3 && stride === 1 && pad <= 1 && [outHeight, outWidth, channels, outChannels].every((size) => size % 4 === 0))
     return winograd(shape, k)
   const inputs = kernel * kernel * channels
-  const isHeavy = kernel * stride > 1 && outWidth <= SHORT_ROW && inputs * outChannels > MANY_WEIGHTS
+  const isHeavy = kernel * stride > 1 && inputs * outChannels > MANY_WEIGHTS
   const hasSameBits = channels % 16 === 0 && outChannels % 16 === 0 && !k.hasQuantizedPatches(kernel, inputs, outChannels)
   return isHeavy && hasSameBits ? byTaps(shape, k) : byRows(shape, k)
 }
