@@ -44,7 +44,7 @@ await end()
 async function timed(name: string, action: () => Promise<void>, shown: number): Promise<void> {
   const startMs = performance.now()
   await action()
-  await page.waitForFunction(`document.querySelectorAll('[aria-label="Results by row"] tbody tr').length === ${shown}`)
+  await page.waitForFunction((shown) => document.querySelectorAll('[aria-label="Results by row"] tbody tr').length === shown, shown)
   await page.evaluate('new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))')
   printRow(name, (performance.now() - startMs).toFixed(0))
 }

@@ -14,7 +14,7 @@ export { framingBytes } from './wire/chunks.ts'
 export { crc32 } from './wire/crc32.ts'
 export { fromFloat16, toFloat16 } from './wire/float16.ts'
 export { decodeFrame, encodeFrame, type FrameArray } from './wire/frame.ts'
-export { MAX_MESSAGE_BYTES } from './wire/frame-layout.ts'
+export { DEFAULT_FRAME_BYTES, MAX_MESSAGE_BYTES } from './wire/frame-layout.ts'
 export {
   addBytes,
   addPayload,

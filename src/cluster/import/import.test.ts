@@ -15,6 +15,7 @@ import {
 } from '../../engine/index.ts'
 import { readSafetensors, writeSafetensors, writeStateDict } from '../model-files/index.ts'
 import { OnnxGraph } from '../model-files/onnx-graph.ts'
+import { maxFrameBytesOf } from '../worker/worker-exchange.ts'
 import { caseNames, errorsAgainstPytorch, tensorsIn } from './cases.fixture.ts'
 import { importOnnx } from './index.ts'
 
@@ -108,6 +109,18 @@ describe('a run of an imported model', () => {
     expect(imported.notesFor(hundred)).toContain(
       'The model has 10 classes and the data 100, so its head starts fresh: heads.head.weight and heads.head.bias.',
     )
+  })
+
+  it('may send longer frames than others only if its vectors need them', async () => {
+    const { settings } = await open('mixed.good')
+    const limitWith = (hidden: number) =>
+      maxFrameBytesOf(
+        resolve({ ...settings, layers: settings.layers.replace('"op":"dense","out":6,', `"op":"dense","out":${hidden},`) }).config,
+      )
+    expect(limitWith(6)).toBe(80 * 2 ** 20)
+    // 11 and 30 million parameters, with a model and a tracker in one frame
+    expect(limitWith(160_000)).toBeGreaterThan(2 * 4 * 11.1e6)
+    expect(limitWith(435_000)).toBe(256 * 2 ** 20)
   })
 
   it('leaves a model file that needs nothing else, with PyTorch’s names', async () => {

@@ -5,15 +5,21 @@ import {
   findAlgorithm,
   hasSecureAggregation,
   isCompressed,
+  isImported,
   type MetricEvent,
+  plainModelOf,
   RosterChanged,
   type RunConfig,
   randomStream,
   sendingFactor,
   stepsPerRound,
 } from '../../engine/index.ts'
-import { Exchange, type ExchangeOptions, type PeerId, type Roster } from '../../p2p/index.ts'
+import { DEFAULT_FRAME_BYTES, Exchange, type ExchangeOptions, MAX_MESSAGE_BYTES, type PeerId, type Roster } from '../../p2p/index.ts'
 import { mixingOf } from './partners.ts'
+
+/** Only an imported model can be so large that its vectors, up to four in a frame, need more than the usual limit. */
+export const maxFrameBytesOf = (config: RunConfig): number =>
+  Math.min(MAX_MESSAGE_BYTES, Math.max(DEFAULT_FRAME_BYTES, isImported(config) ? 16 * plainModelOf(config).size : 0))
 
 interface WorkerExchangeOptions extends Pick<ExchangeOptions, 'run' | 'self' | 'roster' | 'transport' | 'onStalled'> {
   config: RunConfig
@@ -44,6 +50,7 @@ export class WorkerExchange extends Exchange {
       aggregation: config.aggregation,
       float16: config.float16,
       maxStaleRounds: config.maxStaleRounds,
+      maxFrameBytes: maxFrameBytesOf(config),
       masked: hasSecureAggregation(config),
       defence:
         config.defence === 'none'

@@ -90,6 +90,6 @@ it('reads each owner at once where images are also stored by owner, and gets the
 it('is refused in the settings for a data set without owners', () => {
   expect(parseRunConfig({ partition: 'owners' }).partition).toBe('owners')
   expect(() => parseRunConfig({ partition: 'owners', dataset: 'cifar10' })).toThrow(
-    'partition: got "owners"; allowed with cifar10: iid, dirichlet, dirichlet-uneven, classes. Nothing says whose its images are',
+    'partition: got "owners"; allowed with cifar10: iid, dirichlet, dirichlet-uneven, classes, own-indices. Nothing says whose its images are',
   )
 })

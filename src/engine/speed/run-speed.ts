@@ -2,12 +2,13 @@
 
 import { Memory, optimizerOf } from '../algorithms/index.ts'
 import { type Backend, isOnGpu } from '../backends/index.ts'
+import { trialBatch } from '../backends/trial-data.ts'
 import { imagesOf } from '../data/index.ts'
 import { commonParameters, innerMatrices, loraOf, type Model } from '../models/index.ts'
 import { localStep } from '../optimizers/index.ts'
 import { BackendSelector, type SelectorOptions } from '../selection/selector.ts'
-import { SEED } from '../selection/training-loop.ts'
-import { cpuStepMs, gpuStepMs, workloadOf } from '../selection/workload.ts'
+import { labLoop, SEED } from '../selection/training-loop.ts'
+import { cpuStepMs, gpuStepMs, type Workload, workloadOf } from '../selection/workload.ts'
 import type { RunConfig } from '../settings/index.ts'
 
 export interface RunSpeed {
@@ -19,6 +20,7 @@ export interface RunSpeed {
 }
 
 const MEASURE_MS = 200
+const SUSTAINED = { ms: 2_000, batch: 64 }
 
 /** The settings on which the speed depends, so that one measurement can serve several runs. */
 export function speedKeyOf(config: RunConfig): string {
@@ -36,8 +38,12 @@ export function speedKeyOf(config: RunConfig): string {
   ])
 }
 
-/** Trains on made-up examples, with the backend that a tab would get. @throws LabError `backend` if the run's backend does not work here */
-export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOptions): Promise<RunSpeed> {
+/**
+ * Trains on made-up examples, with the backend that a tab would get.
+ * @param isSustained whether a CPU's pace is its mean over some seconds, with the run's own batches, and not that of its best moment
+ * @throws LabError `backend` if the run's backend does not work here
+ */
+export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOptions, isSustained = false): Promise<RunSpeed> {
   const workload = { ...workloadOf(config), batch: config.batchSize }
   const backends = new BackendSelector(selecting)
   try {
@@ -45,10 +51,25 @@ export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOpt
     const onGpu = isOnGpu(backend.choice.name)
     const stepMs = () => (onGpu ? gpuStepMs : cpuStepMs)(backend, workload)
     // WebAssembly is still being optimized during the first measurement.
-    const secondsPerImage = Math.min(await stepMs(), await stepMs()) / 1_000 / workload.batch
+    const ms = isSustained && !onGpu ? await sustainedStepMs(backend, workload) : Math.min(await stepMs(), await stepMs())
+    const secondsPerImage = ms / 1_000 / workload.batch
     return { secondsPerImage, secondsPerUpdate: await updateSeconds(config, backend, workload.model), isOnGpu: onGpu }
   } finally {
     backends.close()
+  }
+}
+
+async function sustainedStepMs(backend: Backend, { model, batch }: Workload): Promise<number> {
+  const examples = Math.min(batch, SUSTAINED.batch)
+  const loop = await labLoop(backend, model, trialBatch(model, examples))
+  try {
+    await loop.step()
+    const start = performance.now()
+    let steps = 0
+    for (; performance.now() - start < SUSTAINED.ms; steps++) await loop.step()
+    return ((performance.now() - start) / steps / examples) * batch
+  } finally {
+    loop.dispose()
   }
 }
 

@@ -1,10 +1,11 @@
 import type { FrameArray } from '../wire/frame.ts'
+import { DEFAULT_FRAME_BYTES } from '../wire/frame-layout.ts'
 import { type ExpectedArray, expectLike, type Round, toEach } from './round.ts'
 
 /** Up to this many workers send directly to each other. With more, workers forward what they have received. */
 export const RADIX = 8
-/** Largest frame, in bytes. It is far below the limit because frames that wait at the receiver need memory too. */
-const MAX_FRAME_BYTES = 40 * 2 ** 20
+/** Largest frame, in bytes. It is half the limit because frames that wait at the receiver need memory too. */
+const MAX_FRAME_BYTES = DEFAULT_FRAME_BYTES / 2
 
 /** In one step, each worker sends the parts of `parts` ranks, beginning with its own, to each rank that is one of `distances` before it. */
 interface GatherStep {

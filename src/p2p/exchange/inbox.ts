@@ -1,9 +1,5 @@
 import type { Frame } from '../wire/frame.ts'
-import { MAX_MESSAGE_BYTES } from '../wire/frame-layout.ts'
 import type { PeerId } from '../wire/types.ts'
-
-/** Largest total size of one peer's waiting frames: the one being gathered and one more of the largest size. */
-const MAX_KEPT_BYTES = 2 * MAX_MESSAGE_BYTES
 
 /**
  * Identifies a frame of a peer within a roster: a phase of a communication round, a phase of settling, or, in asynchronous gossip, the newest frame
@@ -26,6 +22,8 @@ export interface Arrived<F extends Frame = Frame> {
 export class Inbox {
   private readonly peers = new Map<PeerId, Map<string, Arrived>>()
 
+  constructor(private readonly maxFrameBytes: number) {}
+
   /** Stores a frame. Returns the reason if it was not stored. */
   put(slot: FrameSlot, arrived: Arrived, maxFrames: number): 'duplicate' | 'overflow' | null {
     const { from, frame, message } = arrived
@@ -37,7 +35,8 @@ export class Inbox {
     const key = keyOf(frame.roster, slot)
     if (kept.has(key)) return 'duplicate'
     const keptBytes = [...kept.values()].reduce((sum, other) => sum + other.message.byteLength, message.byteLength)
-    if (kept.size >= maxFrames || keptBytes > MAX_KEPT_BYTES) return 'overflow'
+    // There is room for the frame that is being gathered, and for one more of the largest size.
+    if (kept.size >= maxFrames || keptBytes > 2 * this.maxFrameBytes) return 'overflow'
     kept.set(key, arrived)
     return null
   }

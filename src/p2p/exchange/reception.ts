@@ -32,6 +32,7 @@ export interface ReceptionOptions {
   roster: Roster
   /** As in ExchangeOptions. */
   maxStaleRounds: number
+  maxFrameBytes: number
   /** Called after each wait with the messages that it needed. */
   onWaited(messages: readonly ArrayBuffer[]): void
 }
@@ -54,15 +55,16 @@ export class Reception {
   private mixedAtMs = Number.NaN
   /** Shortest time that this worker has needed to compute between two of these rounds. */
   private workMs = Number.POSITIVE_INFINITY
-  private readonly inbox = new Inbox()
+  private readonly inbox: Inbox
 
   constructor(private readonly options: ReceptionOptions) {
     this.roster = options.roster
+    this.inbox = new Inbox(options.maxFrameBytes)
   }
 
   receive(from: PeerId, message: ArrayBuffer): void {
     const start = performance.now()
-    const decoded = decodedOnce.get(message) ?? decodeFrame(message)
+    const decoded = decodedOnce.get(message) ?? decodeFrame(message, undefined, this.options.maxFrameBytes)
     this.decodeMs += performance.now() - start
     decodedOnce.set(message, decoded)
     const reason = decoded.ok ? this.keep({ from, frame: decoded.frame, message }) : 'corrupt'

@@ -4,7 +4,7 @@ import type { RoundTimes } from '../../engine/index.ts'
 import { framingBytes } from '../wire/chunks.ts'
 import { encodeFrame, type Frame, type FrameArray, type RoundFrame, runHash, type SettleFrame } from '../wire/frame.ts'
 import { countByKind, countFrame } from '../wire/frame-count.ts'
-import { ENTRY_BYTES, HEADER_BYTES, type RoundOperation } from '../wire/frame-layout.ts'
+import { DEFAULT_FRAME_BYTES, ENTRY_BYTES, HEADER_BYTES, type RoundOperation } from '../wire/frame-layout.ts'
 import { addBytes, addPayload, zeroBytes, zeroPayload } from '../wire/ledger.ts'
 import type { PeerId, Roster, Transport } from '../wire/types.ts'
 import { type DropReason, ExchangeError, notAMember } from './exchange-errors.ts'
@@ -28,6 +28,8 @@ export interface RoundsOptions {
    * same round.
    */
   maxStaleRounds?: number
+  /** The length of a frame beyond which it is neither sent nor read. Must be the same on all workers; default 80 MiB. */
+  maxFrameBytes?: number
   /** Length of the links' chunks, for the byte count. */
   chunkBytes?: number
   /** Called when a wait takes long, again whenever the stall changes, and with null when the wait is over. */
@@ -53,14 +55,15 @@ export class Rounds {
 
   /** Starts to listen at once. Throws ExchangeError if `self` is not in the roster. */
   constructor(protected readonly options: RoundsOptions) {
-    const { self, roster, transport, maxStaleRounds = 0, onStalled } = options
+    const { self, roster, transport, maxStaleRounds = 0, maxFrameBytes = DEFAULT_FRAME_BYTES, onStalled } = options
     this.runHash = runHash(options.run)
-    this.outbox = new Outbox(transport, options.chunkBytes)
+    this.outbox = new Outbox(transport, maxFrameBytes, options.chunkBytes)
     this.reception = new Reception({
       self,
       run: this.runHash,
       roster,
       maxStaleRounds,
+      maxFrameBytes,
       onWaited: (messages) => transport.waited?.(messages),
     })
     const missing = () => ({ roster: this.reception.roster.number, peers: this.waitingFor() })
@@ -266,6 +269,7 @@ class Outbox {
 
   constructor(
     private readonly transport: Transport,
+    private readonly maxFrameBytes: number,
     private readonly chunkBytes?: number,
   ) {}
 
@@ -273,7 +277,7 @@ class Outbox {
   send(to: readonly PeerId[], frame: Frame, isCounted = true): void {
     if (to.length === 0) return
     const began = performance.now()
-    const message = encodeFrame(frame)
+    const message = encodeFrame(frame, this.maxFrameBytes)
     const count = countFrame(message, framingBytes(message.byteLength, this.chunkBytes))
     const byKind = countByKind(message)
     for (let i = 0; isCounted && i < to.length; i++) {

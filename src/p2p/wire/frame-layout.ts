@@ -31,6 +31,8 @@ import type { VectorKind } from '../../engine/index.ts'
 
 /** Largest length of a message, before it is cut into chunks: two vectors of the largest model that can be imported. */
 export const MAX_MESSAGE_BYTES = 256 * 2 ** 20
+/** Largest length of a frame, also after its values are unpacked, unless a run's model needs more. */
+export const DEFAULT_FRAME_BYTES = 80 * 2 ** 20
 /** Largest number of elements of a vector, even if the message contains only a few of them. */
 export const MAX_ELEMENTS = 2 ** 28
 

@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { crc32 } from './crc32.ts'
 import { decodeFrame, encodeFrame, type Frame, type FrameArray, type RoundFrame, runHash } from './frame.ts'
 import type { FrameFault } from './frame-layout.ts'
-import { MAX_ELEMENTS, MAX_MESSAGE_BYTES } from './frame-layout.ts'
+import { DEFAULT_FRAME_BYTES, MAX_ELEMENTS } from './frame-layout.ts'
 import { anyMessage, bitsOf, dense, valueBits } from './messages.fixture.ts'
 
 // There are thousands of cases, and the machine may be busy.
@@ -162,7 +162,7 @@ describe('hostile input', () => {
   const settle: Frame = { type: 'settle', run: 1, roster: 2, phase: 0, step: 3 }
   const cases: [FrameFault, ArrayBuffer][] = [
     ['too-short', new ArrayBuffer(31)],
-    ['too-long', new ArrayBuffer(MAX_MESSAGE_BYTES + 4)],
+    ['too-long', new ArrayBuffer(DEFAULT_FRAME_BYTES + 4)],
     ['magic', tamper(sample, (view) => view.setUint8(0, 0))],
     ['version', tamper(sample, (view) => view.setUint8(4, 1))],
     ['type', tamper(sample, (view) => view.setUint8(5, 3))],
@@ -200,7 +200,7 @@ describe('hostile input', () => {
 
 describe('what is refused to be written', () => {
   test('a frame over the cap', () => {
-    const size = MAX_MESSAGE_BYTES / 8
+    const size = DEFAULT_FRAME_BYTES / 8
     const message: FrameArray['message'] = { kind: 'dense', size, values: new Float32Array(size) }
     const arrays = [1, 2].map(() => ({ kind: 'model' as const, message }))
     expect(() => encodeFrame({ ...sample, arrays })).toThrow(expect.objectContaining({ kind: 'too-large' }))

@@ -10,6 +10,7 @@ import { crc32 } from './crc32.ts'
 import {
   CHECKSUM_OFFSET,
   CODEC_CODES,
+  DEFAULT_FRAME_BYTES,
   ENTRY_BYTES,
   FrameError,
   type FrameFault,
@@ -17,7 +18,6 @@ import {
   KIND_CODES,
   MAGIC,
   MAX_ELEMENTS,
-  MAX_MESSAGE_BYTES,
   nameLookup,
   OPERATION_CODES,
   padded,
@@ -81,17 +81,14 @@ const lengthOf = (codings: readonly ArrayCoding[]) =>
 
 /**
  * Writes a frame into a new buffer. Throws FrameError if a number does not fit its field, a message contradicts itself, or the frame exceeds
- * MAX_MESSAGE_BYTES.
+ * `maxBytes`.
  */
-export function encodeFrame(frame: Frame): ArrayBuffer {
+export function encodeFrame(frame: Frame, maxBytes = DEFAULT_FRAME_BYTES): ArrayBuffer {
   const arrays = frame.type === 'round' ? frame.arrays : []
   const codings = arrays.map(({ message, float16 }) => codingOf(message, float16))
   const length = lengthOf(codings)
-  if (length > MAX_MESSAGE_BYTES)
-    throw new FrameError(
-      'too-large',
-      `a frame of ${length} bytes exceeds ${MAX_MESSAGE_BYTES}; exchange fewer or shorter arrays in one round`,
-    )
+  if (length > maxBytes)
+    throw new FrameError('too-large', `a frame of ${length} bytes exceeds ${maxBytes}; exchange fewer or shorter arrays in one round`)
 
   const buffer = new ArrayBuffer(length)
   const view = new DataView(buffer)
@@ -129,10 +126,10 @@ export function encodeFrame(frame: Frame): ArrayBuffer {
  * that of the largest message.
  * @param maxElements longest vector accepted
  */
-export function decodeFrame(buffer: ArrayBuffer, maxElements = MAX_ELEMENTS): DecodedFrame {
+export function decodeFrame(buffer: ArrayBuffer, maxElements = MAX_ELEMENTS, maxBytes = DEFAULT_FRAME_BYTES): DecodedFrame {
   const length = buffer.byteLength
   if (length < HEADER_BYTES) return fault('too-short')
-  if (length > MAX_MESSAGE_BYTES) return fault('too-long')
+  if (length > maxBytes) return fault('too-long')
   const view = new DataView(buffer)
   if (view.getUint32(0, true) !== MAGIC) return fault('magic')
   if (view.getUint8(4) !== VERSION) return fault('version')
@@ -154,7 +151,7 @@ export function decodeFrame(buffer: ArrayBuffer, maxElements = MAX_ELEMENTS): De
     case TYPE_CODES.round: {
       const operation = operationOf(operationCode)
       if (!operation) return fault('operation')
-      const arrays = decodeArrays(buffer, view, count, maxElements)
+      const arrays = decodeArrays(buffer, view, count, maxElements, maxBytes)
       if (typeof arrays === 'string') return fault(arrays)
       return { ok: true, frame: { type: 'round', run, roster: rosterNumber, round: roundOrStep, phase, operation, arrays } }
     }
@@ -163,7 +160,13 @@ export function decodeFrame(buffer: ArrayBuffer, maxElements = MAX_ELEMENTS): De
   }
 }
 
-function decodeArrays(buffer: ArrayBuffer, view: DataView, count: number, maxElements: number): FrameArray[] | FrameFault {
+function decodeArrays(
+  buffer: ArrayBuffer,
+  view: DataView,
+  count: number,
+  maxElements: number,
+  maxBytes: number,
+): FrameArray[] | FrameFault {
   let start = HEADER_BYTES + ENTRY_BYTES * count
   if (start > buffer.byteLength) return 'arrays'
   const arrays: FrameArray[] = []
@@ -186,7 +189,7 @@ function decodeArrays(buffer: ArrayBuffer, view: DataView, count: number, maxEle
       coding.bits = bits
       // Quantized values grow when they are read, so a frame may have only as many as it could hold as float32.
       quantized += codec === 'float32' ? size : coding.argument
-      if (4 * quantized > MAX_MESSAGE_BYTES) return 'size'
+      if (4 * quantized > maxBytes) return 'size'
     }
     const message = readMessage(coding, size, buffer, start)
     if (!message) return 'content'

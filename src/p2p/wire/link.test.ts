@@ -1,6 +1,7 @@
 import { describe, expect, expectTypeOf, test, vi } from 'vitest'
 import { CHUNK_HEADER_BYTES, cutIntoChunks, DEFAULT_CHUNK_BYTES, framingBytes, type TrafficKind } from './chunks.ts'
 import { encodeFrame } from './frame.ts'
+import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 import { totalBytes, zeroBytes, zeroPayload } from './ledger.ts'
 import { Link, type LinkChannel, LinkError, type LinkOptions } from './link.ts'
 
@@ -181,8 +182,8 @@ describe('sending', () => {
   test('refuses a message over the cap and a queue over the cap', () => {
     const { channel, link, errors } = end()
     channel.readyState = 'connecting'
-    link.send('frame', new ArrayBuffer(80 * 2 ** 20 + 1))
-    for (let i = 0; i < 3; i++) link.send('frame', new ArrayBuffer(80 * 2 ** 20))
+    link.send('frame', new ArrayBuffer(MAX_MESSAGE_BYTES + 1))
+    for (let i = 0; i < 3; i++) link.send('frame', new ArrayBuffer(MAX_MESSAGE_BYTES))
     expect(errors.map(({ kind }) => kind)).toEqual(['too-large', 'queue-full'])
     expect(link.errorCounts).toEqual({ 'too-large': 1, 'queue-full': 1 })
   })

@@ -9,7 +9,7 @@ import { curvesOf, type SweepCurve } from '../../record/comparison/curves.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { differingFields, namesAmong } from '../../record/past-runs/difference.ts'
 import { hasDiverged, runTitle } from '../../record/past-runs/kept-run.ts'
-import { metricsOf } from '../past-runs/kept-runs.ts'
+import { resultsOf } from '../past-runs/kept-runs.ts'
 import { tabsOf } from './definition.ts'
 import { comparisonTexts } from './texts.ts'
 
@@ -30,7 +30,7 @@ function outcomeOf(run: ArchivedRun): Promise<Outcome | null> {
 }
 
 async function readOutcome(run: ArchivedRun): Promise<Outcome> {
-  const metrics = await metricsOf(run)
+  const metrics = await resultsOf(run)
   const summary = summarize({ ...run, run: run.id }, run.end, metrics.lastEvents())
   const results = resultsIn(
     summary,
@@ -75,8 +75,9 @@ export const curvesOfPlan = (plan: SweepPlan, records: ReadonlyMap<string, RunRe
  */
 export async function curvesOfRuns(kept: readonly ArchivedRun[]): Promise<SweepCurve[]> {
   const groups = new Map<string, Map<number, KeptRecord & { isDisturbed: boolean }>>()
-  for (const run of kept.filter(hasResult).toReversed()) {
-    const outcome = await outcomeOf(run)
+  const oldestFirst = kept.filter(hasResult).toReversed()
+  for (const [i, outcome] of (await Promise.all(oldestFirst.map(outcomeOf))).entries()) {
+    const run = oldestFirst[i]
     if (!outcome) continue
     const { id: key, config, simulated } = run
     const { isDisturbed } = outcome

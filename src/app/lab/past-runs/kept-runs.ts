@@ -14,7 +14,7 @@ import {
   type RunFiles,
 } from '../../record/past-runs/archive.ts'
 import { headerOf, type KeptRun, updatedRun } from '../../record/past-runs/kept-run.ts'
-import { packMetrics, readMetrics } from '../../record/past-runs/metrics-file.ts'
+import { packMetrics, readMetrics, unpackResults } from '../../record/past-runs/metrics-file.ts'
 import type { Watch } from '../../record/past-runs/opening.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import { addToLog } from '../store.ts'
@@ -110,6 +110,9 @@ async function filesOf({ id, name }: ArchivedRun): Promise<RunFiles> {
 
 /** The metrics of a stored run. Rejects with a message for the user. */
 export const metricsOf = async (run: ArchivedRun): Promise<MetricsStore> => (await recordingOf(run)).metrics
+
+/** The same with only the last of its steps, which is far quicker. */
+export const resultsOf = async (run: ArchivedRun): Promise<MetricsStore> => unpackResults((await filesOf(run)).metrics)
 
 export async function renameRun(id: string, name: string): Promise<void> {
   await (await archive()).rename(id, name)

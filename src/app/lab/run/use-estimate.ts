@@ -3,7 +3,7 @@
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
 import { computingSeconds } from '../../../cluster/index.ts'
-import type { RunConfig } from '../../../engine/index.ts'
+import { meanOf, type RunConfig } from '../../../engine/index.ts'
 import { speedKeyOf } from '../../../engine/speed/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
@@ -81,17 +81,13 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, 
   return paces.get(key) ?? (waits ? 'unknown' : 'measuring')
 }
 
-/** Hyper-threads share a core, and a busy CPU lowers its clock. So a slow model is measured again, in as many threads at once as its run will have. */
+/** A run has neither the best moment of a core, nor a whole one if hyper-threads share it. So a slow model is measured again, with all threads at work. */
 async function measurePace(config: RunConfig, isSimulated: boolean, threads: number, signal: AbortSignal): Promise<DevicePace> {
   const alone = await inThread((jobs) => jobs.measurePace(config, isSimulated), signal)
-  if (alone.speed.isOnGpu || threads === 1 || alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE) return alone
-  const together = Array.from({ length: Math.min(threads, MAX_MEASURING_THREADS) }, () =>
-    inThread((jobs) => jobs.measurePace(config, true), signal),
-  )
-  const speeds = (await Promise.all(together)).map(({ speed }) => speed)
-  // Each thread reports its best moment, at which others may have been done already.
-  const slowest = (time: 'secondsPerImage' | 'secondsPerUpdate') => Math.max(...speeds.map((speed) => speed[time]))
-  return { ...alone, speed: { isOnGpu: false, secondsPerImage: slowest('secondsPerImage'), secondsPerUpdate: slowest('secondsPerUpdate') } }
+  if (alone.speed.isOnGpu || alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE) return alone
+  const measure = () => inThread((jobs) => jobs.measureSustained(config), signal)
+  const speeds = await Promise.all(Array.from({ length: Math.min(threads, MAX_MEASURING_THREADS) }, measure))
+  return { ...alone, speed: { ...alone.speed, secondsPerImage: meanOf(speeds.map(({ secondsPerImage }) => secondsPerImage)) } }
 }
 
 /** Whether somebody has pointed, clicked or typed on this screen. */

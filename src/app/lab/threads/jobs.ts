@@ -108,6 +108,9 @@ const jobs = {
     exchangeSecondsPerStep: isSimulated ? 0 : await exchangeSecondsPerStep(config),
   }),
 
+  measureSustained: (config: RunConfig) =>
+    measureRunSpeed(config, { name: browserName(navigator.userAgent), tunings: browserTunings }, true),
+
   /** Measures models on every engine of this device, and tells all that is known after each of them. */
   async measureDevice(request: MeasureRequest, tell: (speed: DeviceSpeed) => unknown) {
     for await (const speed of measureDevice({ ...request, engines: await enginesHere() })) await tell(speed)

@@ -2,6 +2,7 @@ import { ActionIcon, Tooltip } from '@mantine/core'
 import { CheckIcon, TerminalIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 import { settingsIn } from '../../../cluster/index.ts'
+import type { RunConfig } from '../../../engine/index.ts'
 import type { Method } from '../../../export/index.ts'
 import { commandOf, repetitionOf } from '../../../form/index.ts'
 import { SETTINGS_FILE } from '../../../p2p/index.ts'
@@ -11,13 +12,11 @@ import { resultTexts as texts } from './texts.ts'
 /** A button that copies the command with which `lab simulate` repeats the first run of a row. */
 export function CopyCommand({ method: { name, config } }: { method: Method }) {
   const start = useLabCommand()
-  const repetition = config && repetitionOf({ config })
-  const command = repetition && commandOf(repetition, start)
   return (
-    <CopyButton value={command ?? ''}>
+    <CopyButton value={() => (config ? commandOf(repetitionOf({ config }), start) : '')}>
       {({ copied, copy }) => (
         <Tooltip
-          label={copied ? texts.command.copied : (repetition?.note ?? command ?? texts.command.unknown)}
+          label={copied ? texts.command.copied : config ? <Hint config={config} start={start} /> : texts.command.unknown}
           events={{ hover: true, focus: true, touch: false }}
         >
           {/* It can get the focus while it is disabled, so that its tooltip can say why. */}
@@ -26,9 +25,9 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
             color="gray"
             size="sm"
             aria-label={copied ? texts.command.copied : texts.command.copy(name)}
-            aria-disabled={!command}
-            data-disabled={!command || undefined}
-            onClick={() => command && copy()}
+            aria-disabled={!config}
+            data-disabled={!config || undefined}
+            onClick={() => config && copy()}
           >
             {copied ? <CheckIcon size={15} /> : <TerminalIcon size={15} />}
           </ActionIcon>
@@ -36,6 +35,12 @@ export function CopyCommand({ method: { name, config } }: { method: Method }) {
       )}
     </CopyButton>
   )
+}
+
+/** Finding the fewest flags takes milliseconds, and a table has hundreds of rows. So it is done only while a tooltip is open. */
+function Hint({ config, start }: { config: RunConfig; start?: string }) {
+  const repetition = repetitionOf({ config })
+  return repetition.note ?? commandOf(repetition, start)
 }
 
 let asked: Promise<string | undefined> | undefined

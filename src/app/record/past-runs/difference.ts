@@ -37,17 +37,24 @@ function textOf(path: string, value: string | number | boolean): string {
   return ruleInOneLine(String(value)) + (name && ` # name: ${name}`)
 }
 
+/** Each takes a call of the resolver, and a table asks for it several times. */
+const known = new WeakMap<RunConfig, Chosen[]>()
+
 /** Whatever somebody has given, a run's length is its number of steps, or with clients of rounds. */
 function chosenIn(config: RunConfig): Chosen[] {
+  const before = known.get(config)
+  if (before) return before
   const many = hasClients(config)
   const draft = { ...draftOf(config), ...(many && { rounds: String(config.steps) }) }
-  return activeFields(draft)
+  const chosen = activeFields(draft)
     .filter(({ path }) => !many || path !== 'steps')
     .map((field) => ({
       path: field.path,
       value: textOf(field.path, fieldValue(draft, field)),
       usual: textOf(field.path, field.initial),
     }))
+  known.set(config, chosen)
+  return chosen
 }
 
 /** Names a run by its differences from another one: "Dirichlet α 100, Topology ring". */

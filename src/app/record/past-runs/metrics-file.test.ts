@@ -4,7 +4,7 @@ import { evaluationEvent, finishedEvent, stepEvent } from '../../../cluster/resu
 import { type MetricEvent, parseRunConfig } from '../../../engine/index.ts'
 import { storeOf } from '../metrics/store.fixture.ts'
 import { headerOf, importedRun, keptRunOf } from './kept-run.ts'
-import { packMetrics, readMetrics } from './metrics-file.ts'
+import { packMetrics, readMetrics, unpackResults } from './metrics-file.ts'
 
 const config = parseRunConfig({ workers: 2, seed: 7 })
 const events: MetricEvent[] = [
@@ -136,4 +136,12 @@ it('tells how far it is, and stops when nobody wants the file any more', async (
 it('names the field of a configuration that this version does not have', async () => {
   const text = metricLines(metricHeader({ run: 'r', simulated: true, config: { ...config, alpha: -1 } }), [stepEvent(0, 1)])
   await expect(readMetrics(new Blob([text]))).rejects.toThrow(/^line 1: alpha: got -1/)
+})
+
+it('gives a table of results the same last events and evaluations, without all other steps', async () => {
+  const packed = await packMetrics(headerOf(run), storeOf(events))
+  const [whole, brief] = [(await readMetrics(new Blob([packed]))).metrics, await unpackResults(packed)]
+  expect(brief.lastEvents()).toEqual(whole.lastEvents())
+  expect(brief.evaluationEvents()).toEqual(whole.evaluationEvents())
+  expect(brief.events().map(({ type }) => type)).toEqual(['step', 'step', 'evaluation', 'evaluation', 'view', 'finished'])
 })

@@ -31,6 +31,18 @@ export async function packMetrics(header: MetricHeader, metrics: MetricsStore): 
   return new Uint8Array(await packed)
 }
 
+/** Reads what `packMetrics` has written, but of the steps only each worker's last. They are nearly all of a file, and a table of results needs no more. */
+export async function unpackResults(packed: Uint8Array<ArrayBuffer>): Promise<MetricsStore> {
+  const text = await new Response(new Blob([packed]).stream().pipeThrough(new DecompressionStream('gzip'))).text()
+  const lines = text.trimEnd().split('\n')
+  const ranks = lines.map((line) => /^\{"type":"step","rank":(\d+),/.exec(line)?.[1])
+  const lastSteps = new Map(ranks.map((rank, i) => [rank, i]))
+  const metrics = new MetricsStore()
+  for (const [i, rank] of ranks.entries())
+    if (i > 0 && (rank === undefined || lastSteps.get(rank) === i)) metrics.add(readMetricLine(lines[i], i + 1))
+  return metrics
+}
+
 /** The header begins with a brace, after the byte-order mark that some editors write. */
 const BEGIN_BYTES = 4
 
