@@ -4,7 +4,7 @@ import { runCluster } from '../../../cluster/worker/cluster.fixture.ts'
 import { algorithms, optimizerOf, parseRunConfig, type RunConfig, resolve } from '../../../engine/index.ts'
 import { controlIds, type RunRecord, type SweepPlan } from '../../../sweep/index.ts'
 import { sweepUnderWay } from '../../pages/sweep/sweep.fixture.ts'
-import { verdictOn } from '../../record/comparison/curves.ts'
+import { sorted, verdictOn } from '../../record/comparison/curves.ts'
 import { columnsOf } from '../../record/comparison/SweepTable.tsx'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { importedRun } from '../../record/past-runs/kept-run.ts'
@@ -103,4 +103,9 @@ it.each([
     ])
   expect(verdictOn(curvesOfPlan(plan, new Map(records)))).toMatch(verdict)
   expect(verdictOn(curvesOfPlan(plan, new Map(records.slice(1))))).toBeNull()
+})
+
+it('sorts numbers that are written as text by their size, and names in their natural order', () => {
+  expect(sorted(['0.01', '0.002', '0.1'], String, false)).toEqual(['0.002', '0.01', '0.1'])
+  expect(sorted(['base 10', 'base 2'], String, false)).toEqual(['base 2', 'base 10'])
 })

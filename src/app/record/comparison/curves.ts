@@ -77,7 +77,9 @@ export function sorted<T>(items: readonly T[], sortBy: (item: T) => SortValue, d
   return items.toSorted((one, other) => {
     const [a, b] = [sortBy(one) ?? null, sortBy(other) ?? null]
     if (a === null || b === null) return Number(a === null) - Number(b === null)
-    const order = typeof a === 'number' && typeof b === 'number' ? a - b : String(a).localeCompare(String(b), 'en', { numeric: true })
+    // Runs that were started by hand have their settings as text, in whose order 0.01 would come before 0.002.
+    const difference = Number(a) - Number(b)
+    const order = !Number.isNaN(difference) ? difference : String(a).localeCompare(String(b), 'en', { numeric: true })
     return descending ? -order : order
   })
 }
