@@ -1,4 +1,4 @@
-/* The little that mixing matrices need of linear algebra. A library would add 12 kB to the first page, and not promise the same bits in all browsers. */
+/* The little that mixing matrices need of linear algebra. A library would add 12 kB to the first page, and not promise bitwise equal results in all browsers. */
 
 type Square = readonly (readonly number[])[]
 

@@ -1,6 +1,6 @@
 // Convolutions with any window and any groups, as one matrix product for each tap and group. Its rows are the pixels of the whole batch whose tap is
 // inside the image. So padding is not multiplied, and weights are read once for many images, which makes this the fastest way for many weights too.
-// Sums have the order that they have in conv.ts, so either gives the same bits if channels are multiples of 16. The shape is that of window.ts.
+// Sums have the order that they have in conv.ts, so either gives bitwise equal results if channels are multiples of 16. The shape is that of window.ts.
 
 import { addTo, copyTo } from './lanes'
 import { multiply, multiplyTransposed, pack, packedSize, packTransposed } from './matmul'
