@@ -11,7 +11,7 @@ it.each([
   { batch: 17, height: 6, width: 5, kernel: 3, stride: 2, pad: 1 },
   { batch: 1, height: 5, width: 5, kernel: 1, stride: 2, pad: 0 },
   { batch: 1, height: 3, width: 13, kernel: 5, stride: 1, pad: 2 },
-])('by taps and by rows, $kernel x $kernel over $height x $width gives the same bits', async (given) => {
+])('by taps and by rows, $kernel x $kernel over $height x $width is bitwise the same', async (given) => {
   const shape = { ...withOutputs({ ...given, channels: 80 }), outChannels: 32 }
   const { batch, height, width, channels, outHeight, outWidth, outChannels, kernel } = shape
   const heap = await openHeap('simd')
