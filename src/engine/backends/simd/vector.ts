@@ -5,6 +5,9 @@ import { sampleOf } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
 import { int16NewtonSchulz, orthogonalizeIn, productsIn } from './matrices.ts'
 
+/** Messages are decoded and added this many values at a time, which stay in the cache. */
+const STRETCH = 256 * GROUP
+
 /** A vector in the kernels' memory. */
 export class SimdVector implements Vector {
   /** address of the first value in bytes */
@@ -118,25 +121,31 @@ export class SimdVector implements Vector {
 
   private addDense(a: number, m: Extract<Message, { kind: 'dense' }>): this {
     const { heap, size } = this
-    const [sum, term] = [heap.allocate(size), heap.allocate(m.terms ? size : 1)]
-    if (m.terms) heap.floats(sum, size).fill(0)
-    else if (isCoded(m)) this.decode(m, sum)
-    else heap.floats(sum, size).set(m.values)
-    for (const { weight, message } of m.terms ?? []) {
-      this.decode(message, term)
-      heap.kernels.addInDoubles(sum, weight, term, size)
+    const [sum, term, codes] = [0, 1, 2].map(() => heap.allocate(STRETCH))
+    for (let first = 0; first < size; first += STRETCH) {
+      const count = Math.min(STRETCH, size - first)
+      if (m.terms) heap.floats(sum, count).fill(0)
+      else if (isCoded(m)) this.decode(m, first, sum, codes)
+      else heap.floats(sum, count).set(m.values.subarray(first, first + count))
+      for (const { weight, message } of m.terms ?? []) {
+        this.decode(message, first, term, codes)
+        heap.kernels.addInDoubles(sum, weight, term, count)
+      }
+      heap.kernels.addScaled(this.address + 4 * first, a, sum, count)
     }
-    heap.kernels.addScaled(this.address, a, sum, size)
-    for (const address of [term, sum]) heap.release(address)
+    for (const address of [codes, term, sum]) heap.release(address)
     return this
   }
 
-  private decode({ size, bits, codes }: Coded, into: number): void {
-    const { heap } = this
-    const copy = heap.allocate(Math.ceil(codes.length / 4))
-    heap.bytes(copy, codes.length).set(codes)
-    heap.kernels.dequantize(into, size, bits, copy, copy + codesStart(size, bits))
-    heap.release(copy)
+  /** Decodes the stretch that begins at `first`. */
+  private decode({ size, bits, codes }: Coded, first: number, into: number, scratch: number): void {
+    const count = Math.min(STRETCH, size - first)
+    const headers = codes.subarray(codesStart(first, bits), codesStart(first + count, bits))
+    const start = codesStart(size, bits) + (first * bits) / 8
+    const copy = this.heap.bytes(scratch, valuesLength(count, bits))
+    copy.set(headers)
+    copy.set(codes.subarray(start, start + copy.length - headers.length), headers.length)
+    this.heap.kernels.dequantize(into, count, bits, scratch, scratch + headers.length)
   }
 
   private values(): Float32Array<ArrayBuffer> {

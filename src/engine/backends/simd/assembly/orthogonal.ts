@@ -4,10 +4,35 @@ import { firstLanes } from './lanes'
 import { multiply, multiplyTransposed, pack, packedSize, packTransposed } from './matmul'
 import { addScaled, scale } from './vector'
 
+/** A tall matrix is read in blocks of rows that stay in the cache. Only with whole panels do the sums keep their order. */
+function blockOf(rows: i32, columns: i32): i32 {
+  return rows > columns && columns % 16 === 0 ? min(rows, 128) : rows
+}
+
 /** Returns the number of floats that `orthogonalize` needs beside its matrix. */
 export function orthogonalScratch(rows: i32, columns: i32): i32 {
   const n = min(rows, columns)
-  return 4 * packedSize(n, n) + 2 * packedSize((rows + 15) & ~15, columns)
+  return 4 * packedSize(n, n) + 2 * packedSize((max(n, blockOf(rows, columns)) + 15) & ~15, columns)
+}
+
+/** Taps that see only padding have no gradient: on small images, more than half of ResNet-18's weights. */
+function isZero(x: usize, size: i32): bool {
+  for (let i = 0; i < size; i += 4) if (v128.any_true(firstLanes(f32x4.abs(v128.load(x + 4 * i)), size - i))) return false
+  return true
+}
+
+/** Computes c [n, n] = x' x for x [rows, n], which is not zero. */
+function gram(x: usize, rows: i32, n: i32, c: usize, packed: usize): void {
+  for (let first = 0, adds = false; first < rows; first += blockOf(rows, n)) {
+    const k = min(blockOf(rows, n), rows - first)
+    if (isZero(x + 4 * first * n, k * n)) continue
+    pack(x + 4 * first * n, n, k, n, packed)
+    for (let i = 0; i < n; i += 16)
+      for (let j = i; j < n; j += 16)
+        multiplyTransposed(packed + 4 * i * k, 16, packed + 4 * j * k, 16, c + 4 * (i * n + j), n, min(16, n - i), k, min(16, n - j), adds)
+    adds = true
+  }
+  mirror(c, n)
 }
 
 /** Copies the upper triangle of c [n, n] to the lower one. */
@@ -59,10 +84,7 @@ export function orthogonalize(
   if (rows === n) {
     packTransposed(x, columns, columns, n, packed)
     symmetric(x, packed, square, n, columns)
-  } else {
-    for (let j = 0; j < n; j += 16) multiplyTransposed(x, n, x + 4 * j, n, square + 4 * j, n, min(n, j + 16), rows, min(16, n - j), false)
-    mirror(square, n)
-  }
+  } else gram(x, rows, n, square, packed)
   for (let i = 0; i < iterations; i++) {
     pack(square, n, n, n, packed)
     symmetric(square, packed, factor, n, n)
@@ -79,6 +101,11 @@ export function orthogonalize(
   scale(total, length, n * n)
   pack(rows === n ? x : total, columns, n, columns, packed)
   const result = packed + 4 * packedSize(n, columns)
-  multiply(rows === n ? total : x, n, packed, result, columns, rows, n, columns)
-  memory.copy(x, result, 4 * rows * columns)
+  for (let first = 0; first < rows; first += blockOf(rows, columns)) {
+    const count = min(blockOf(rows, columns), rows - first)
+    const block = x + 4 * first * columns
+    if (isZero(block, count * columns)) continue
+    multiply(rows === n ? total : block, n, packed, result, columns, count, n, columns)
+    memory.copy(block, result, 4 * count * columns)
+  }
 }
