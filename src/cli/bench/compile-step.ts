@@ -1,10 +1,10 @@
 import { writeSync } from 'node:fs'
-import { buildModel, loadEstimate, type ModelName, shapes10, type WgslName } from '../../engine/index.ts'
-import { MARK } from './gpu-estimate.ts'
+import { loadEstimate, type WgslName } from '../../engine/index.ts'
+import { MARK, modelNamed } from './gpu-estimate.ts'
 
 /** Compiles the shaders of a training step. The driver writes its statistics about each to stderr, after MARK. */
 const [backend, name, batch, workers, size] = process.argv.slice(2)
-const model = buildModel(name as ModelName, shapes10.manifest)
+const model = await modelNamed(name)
 const { compileStep, largeKernels, smallKernels } = await loadEstimate()
 const step = {
   backend: backend as WgslName,

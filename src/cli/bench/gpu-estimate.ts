@@ -1,16 +1,32 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { nodeCompilingFor } from '../../../scripts/tools/gpu-drivers.mjs'
-import { buildModel, type DispatchWork, loadEstimate, type ModelName, shapes10, type WgslName } from '../../engine/index.ts'
+import {
+  buildModel,
+  type DispatchWork,
+  isOnnxFile,
+  loadEstimate,
+  type Model,
+  type ModelName,
+  plainModelOf,
+  resolve,
+  shapes10,
+  type WgslName,
+} from '../../engine/index.ts'
+import { readOnnx } from '../system/read-files.ts'
 import { BenchError } from './hosts.ts'
 
 /** A training step: of one worker, or of several at once with such a batch each. */
 export interface StepSettings {
   backend: WgslName
-  model: ModelName
+  /** a name, or the path of an ONNX file */
+  model: string
   batch: number
   workers: number
 }
+
+export const modelNamed = async (model: string): Promise<Model> =>
+  isOnnxFile(model) ? plainModelOf(resolve((await readOnnx(model)).settings).config) : buildModel(model as ModelName, shapes10.manifest)
 
 /** The estimated time of a training step on one GPU. */
 export interface EstimateRow extends StepSettings {
@@ -68,7 +84,7 @@ export const MARK = '@@ shader'
 export async function estimateStep(step: StepSettings): Promise<EstimateRow[]> {
   const { workOfStep } = await loadEstimate()
   const shaders = shaderCostsIn(compile(step, 'amd', 'large') ?? '')
-  const work = workOfStep({ ...step, model: buildModel(step.model, shapes10.manifest) })
+  const work = workOfStep({ ...step, model: await modelNamed(step.model) })
   return gpus.map((gpu) => ({ ...step, gpu: gpu.name, ...estimateOn(gpu, work, shaders) }))
 }
 

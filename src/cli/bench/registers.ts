@@ -1,7 +1,7 @@
 /* How many registers the kernels need on the GPUs of four vendors, by Mesa's compilers. What does not fit is spilled to memory, which is slow. */
 
-import { buildModel, type DispatchWork, loadEstimate, shapes10, sum } from '../../engine/index.ts'
-import { compile, type StepSettings, statisticsIn, type Vendor } from './gpu-estimate.ts'
+import { type DispatchWork, loadEstimate, sum } from '../../engine/index.ts'
+import { compile, modelNamed, type StepSettings, statisticsIn, type Vendor } from './gpu-estimate.ts'
 
 export interface RegisterRow extends StepSettings {
   gpu: string
@@ -29,7 +29,7 @@ const vendors: Readonly<Record<Vendor, { gpu: string; read: Reader }>> = {
 /** Leaves out vendors whose compiler is not here. */
 export async function registersOfStep(step: StepSettings): Promise<RegisterRow[]> {
   const { workOfStep, largeKernels, smallKernels } = await loadEstimate()
-  const model = buildModel(step.model, shapes10.manifest)
+  const model = await modelNamed(step.model)
   return (Object.keys(vendors) as Vendor[]).flatMap((vendor) =>
     (['large', 'small'] as const).flatMap((tiles) => {
       const printed = compile(step, vendor, tiles)
