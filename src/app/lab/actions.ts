@@ -1,5 +1,5 @@
 import { createContext, useContext } from 'react'
-import { type Faults, parentOf, type Run, RunRefused, type Tab, workersFrom } from '../../cluster/index.ts'
+import { type Faults, importedIn, parentOf, type Run, RunRefused, type Tab, workersFrom } from '../../cluster/index.ts'
 import { type ColumnChoice, nounsOf, parseRunConfig, type RunConfigInput, sum, type TrainedModel, userDataOf } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import { takeRun } from '../base/locks.ts'
@@ -74,8 +74,9 @@ export class Actions {
     })
 
   private begin(config: RunConfigInput, simulated: boolean): Promise<void> | void {
-    const start = importedStart(config)
-    if (start) return (simulated ? this.simulation : this.tab.coordinator).start(start.config, start.workers)
+    const start = importedStart(config, this.tab.coordinator.weights.held)
+    if (start && !simulated) return this.tab.coordinator.startImported(start.config, start.weights)
+    if (start) return this.simulation.start(start.config, workersFrom(importedIn(start.config, start.weights.values), start.config))
     return simulated ? this.simulation.start(parseRunConfig(config)) : this.tab.coordinator.start(config)
   }
 

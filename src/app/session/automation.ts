@@ -24,8 +24,6 @@ declare global {
   }
 }
 
-const PIECE_BYTES = 2 ** 23
-
 function decoded(pieces: string[]): Uint8Array {
   const text = pieces.map((piece) => atob(piece)).join('')
   const bytes = new Uint8Array(text.length)
@@ -63,17 +61,21 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
         leaveFront()
       },
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
-      async saveOwn() {
-        const worker = await tab.coordinator.saveOwn()
-        const bytes = worker && (await packWorker(worker))
-        return (
-          bytes &&
-          Array.from({ length: Math.ceil(bytes.length / PIECE_BYTES) }, (_, k) =>
-            base64Of(bytes.subarray(k * PIECE_BYTES, (k + 1) * PIECE_BYTES)),
-          )
-        )
+      async saveOwn(url, part) {
+        const worker = await tab.coordinator.saveOwn(part)
+        if (!worker) return
+        const pieces = await packWorker(worker)
+        const body = new Blob(pieces)
+        // An idle page would keep the garbage of all parts.
+        for (const buffer of new Set(pieces.map(({ buffer }) => buffer))) (buffer as { transfer?(bytes: number): void }).transfer?.(0)
+        await fetch(url, { method: 'POST', body })
       },
-      restoreOwn: async (pieces) => tab.coordinator.restoreOwn(await unpackWorker(decoded(pieces))),
+      async restoreOwn(url, size) {
+        const slice = (start: number, end: number) => ({
+          arrayBuffer: async () => (await fetch(`${url}?start=${start}&end=${end}`)).arrayBuffer(),
+        })
+        tab.coordinator.restoreOwn(await unpackWorker({ size, slice }), true)
+      },
     },
     pause: actions.pause,
     resume: actions.resume,

@@ -8,7 +8,7 @@ import { CheckpointSkipped } from './results.ts'
 
 const POLL_MS = 250
 /** A checkpoint stops all workers. The next one comes after 100 times as long as the last one took, within these limits. */
-const SAVE_AFTER = { leastMs: 30_000, mostMs: 300_000, timesCost: 100 }
+const SAVE_AFTER = { leastMs: 30_000, mostMs: 900_000, timesCost: 100 }
 /** After a signal, workers get this long to finish their round. Each gets as long to report its state. */
 const PAUSING_MS = 60_000
 

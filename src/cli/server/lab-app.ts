@@ -32,10 +32,15 @@ export interface LabAppOptions {
   sweep?: string
   /** whether pages are offered the backbone, once it is in the folder of data sets; default: no */
   photos?: boolean
+  /** what the program that has started the server answers itself */
+  routes?: Router
 }
 
 /** Everything that the lab serves on one HTTP server: signaling, data sets and their status, and the built pages. */
-export function createLabApp(server: Server, { datasets, built, settings = () => ({}), allow = [], sweep, photos }: LabAppOptions): LabApp {
+export function createLabApp(
+  server: Server,
+  { datasets, built, settings = () => ({}), allow = [], sweep, photos, routes }: LabAppOptions,
+): LabApp {
   const app = express()
   app.disable('x-powered-by')
   const board = new DatasetBoard(datasets, photos)
@@ -62,6 +67,7 @@ export function createLabApp(server: Server, { datasets, built, settings = () =>
   // Takes precedence over the file of this name in the build, which is for static hosts.
   app.get(`/${SETTINGS_FILE}`, (request, response) => void response.set('Cache-Control', 'no-store').json(settings(request)))
   app.use(visitorRoutes())
+  if (routes) app.use(routes)
   app.use(datasetRoutes(datasets, board))
   if (sweep !== undefined)
     app.get(`/${FOLLOWED_SWEEP}`, (_request, response) =>

@@ -10,10 +10,10 @@ import type { Relay } from '../relay/index.ts'
 import { builtLabFolder, commandOnPages, datasetsFolder, isPackage, roomSecretFile } from '../system/paths.ts'
 import { acceptBoth } from './both-protocols.ts'
 import type { DatasetBoard } from './dataset-board.ts'
-import { createLabApp } from './lab-app.ts'
+import { createLabApp, type LabAppOptions } from './lab-app.ts'
 import { PEER_PATH } from './peer-server.ts'
 
-export interface ServerOptions {
+export interface ServerOptions extends Pick<LabAppOptions, 'allow' | 'sweep' | 'photos' | 'routes'> {
   /** 0 takes any free port */
   port?: number
   /** how many following ports to try when the first is taken; those that the system reserves do not count */
@@ -31,12 +31,6 @@ export interface ServerOptions {
   publicHost?: string
   /** The relay for tabs that cannot reach each other directly. It needs `certificate`. */
   relay?: Pick<Relay, 'port' | 'serversFor'>
-  /** host names besides localhost: of this lab, and of pages elsewhere that use its signaling */
-  allow?: readonly string[]
-  /** folder of a sweep whose results `sweep.html` shows */
-  sweep?: string
-  /** whether pages are offered the backbone, once it is in the folder of data sets; default: no */
-  photos?: boolean
   /** secret of rooms whose address contains none; default: a new one */
   roomSecret?: string
 }
@@ -68,7 +62,7 @@ class ServerError extends Error {
  */
 export async function startServer(options: ServerOptions = {}): Promise<LabServer> {
   const { port = 0, extraPorts = 0, host = '127.0.0.1', datasets = datasetsFolder, built = builtLabFolder, certificate } = options
-  const { ice, publicHost, relay, allow, sweep, photos, roomSecret = newRoomSecret() } = options
+  const { ice, publicHost, relay, allow, sweep, photos, routes, roomSecret = newRoomSecret() } = options
   const server = createServer()
   const both = certificate ? acceptBoth(server, certificate, relay?.port) : null
   const door = both?.door ?? server
@@ -80,7 +74,7 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
-  const lab = createLabApp(server, { datasets, built, settings, allow, sweep, photos })
+  const lab = createLabApp(server, { datasets, built, settings, allow, sweep, photos, routes })
   server.on('request', lab.app)
   server.on('upgrade', (request, socket) => {
     if (!request.url?.startsWith(PEER_PATH)) socket.destroy()

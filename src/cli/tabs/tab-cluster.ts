@@ -6,12 +6,13 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Browser, BrowserContext, Page } from 'playwright'
-import { packWorker, type RunSummary, type SavedWorkers, unpackWorker } from '../../cluster/index.ts'
+import type { RunSummary, SavedWorkers } from '../../cluster/index.ts'
 import { type Examples, hasClients, type RunConfig, storedConfig } from '../../engine/index.ts'
-import { type OwnMember, type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
+import { type OwnRoom, type RoomListener, runInRoom } from '../runs/room-run.ts'
 import { type LabServer, startServer } from '../server/index.ts'
 import { tuningsOfTabs } from '../system/tunings.ts'
 import { DASHBOARD, type Opening, openTabs, reasonOf, stateOf, TabsError, waitForLinks } from './pages.ts'
+import { TabStates } from './tab-states.ts'
 
 /** After the last metrics, the charts need up to this long to be drawn. */
 const DRAWING_MS = 2_500
@@ -34,19 +35,21 @@ export class TabCluster {
     private readonly browser: Browser,
     private readonly context: BrowserContext,
     private readonly server: LabServer | null,
+    private readonly states: TabStates,
     readonly url: string,
   ) {}
 
   /** Leaves nothing open if it fails. @throws TabsError; the signal's reason */
   static async open(browser: Browser, { lab, photos, ...opening }: ClusterOpening): Promise<TabCluster> {
-    const server = lab ? null : await startServer({ photos })
+    const states = new TabStates(!lab)
+    const server = lab ? null : await startServer({ photos, routes: states.routes })
     const address = new URL(server?.url ?? String(lab))
     // This prevents the example that first visitors see.
     address.searchParams.set('simulated', 'false')
     address.hash = `room=run-${randomUUID().slice(0, 8)}`
     let cluster: TabCluster | undefined
     try {
-      cluster = new TabCluster(browser, await browser.newContext({ viewport: DASHBOARD }), server, address.href)
+      cluster = new TabCluster(browser, await browser.newContext({ viewport: DASHBOARD }), server, states, address.href)
       cluster.opened = await openTabs(cluster.context, address.href, opening)
       return cluster
     } catch (error) {
@@ -79,8 +82,7 @@ export class TabCluster {
       if (known) await page.evaluate((known) => window.lab.tunings(known), known)
       const summary = await runInRoom(await this.roomFor(page, config, listener), config, listener, saved)
       if (known) await tuningsOfTabs.addNew(await page.evaluate(() => window.lab.tunings()), known)
-      const model = await page.evaluate(() => window.lab.model())
-      return { summary, model: model ? Buffer.from(model, 'base64') : null }
+      return { summary, model: await modelIn(page) }
     }, listener.signal)
   }
 
@@ -91,8 +93,8 @@ export class TabCluster {
       const rank = await page.evaluate(
         () => window.lab.state().run?.backends.findIndex((_, worker) => window.lab.checkpoints.hasWorker(worker)) ?? -1,
       )
-      const model = await page.evaluate(() => window.lab.model('own'))
-      return model ? [{ rank: rank < 0 ? this.opened.indexOf(page) : rank, file: Buffer.from(model, 'base64') }] : []
+      const model = await modelIn(page, 'own')
+      return model ? [{ rank: rank < 0 ? this.opened.indexOf(page) : rank, file: model }] : []
     }
     return (await Promise.all(this.pages.map(ofTab))).flat()
   }
@@ -163,28 +165,20 @@ export class TabCluster {
         return { ...run, events }
       },
       steer: (order) => page.evaluate((order) => window.lab[order](), order),
-      members: () => this.pages.map(memberOf),
+      members: () => this.pages.map(this.states.memberOf),
     }
   }
 }
 
-const memberOf = (page: Page): OwnMember => ({
-  // A page that is being loaded again has none.
-  hasWorker: (worker) => page.evaluate((worker) => window.lab.checkpoints.hasWorker(worker), worker).catch(() => false),
-  async saveOwn() {
-    const packed = await page.evaluateHandle(() => window.lab.checkpoints.saveOwn())
-    const pieces: Buffer[] = []
-    for (let left = await packed.evaluate((all) => all?.length ?? 0); left > 0; left--)
-      pieces.push(Buffer.from(await packed.evaluate((all) => all?.shift() ?? ''), 'base64'))
-    await packed.dispose()
-    return pieces.length > 0 ? unpackWorker(Buffer.concat(pieces)) : null
-  },
-  async restoreOwn(worker) {
-    const packed = await handOver(page, { worker: await packWorker(worker) })
-    await packed.evaluate(({ worker }) => window.lab.checkpoints.restoreOwn(worker))
-    await packed.dispose()
-  },
-})
+/** Takes the file of a model out of a page, in pieces: the browser copies a message several times. */
+async function modelIn(page: Page, which?: 'own'): Promise<Buffer | null> {
+  const there = await page.evaluateHandle((which) => ({ text: window.lab.model(which) ?? '' }), which)
+  const pieces: Buffer[] = []
+  for (let at = 0, length = await there.evaluate(({ text }) => text.length); at < length; at += PIECE_BYTES)
+    pieces.push(Buffer.from(await there.evaluate(({ text }, range) => text.slice(...range), [at, at + PIECE_BYTES]), 'base64'))
+  await there.dispose()
+  return pieces.length > 0 ? Buffer.concat(pieces) : null
+}
 
 /** Brings arrays into a page, each in pieces of base64. */
 async function handOver(page: Page, arrays: Record<string, ArrayBufferView>) {

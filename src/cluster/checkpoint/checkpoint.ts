@@ -132,24 +132,11 @@ export async function* checkpointPieces(
   yield* zip.end()
 }
 
-/** One worker as a checkpoint of its own, for somebody who knows the run's settings already. */
-export async function packWorker(worker: SimulatedWorkerState, run = 'own'): Promise<Uint8Array<ArrayBuffer>> {
-  const pieces = await writeCheckpoint({
-    run,
-    simulated: false,
-    config: parseRunConfig({ workers: 1 }),
-    workers: [worker],
-    events: [],
-    metrics: 0,
-  })
-  return joinedBytes(
-    pieces,
-    pieces.reduce((bytes, { length }) => bytes + length, 0),
-  )
-}
+/** The pieces of one worker as a checkpoint of its own, for somebody who knows the run's settings already. */
+export const packWorker = (worker: SimulatedWorkerState, run = 'own'): Promise<Uint8Array<ArrayBuffer>[]> =>
+  writeCheckpoint({ run, simulated: false, config: parseRunConfig({ workers: 1 }), workers: [worker], events: [], metrics: 0 })
 
-export const unpackWorker = async (bytes: Uint8Array): Promise<SimulatedWorkerState> =>
-  (await readCheckpoint(new Blob([bytes as Uint8Array<ArrayBuffer>]))).workers[0]
+export const unpackWorker = async (file: PieceReader): Promise<SimulatedWorkerState> => (await readCheckpoint(file)).workers[0]
 
 /** Reads a checkpoint with all of its workers. @throws CheckpointError */
 export async function readCheckpoint(file: PieceReader): Promise<Checkpoint> {
@@ -246,7 +233,7 @@ function parsed(entry: Uint8Array | undefined): unknown {
 
 const bytesOf = (array: SavedArray) => new Uint8Array(array.buffer as ArrayBuffer, array.byteOffset, array.byteLength)
 
-function joinedBytes(parts: Uint8Array[], length: number): Uint8Array<ArrayBuffer> {
+export function joinedBytes(parts: Uint8Array[], length: number): Uint8Array<ArrayBuffer> {
   const joined = new Uint8Array(length)
   let at = 0
   for (const part of parts) {

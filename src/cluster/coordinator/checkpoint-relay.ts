@@ -3,16 +3,26 @@
  * each state to the tab that continues it. On its way, a state is a checkpoint with one worker.
  */
 
-import type { RunConfigInput } from '../../engine/index.ts'
+import { type RunConfigInput, sum } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
-import { packWorker } from '../checkpoint/checkpoint.ts'
+import { joinedBytes, packWorker } from '../checkpoint/checkpoint.ts'
 import { readCheckpoint } from '../checkpoint/index.ts'
 import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import type { RunCoordinator } from './coordinator.ts'
+import { planOf } from './plan.ts'
 import { type Run, RunRefused } from './run.ts'
 
 /** Long enough for the slowest round and for a large model over a slow link. */
 const TIMEOUT_MS = 180_000
+
+/** @throws RunRefused if a packed worker does not fit into a message */
+function checkedSize(pieces: Uint8Array[]): number {
+  const bytes = sum(pieces.map(({ length }) => length))
+  if (bytes <= MAX_MESSAGE_BYTES) return bytes
+  throw new RunRefused(
+    `A worker takes ${bytes} bytes here; at most ${MAX_MESSAGE_BYTES} can go from tab to tab. Simulated runs and lab run have no such limit.`,
+  )
+}
 
 export class CheckpointRelay {
   /** On the host: workers that have arrived for the current save. */
@@ -47,6 +57,12 @@ export class CheckpointRelay {
       await this.waitFor((phase) => phase === 'paused')
       this.arrived.clear()
       this.coordinator.setSaving(true)
+      // The others cannot say that theirs are too large.
+      const { selfId } = this.room
+      if (roster.members.length > 1 && roster.members.includes(selfId)) {
+        await this.waitFor(() => this.arrived.has(selfId))
+        checkedSize(await packWorker(this.arrived.get(selfId) as SimulatedWorkerState))
+      }
       await this.waitFor(() => roster.members.every((id) => this.arrived.has(id)))
       await write(roster.members.flatMap((id) => this.arrived.get(id) ?? []))
     } finally {
@@ -67,7 +83,7 @@ export class CheckpointRelay {
 
   private receive(from: PeerId, message: ArrayBuffer): void {
     const fromHost = from === this.room.getState().hostId && this.coordinator.getState().run?.phase === 'preparing'
-    if (this.room.isHost ? this.onArrival : fromHost) void this.read(from, message)
+    if (this.room.isHost ? planOf(this.room.getState()).run?.saving : fromHost) void this.read(from, message)
   }
 
   private async read(from: PeerId, message: ArrayBuffer): Promise<void> {
@@ -103,10 +119,8 @@ export class CheckpointRelay {
 
   private async send(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
     const { run } = this.coordinator.getState()
-    const { buffer: message } = await packWorker(worker, run?.id)
-    if (message.byteLength > MAX_MESSAGE_BYTES)
-      throw new RunRefused(`A worker takes ${message.byteLength} bytes here; at most ${MAX_MESSAGE_BYTES} can go from tab to tab.`)
-    this.room.sendData(to, 'worker', message)
+    const pieces = await packWorker(worker, run?.id)
+    this.room.sendData(to, 'worker', joinedBytes(pieces, checkedSize(pieces)).buffer)
   }
 
   /** Resolves when the condition holds. Rejects when another run or roster makes that impossible, or after a timeout. */

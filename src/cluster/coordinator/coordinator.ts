@@ -6,6 +6,7 @@
 
 import type { ColumnChoice, MetricEvent, RunConfigInput } from '../../engine/index.ts'
 import type { PeerId, Room, RoomState, Roster, TabStorage } from '../../p2p/index.ts'
+import { importedIn, workersFrom } from '../model-files/models-of-runs.ts'
 import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import { partnersOf } from '../worker/partners.ts'
 import { CheckpointRelay } from './checkpoint-relay.ts'
@@ -31,6 +32,7 @@ import {
 import { type Run, RunRefused, type RunState } from './run.ts'
 import { RunHost } from './run-host.ts'
 import { nameProblem } from './taught-classes.ts'
+import { type ImportedWeights, WeightsRelay } from './weights-relay.ts'
 import { rosterToCome, workerOf } from './workers.ts'
 
 const ANSWER_TIMEOUT_MS = 10_000
@@ -59,6 +61,7 @@ export class RunCoordinator implements Run {
   private readonly historyHandlers = new Set<(events: MetricEvent[]) => void>()
   private readonly host: RunHost
   private readonly relay: CheckpointRelay
+  readonly weights: WeightsRelay
   private plan: RoomPlan = noPlan
   private about: About
   /** This page's worker simulates others. */
@@ -86,6 +89,15 @@ export class RunCoordinator implements Run {
     room.keepPlanWith(keptPlan)
     this.worker = new OwnWorker(post, room.selfId)
     this.relay = new CheckpointRelay(room, this, (worker) => post({ type: 'restore', worker }))
+    this.weights = new WeightsRelay(room, {
+      onProgress: (fraction) => {
+        this.progress = { stage: 'weights', fraction }
+      },
+      onComplete: (values) => {
+        const config = this.worker.run && this.plan.run?.config
+        if (config) this.restoreOwn(workersFrom(importedIn(config, values), config)[0], true)
+      },
+    })
     this.metrics = new MetricsRelay(room)
     this.history = new HistoryRelay(room, (events) => this.historyHandlers.forEach((handler) => handler(events)))
     this.metrics.onEvents((events) => this.history.add(events))
@@ -125,6 +137,11 @@ export class RunCoordinator implements Run {
   /** Starts a run. `workers` in the configuration is replaced by the number of tabs in the room. Only the host can continue from saved workers. */
   start = (config: RunConfigInput, saved?: SimulatedWorkerState[]): Promise<void> =>
     saved ? this.relay.open(config, saved) : this.ask({ type: 'start', config })
+  /** Starts a run of an imported model. Its workers get the weights from this tab, unless they have them. */
+  startImported(config: RunConfigInput, weights: ImportedWeights): Promise<void> {
+    this.weights.held = weights
+    return this.ask({ type: 'start', config, hasWeights: true })
+  }
   pause = (): Promise<void> => this.ask({ type: 'pause' })
   resume = (): Promise<void> => this.ask({ type: 'resume' })
   stepRound = (): Promise<void> => this.ask({ type: 'stepRound' })
@@ -160,15 +177,15 @@ export class RunCoordinator implements Run {
   }
 
   /** For a program on this device: the state of this page's worker, during a pause or after the run. It goes to no other tab. */
-  saveOwn(): Promise<SimulatedWorkerState | null> {
+  saveOwn(part?: number): Promise<SimulatedWorkerState | null> {
     const saved = this.relay.nextOwn()
-    this.post({ type: 'save' })
+    this.post({ type: 'save', part })
     return saved
   }
 
   /** The way back, after the host's `restore`. */
-  restoreOwn(worker: SimulatedWorkerState): void {
-    this.post({ type: 'restore', worker })
+  restoreOwn(worker: SimulatedWorkerState, isMoved = false): void {
+    this.post({ type: 'restore', worker, isMoved })
   }
 
   /** On the host, during a pause: orders all workers to report their states, which their tabs then send. The order ends with the pause. */
@@ -258,6 +275,7 @@ export class RunCoordinator implements Run {
     this.metrics.send()
     if (this.room.isHost) this.metrics.greet()
     this.history.flush()
+    this.weights.follow()
     this.checkWorker()
     this.host.consider()
   }
@@ -317,6 +335,9 @@ export class RunCoordinator implements Run {
       case 'metrics':
         this.metrics.receive(from, message.run, message.events)
         break
+      case 'askWeights':
+        this.weights.answer(from, message.run, message.offset)
+        break
       case 'askHistory':
         this.history.answer(from, message.run)
         break
@@ -357,6 +378,7 @@ export class RunCoordinator implements Run {
     if (run && worker >= 0 && run.workers !== before?.workers)
       this.storage?.setItem(WORKER_KEY, JSON.stringify({ run: run.run, worker } satisfies About['before']))
     this.report(() => this.worker.follow(run, this.about.busy))
+    this.weights.follow()
   }
 
   /** Returns the tabs with which this page's worker exchanges in the run, including those that it will need once all newcomers have joined. */

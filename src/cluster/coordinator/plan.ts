@@ -51,6 +51,8 @@ const runStatus = z
     refused: z.array(peerId).max(1_000),
     /** The workers continue from saved states, which they receive from the host. */
     restored: z.boolean(),
+    /** The tab that has the weights of an imported model, from which each tab makes that state itself. */
+    weightsFrom: peerId.optional(),
     /** All workers pause before this gradient step, counted from 0. */
     until: count.nullable(),
     /** During this pause, all tabs send the states of their workers to the host. */
@@ -170,7 +172,7 @@ const report = z.object({
 
 /** What a tab can ask its host for. The host refuses what it does not know. */
 const ask = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('start'), config: z.unknown() }),
+  z.object({ type: z.literal('start'), config: z.unknown(), hasWeights: z.boolean().optional() }),
   ...(['pause', 'resume', 'stepRound', 'stop'] as const).map((type) => z.object({ type: z.literal(type) })),
   /** Adds the class with this key, or renames it. */
   z.object({ type: z.literal('nameClass'), key: classKey, name: z.string().max(200) }),
@@ -184,6 +186,8 @@ const message = z.discriminatedUnion('type', [
   z.object({ type: z.literal('answer'), id: count, error: text.nullable() }),
   /** From a tab to the host: events of its own worker. From the host: events of all workers. */
   z.object({ type: z.literal('metrics'), run: z.string().max(64), events: z.array(z.unknown()).max(5_000) }),
+  /** Asks for the piece of the run's imported weights that begins at this byte. */
+  z.object({ type: z.literal('askWeights'), run: z.string().max(64), offset: count }),
   /** From a tab that has missed the beginning of the run. */
   z.object({ type: z.literal('askHistory'), run: z.string().max(64) }),
   /** Events of one type as a table. `last` marks the end of the answer. */

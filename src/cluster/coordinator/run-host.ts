@@ -43,7 +43,7 @@ export class RunHost {
       this.room.decide({ ...planOf(state), columns: ask.columns })
       return null
     }
-    if (ask.type === 'start') return this.start(ask.config, null, from)
+    if (ask.type === 'start') return this.start(ask.config, null, from, ask.hasWeights)
     if (!run || !isActive(run)) return 'There is no run to steer. Start one first.'
     const decision = steer(this.knowledge(run), ask.type, nameOf(from))
     if (typeof decision === 'string') return decision
@@ -52,7 +52,7 @@ export class RunHost {
   }
 
   /** Starts a run, or returns the reason why not. `saved` is the number of saved workers to continue; null for a run from the beginning. */
-  start(config: unknown, saved: number | null = null, askedBy = this.room.selfId): string | null {
+  start(config: unknown, saved: number | null = null, askedBy = this.room.selfId, hasWeights = false): string | null {
     const state = this.room.getState()
     const { run, assignment } = planOf(state)
     if (run && isActive(run)) return 'A run is under way. Stop it first.'
@@ -68,7 +68,7 @@ export class RunHost {
     if (typeof status === 'string') return status
     this.losses.clear()
     this.heard.clear()
-    this.decide(status)
+    this.decide(hasWeights ? { ...status, restored: true, weightsFrom: askedBy } : status)
     return null
   }
 

@@ -6,30 +6,27 @@
  *     const workers = workersFrom(imported.startOf(config), config)
  */
 
-import { sha256 } from '@noble/hashes/sha2.js'
-import { bytesToHex } from '@noble/hashes/utils.js'
 import {
   backbone,
   buildModel,
   headOfGraph,
   IMPORT_LIMITS,
   imagesOf,
-  initialParameters,
-  initialState,
-  joinedWeights,
   LabError,
   type LayerGraph,
   named,
+  normalizations,
   type OriginalTensor,
   type Provenance,
   plainModelOf,
   productOf,
   type RunConfig,
+  readLayerGraph,
+  type Step,
   shown,
   type TrainedModel,
-  tensorsOf,
 } from '../../engine/index.ts'
-import { trainedIn } from '../model-files/models-of-runs.ts'
+import { countOfWeights, hashOfWeights, importedIn } from '../model-files/models-of-runs.ts'
 import { permuted } from '../model-files/state-dict.ts'
 import { FLOAT, unsupported } from './constants.ts'
 import { type OnnxFile, type OnnxTensor, readOnnxFile } from './onnx-file.ts'
@@ -51,6 +48,8 @@ export interface Imported {
   settings: { model: 'own-layers'; layers: string }
   /** for the resolver: that the run begins from a file, and from which */
   found: { parent: string }
+  /** all tensors, in the order of the graph and in the lab's layout */
+  values: Float32Array
   /** What a run with these settings begins with. The head is fresh if it has another number of classes. */
   startOf(config: RunConfig): TrainedModel
   notesFor(config: RunConfig): string[]
@@ -67,9 +66,7 @@ export async function importOnnx(bytes: Uint8Array, options: ImportOptions): Pro
 }
 
 function normalizationOf(typed = 'dataset'): LayerGraph['normalization'] {
-  if (typed === 'dataset') return typed
-  if (typed === 'none') return { mean: [0], std: [1] }
-  if (typed === 'imagenet') return { mean: [...backbone.input.mean], std: [...backbone.input.std] }
+  if (Object.hasOwn(normalizations, typed)) return normalizations[typed]
   const lists = typed.split('/').map((list) => list.split(',').map((number) => (number.trim() === '' ? Number.NaN : Number(number))))
   const [mean, std] = lists
   const isList = (list: number[]) => [1, 3].includes(list.length) && list.every(Number.isFinite)
@@ -103,21 +100,24 @@ async function imported(bytes: Uint8Array, about: Pick<LayerGraph, 'file' | 'nor
     throw error instanceof LabError ? unsupported(`cannot be trained: ${error.message}`) : error
   }
   const initializers = new Map(file.initializers.map((tensor) => [tensor.name, tensor]))
-  const weights = new Map(tensors.map((tensor) => [tensor[0], valuesOf(initializers.get(tensor[0]) as OnnxTensor, tensor)]))
-  const hash = sha256.create()
-  for (const values of weights.values()) hash.update(new Uint8Array(values.buffer))
+  const values = new Float32Array(countOfWeights(layers))
+  let offset = 0
+  for (const tensor of tensors) {
+    values.set(valuesOf(initializers.get(tensor[0]) as OnnxTensor, tensor), offset)
+    offset += productOf(tensor[1])
+  }
+  return importedOf(graph, values, notes)
+}
+
+/** A function of its own, so that its result keeps nothing of the file in memory. */
+function importedOf(graph: LayerGraph, values: Float32Array, notes: string[]): Imported {
   return {
-    settings: { model: 'own-layers', layers },
-    found: { parent: JSON.stringify({ from: { file: graph.file, sha256: bytesToHex(hash.digest()) } } satisfies Provenance) },
-    startOf(config) {
-      const model = plainModelOf(config)
-      const start = joinedWeights(initialParameters(model, config.seed), initialState(model))
-      for (const { name, values } of tensorsOf(model, start))
-        if (weights.get(name)?.length === values.length) values.set(weights.get(name) ?? [])
-      return trainedIn(config, start)
-    },
-    notesFor: (config) => [aboutImages(graph, config), ...aboutHead(head.out, head.tensors ?? [], config), ...notes],
-  } satisfies Imported
+    settings: { model: 'own-layers', layers: JSON.stringify(graph) },
+    found: { parent: JSON.stringify({ from: { file: graph.file, sha256: hashOfWeights(values) } } satisfies Provenance) },
+    values,
+    startOf: (config) => importedIn(config, values),
+    notesFor: (config) => [aboutImages(config), ...aboutHead(graph, config), ...notes],
+  }
 }
 
 /** What the default exporter lists as the model's own tensors, and whether each is a parameter. Files of the legacy exporter have no such list. */
@@ -184,7 +184,8 @@ function valuesOf({ raw, listed }: OnnxTensor, [name, shape, order]: OriginalTen
   return order ? permuted(values, shape, order) : values
 }
 
-function aboutImages({ file, input, normalization }: LayerGraph, config: RunConfig): string {
+function aboutImages(config: RunConfig): string {
+  const { file, input, normalization } = readLayerGraph(config.layers)
   const data = imagesOf(config)
   const { mean, std } = normalization === 'dataset' ? data : normalization
   const scaled = String(data.imageShape) === String(input) ? '' : `scaled from ${data.imageShape.join(' x ')} to ${input.join(' x ')}, and `
@@ -192,7 +193,8 @@ function aboutImages({ file, input, normalization }: LayerGraph, config: RunConf
   return `Training begins from the weights in ${file}. Images are ${scaled}normalized with mean ${numbers(mean)} and std ${numbers(std)}${normalization === 'dataset' ? ', those of the data set' : ''}.`
 }
 
-function aboutHead(outputs: number, tensors: OriginalTensor[], config: RunConfig): string[] {
+function aboutHead(graph: LayerGraph, config: RunConfig): string[] {
+  const { out: outputs, tensors = [] } = headOfGraph(graph) as Extract<Step, { out: number }>
   const { classes } = plainModelOf(config)
   const names = tensors.map(([name]) => name).join(' and ')
   return outputs === classes ? [] : [`The model has ${outputs} classes and the data ${classes}, so its head starts fresh: ${names}.`]

@@ -1,4 +1,4 @@
-export { trainedIn, workersFrom } from './models-of-runs.ts'
+export { importedIn, trainedIn, workersFrom } from './models-of-runs.ts'
 export { writeOnnx } from './onnx.ts'
 export { base64Of, type PageModel, writePage } from './page.ts'
 export { hasAdapters, peftFiles, peftZip } from './peft.ts'

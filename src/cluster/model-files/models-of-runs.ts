@@ -2,20 +2,28 @@ import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import {
   hasGroups,
+  IMPORT_LIMITS,
   type ImagesChoice,
   imagesOf,
+  initialParameters,
+  initialState,
   isPretrained,
+  joinedWeights,
   LabError,
   type Lora,
   loraOf,
   type Provenance,
   plainModelOf,
+  productOf,
   type RunConfig,
+  readLayerGraph,
   readProvenance,
   relaid,
   shown,
   startingFrom,
+  sum,
   type TrainedModel,
+  tensorsOf,
   withGroups,
 } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
@@ -48,9 +56,33 @@ export function modelOfRun(
   return { ...trainedIn(config, weights), provenance: { dataset, heldOutImages, ...ofData, privacy, from: readProvenance(parent)?.from } }
 }
 
+export const hashOfWeights = ({ buffer, byteOffset, byteLength }: Float32Array): string =>
+  bytesToHex(sha256(new Uint8Array(buffer, byteOffset, byteLength)))
+
+const originalTensors = (layers: string) => readLayerGraph(layers).steps.flatMap(({ tensors = [] }) => tensors)
+
+/** The number of values in the file of an imported model. Its graph may come from another tab; running statistics are at most as many as parameters. */
+export const countOfWeights = (layers: string): number =>
+  Math.min(2 * IMPORT_LIMITS.parameters, sum(originalTensors(layers).map(([, shape]) => productOf(shape))))
+
+/** What a run of an imported model begins with. The head is fresh if it has another number of classes. @param values as in `ImportedWeights` */
+export function importedIn(config: RunConfig, values: Float32Array): TrainedModel {
+  const model = plainModelOf(config)
+  const isWhole = values.length === model.size + model.stateSize
+  const start = isWhole ? new Float32Array(values.length) : joinedWeights(initialParameters(model, config.seed), initialState(model))
+  const places = new Map(tensorsOf(model, start).map(({ name, values }) => [name, values]))
+  let end = 0
+  for (const [name, shape] of originalTensors(config.layers)) {
+    const size = productOf(shape)
+    end += size
+    if (places.get(name)?.length === size) places.get(name)?.set(values.subarray(end - size, end))
+  }
+  return trainedIn(config, start)
+}
+
 /** The setting `parent` of a run that begins from this model. The hash is that of its weights. */
 export function parentOf({ provenance, weights }: TrainedModel, file = ''): string {
-  const from = { file: file.slice(-200), sha256: bytesToHex(sha256(new Uint8Array(weights.slice().buffer))) }
+  const from = { file: file.slice(-200), sha256: hashOfWeights(weights) }
   return JSON.stringify({ ...provenance, from } satisfies Provenance)
 }
 

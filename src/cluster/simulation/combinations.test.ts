@@ -60,7 +60,7 @@ async function trained(config: RunConfig, saved?: SimulatedWorkerState[], until?
   })
   simulation.runUntil(until ?? null)
   await simulation.run()
-  const workers = await Promise.all((await allSaved(simulation)).map(async (worker) => unpackWorker(await packWorker(worker))))
+  const workers = await Promise.all((await allSaved(simulation)).map(async (worker) => unpackWorker(new Blob(await packWorker(worker)))))
   await simulation.dispose()
   return { ...found, workers }
 }

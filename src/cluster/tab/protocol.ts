@@ -24,8 +24,8 @@ export type WorkerCommand =
       /** The pictures to learn from if the data set is `own`. They stay in this worker. */
       userExamples?: Examples
     }
-  /** The state that such a worker waits for. */
-  | { type: 'restore'; worker: WorkerState }
+  /** The state that such a worker waits for. `isMoved`: nobody else has its vectors, so they are transferred. */
+  | { type: 'restore'; worker: WorkerState; isMoved?: boolean }
   /** Prepare all config.workers workers of a simulated run, which send no frames to other tabs. */
   | {
       type: 'simulate'
@@ -48,7 +48,11 @@ export type WorkerCommand =
    */
   | { type: 'runUntil'; step: number | null }
   /** Answer `saved` with the workers that are here. A simulated run first goes on to the step where all of them wait because of `runUntil`. */
-  | { type: 'save' }
+  | {
+      type: 'save'
+      /** of a tab's own worker, as in `Trainer.save` */
+      part?: number
+    }
   | { type: 'stop' }
   /** Slow this worker down or lose its messages, from now on and in every run of the room. */
   | { type: 'faults'; faults: Faults }

@@ -6,6 +6,7 @@ import { RunCoordinator } from '../coordinator/index.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import { ModelRelay } from './relays.ts'
 import { TableSums } from './table-sums.ts'
+import { buffersOf } from './worker-states.ts'
 
 const FLUSH_MS = 250
 
@@ -44,6 +45,7 @@ export class Tab {
       this.room,
       (order) => {
         if (order.type === 'go') this.controlAtStart = this.sentControl()
+        if (order.type === 'restore' && order.isMoved) return post(order, buffersOf(order.worker))
         if (order.type !== 'prepare') return post(order)
         const switchboard = openSwitchboard?.() ?? null
         const pictures = userDataOf(order.config) && (this.shard ?? userExamples?.(order.config))

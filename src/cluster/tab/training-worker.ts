@@ -26,7 +26,7 @@ import { lossyTransport, noFaults, stragglingBackend } from './fault-injection.t
 import type { Platform } from './platform.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
 import { StoredSimulation, storedWorkers } from './stored-simulation.ts'
-import { WorkerStates } from './worker-states.ts'
+import { buffersOf, WorkerStates } from './worker-states.ts'
 
 /** The page's regular work is driven by this tick, because a worker's timers keep their pace when the page is hidden. */
 const TICK_MS = 1_000
@@ -48,7 +48,7 @@ interface Current {
   /** Links to the workers in other tabs of this browser. */
   direct: DirectLinks | null
   /** Returns the states of all workers that are here, once they wait. */
-  save: (() => Promise<SimulatedWorkerState[]>) | null
+  save: ((part?: number) => Promise<SimulatedWorkerState[]>) | null
   /** Passes the state to a worker that waits for it. */
   restore(worker: WorkerState): void
   restored: Promise<WorkerState>
@@ -133,7 +133,7 @@ export class TrainingWorker {
         this.current?.restore(data.worker)
         break
       case 'save':
-        if (this.current) void this.saveWorkers(this.current)
+        if (this.current) void this.saveWorkers(this.current, data.part)
         break
       case 'stop':
         if (this.current) stop(this.current)
@@ -288,9 +288,9 @@ export class TrainingWorker {
     return { facts: simulation.facts, run, dispose, runUntil: (step) => trained.runUntil(step), stop: () => trained.stop() }
   }
 
-  private async saveWorkers({ run, save }: Current): Promise<void> {
-    const workers = save && (await save().catch(() => null))
-    this.post({ type: 'saved', run, workers })
+  private async saveWorkers({ run, save }: Current, part?: number): Promise<void> {
+    const workers = save && (await save(part).catch(() => null))
+    this.post({ type: 'saved', run, workers }, part === undefined ? [] : workers?.flatMap(buffersOf))
   }
 
   private async prepareWorker(command: JoinCommand, place: Current, shared: SharedOptions & { backend: Backend }): Promise<RunWorker> {
@@ -332,7 +332,9 @@ export class TrainingWorker {
     const looking = { ...shared, openEmbedders: this.looksFrom(command.datasetsUrl), signal: place.stopping.signal }
     const runWorker = await withRows(looking, (rowsOf) => createRunWorker({ ...options, rowsOf }))
     place.changeRoster = (roster, message) => runWorker.changeRoster(roster, message)
-    place.save = async () => [await runWorker.save()]
+    // The vectors are on the device now, and would stay in memory for the whole run.
+    if (from && !joins) from.algorithm = { vectors: {}, values: {} }
+    place.save = async (part) => [await runWorker.save(part)]
     // The ports have arrived once all workers are ready.
     if (shared.config.links === 'direct') await place.direct?.ready
     const own = await this.platform.takeCores(1)

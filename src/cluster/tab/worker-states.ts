@@ -19,6 +19,11 @@ export interface StateStore {
   forgetBefore(time: number): Promise<unknown>
 }
 
+/** The memory of a state's vectors, which can move to another thread without a copy. */
+export const buffersOf = ({ algorithm }: WorkerState): ArrayBuffer[] => [
+  ...new Set(Object.values(algorithm.vectors).map(({ buffer }) => buffer as ArrayBuffer)),
+]
+
 /** Used where nothing survives a crash. It is enough for a tab that slept. */
 function inMemory(): StateStore {
   const states = new Map<string, KeptState>()

@@ -128,7 +128,7 @@ export interface RunWorker extends Training {
   /** Number of gradient steps done. */
   readonly steps: number
   /** Returns the whole state, which another worker can continue as `from`. Allowed before and after the run, and during a pause. */
-  save(): Promise<WorkerState>
+  save: Trainer['save']
   changeRoster(roster: Roster, message: string): void
 }
 
@@ -311,9 +311,9 @@ function runWorkerOf(
     get steps() {
       return trainer.steps
     },
-    save: async () => ({
-      ...(await trainer.save()),
-      ...(from?.start && { start: from.start }),
+    save: async (part) => ({
+      ...(await trainer.save(part)),
+      ...(from?.start && !part && { start: from.start }),
       ...(examples && { examples }),
       heard: exchange.heard(),
     }),

@@ -7,6 +7,9 @@ export interface Remembered {
   values: Record<string, unknown>
 }
 
+/** A model with more parameters is large: copies of its vectors are made sparingly. A part of a saved memory has this many values, or one vector. */
+export const LARGE_MODEL_SIZE = 10_000_000
+
 /**
  * What one worker's algorithm keeps from step to step, including its model. Names are the letters of the algorithm's equations. The memory is saved
  * with the worker, and an algorithm created with a saved memory continues where the last one stopped.
@@ -28,8 +31,7 @@ export class Memory {
     readonly space: VectorSpace,
     saved: Remembered = { vectors: {}, values: {} },
   ) {
-    const { vectors, values } = structuredClone(saved)
-    this.saved = { vectors: new Map(Object.entries(vectors)), values: new Map(Object.entries(values)) }
+    this.saved = { vectors: new Map(Object.entries(saved.vectors)), values: new Map(Object.entries(structuredClone(saved.values))) }
   }
 
   /** Returns the vector of this name with its saved values, or else with those of `start`, or else with zeros. */
@@ -92,17 +94,18 @@ export class Memory {
     this.saved.vectors.delete(name)
   }
 
-  /** Returns a copy of everything in this memory. */
-  async save(isWithinRound = false): Promise<Remembered> {
+  /** Returns a copy of everything in this memory. @param part takes only some vectors: the model is in part 0, and a part after the last has none */
+  async save(isWithinRound = false, part?: number): Promise<Remembered> {
     const scratch = (isWithinRound ? this.scratchVectors : []).map((vector, k) => [`scratch ${k}`, vector] as const)
-    const vectors = await Promise.all(
-      [...this.vectorsByName, ...scratch].map(async ([name, vector]) => [name, await vector.read()] as const),
-    )
-    return structuredClone({
-      // Saved vectors that the algorithm has not asked for yet must not get lost.
-      vectors: Object.fromEntries([...this.saved.vectors, ...vectors]),
-      values: Object.fromEntries([...this.cells].map(([name, { value }]) => [name, value])),
-    })
+    // Saved vectors that the algorithm has not asked for yet must not get lost.
+    const all = [...this.vectorsByName, ...scratch, ...this.saved.vectors]
+    const each = Math.max(1, Math.floor(LARGE_MODEL_SIZE / this.space.size))
+    const wanted = part === undefined ? all : all.slice(part * each, (part + 1) * each)
+    const vectors = await Promise.all(wanted.map(async ([name, one]) => [name, 'read' in one ? await one.read() : one.slice()] as const))
+    return {
+      vectors: Object.fromEntries(vectors),
+      values: part ? {} : structuredClone(Object.fromEntries([...this.cells].map(([name, { value }]) => [name, value]))),
+    }
   }
 
   dispose(): void {

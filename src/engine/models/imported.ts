@@ -62,6 +62,12 @@ export type Step = z.output<typeof stepSchema>
 export type LayerGraph = z.output<typeof graphSchema>
 export type OriginalTensor = z.output<typeof tensor>
 
+export const normalizations: Record<string, LayerGraph['normalization']> = {
+  dataset: 'dataset',
+  imagenet: { mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] },
+  none: { mean: [0], std: [1] },
+}
+
 /** Layers that people write themselves are a list. */
 export const isImported = ({ model, layers }: { model?: string; layers?: string }): boolean =>
   model === 'own-layers' && layers?.startsWith('{') === true

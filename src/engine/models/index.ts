@@ -112,6 +112,7 @@ export {
   isImported,
   isOnnxFile,
   type LayerGraph,
+  normalizations,
   type OriginalTensor,
   readLayerGraph,
   type Step,

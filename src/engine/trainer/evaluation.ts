@@ -1,6 +1,7 @@
 /* Measures how good the models are. Every worker tests its own, and all of them together test the mean of their models. */
 
 import type { Algorithm } from '../algorithms/types.ts'
+import { LARGE_MODEL_SIZE } from '../base/memory.ts'
 import { sum } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import type { ClientSample } from '../data/clients.ts'
@@ -250,9 +251,13 @@ export class Evaluator {
     const { state } = this.parts.runner
     const own = { model: await algorithm.model.read(), state: state && (await state.read()) }
     const point = algorithm.evaluationPoint ? await this.written((into) => algorithm.evaluationPoint?.(into)) : null
-    const correction = algorithm.correction ? await this.written((into) => algorithm.correction?.(into)) : null
+    // Invariants hold for each entry, so a large model checks only some. All corrections would double what an evaluation sends.
+    const stride = own.model.length > LARGE_MODEL_SIZE ? 101 : 1
+    const some = (vector: Vector) => (stride > 1 ? vector.sample(0, stride, Math.floor(vector.size / stride)) : vector.read())
+    const correction = algorithm.correction ? await this.written((into) => algorithm.correction?.(into), some) : null
+    const pull = algorithm.pullOfCopies && (await this.written(algorithm.pullOfCopies, some))
     return {
-      own: { ...own, correction, pull: algorithm.pullOfCopies ? sketchOf(await this.written(algorithm.pullOfCopies), own.model) : [] },
+      own: { ...own, correction, pull: pull ? sketchOf(pull, stride > 1 ? await some(algorithm.model) : own.model) : [] },
       mean: {
         model: toAverage(own.model.slice()),
         point: point && toAverage(point),
@@ -354,12 +359,12 @@ export class Evaluator {
     return { clientsLow: below(0.1), clientsMedian: below(0.5), clientsHigh: below(0.9) }
   }
 
-  private written(write: (into: Vector) => void): Promise<Float32Array> {
+  private written(write: (into: Vector) => void, read = (vector: Vector) => vector.read()): Promise<Float32Array> {
     return inTurn(this.parts.test, async () => {
       const vector = this.parts.runner.space.zeros()
       try {
         write(vector)
-        return await vector.read()
+        return await read(vector)
       } finally {
         vector.dispose()
       }
@@ -421,7 +426,11 @@ function sketchOf(pull: Float32Array, model: Float32Array): number[] {
 
 const relativeTo = (value: number, whole: number) => (whole === 0 ? 0 : value / whole)
 
-const squaredNorm = (a: Float32Array) => a.reduce((sum, value) => sum + value * value, 0)
+function squaredNorm(a: Float32Array): number {
+  let sum = 0
+  for (let i = 0; i < a.length; i++) sum += a[i] * a[i]
+  return sum
+}
 
 function squaredDistance(a: Float32Array, b: Float32Array): number {
   let sum = 0

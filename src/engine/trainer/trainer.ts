@@ -6,6 +6,7 @@
 import { partnersOf, stepsPerRound } from '../algorithms/index.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
 import { LabError } from '../base/errors.ts'
+import { LARGE_MODEL_SIZE } from '../base/memory.ts'
 import type { RandomSource } from '../base/random.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { Batches } from '../data/batches.ts'
@@ -65,7 +66,7 @@ export interface TrainerParts {
   onInsight?(insight: Insight): void
   /** called when the trainer pauses at this step because of runUntil */
   onPaused?(step: number): void
-  /** Called between two rounds unless training is paused. Training waits for it. */
+  /** Called between two rounds unless training is paused. Training waits for it. `save` gives the state with which the worker can return to the run. */
   onRoundEnd?(save: () => Promise<WorkerState>): Promise<void> | void
 }
 
@@ -108,7 +109,8 @@ export class Trainer {
     // With masks, a returned worker must not send its model: it trained it alone, and in a sum with few others it could be seen.
     this.standing = restartFrom && joinsAs === 'returned' ? 'new' : joinsAs
     if (!from) return
-    if (this.standing === 'stayed') this.contexts.averaged = { parameters: from.algorithm.vectors.model, state: from.modelState }
+    if (restartFrom && this.standing === 'stayed')
+      this.contexts.averaged = { parameters: from.algorithm.vectors.model, state: from.modelState }
     this.step = from.steps
   }
 
@@ -162,23 +164,33 @@ export class Trainer {
     this.wake?.()
   }
 
-  /** Returns the complete state of this worker. Call it only between two rounds: before or after the run, in a pause, or in onRoundEnd. */
-  async save(): Promise<WorkerState> {
+  /**
+   * Returns the complete state of this worker. Call it only between two rounds: before or after the run, in a pause, or in onRoundEnd.
+   * @param part as in `Memory`. All other long arrays are in part 0
+   */
+  async save(part?: number): Promise<WorkerState> {
     await this.losses.report()
     const { memory, runner, evaluator, own } = this.device.now
     const [algorithm, modelState] = await Promise.all([
-      memory.save(this.step % stepsPerRound(this.parts.config) !== 0),
+      memory.save(this.step % stepsPerRound(this.parts.config) !== 0, part),
       runner.state?.read() ?? null,
     ])
     return {
       steps: this.step,
       algorithm,
       modelState,
-      ...(own && { personal: await own.save() }),
-      evaluated: evaluator.evaluated,
+      ...(own && !part && { personal: await own.save() }),
+      evaluated: part ? null : evaluator.evaluated,
       batches: this.parts.batches.save(),
       totals: this.tally.totals(),
     }
+  }
+
+  /** A copy of all vectors of a large model would double the memory of a tab. Such a worker returns with its model alone, as after a lost device. */
+  private async saveForReturn(): Promise<WorkerState> {
+    if (this.device.gradient.size <= LARGE_MODEL_SIZE) return this.save()
+    const first = await this.save(0)
+    return { ...first, algorithm: { ...first.algorithm, values: {} }, evaluated: null }
   }
 
   /** To be called when the roster changes: wakes a paused worker, because all have to settle. */
@@ -222,7 +234,7 @@ export class Trainer {
       await woken
       this.wake = null
     }
-    if (!this.stopped && betweenRounds) await this.parts.onRoundEnd?.(() => this.save())
+    if (!this.stopped && betweenRounds) await this.parts.onRoundEnd?.(() => this.saveForReturn())
     this.tally.otherMs += performance.now() - start
   }
 

@@ -93,6 +93,7 @@ export class Room {
     worker: new Set<DataListener>(),
     model: new Set<DataListener>(),
     sums: new Set<DataListener>(),
+    weights: new Set<DataListener>(),
     message: new Set<(from: PeerId, body: unknown) => void>(),
     loss: new Set<(id: PeerId, reason: string) => void>(),
     offense: new Set<(sentence: string) => void>(),

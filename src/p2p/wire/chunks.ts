@@ -12,8 +12,8 @@
 
 import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 
-/** What a message carries, with its number in the header: membership and metrics, a frame of a round, a worker that moves, a trained model, or sums of tables. */
-const kindCodes = { control: 1, frame: 2, worker: 3, model: 4, sums: 5 } as const
+/** What a message carries, with its number in the header: membership and metrics, a frame of a round, a worker that moves, a trained model, sums of tables, or a piece of imported weights. */
+const kindCodes = { control: 1, frame: 2, worker: 3, model: 4, sums: 5, weights: 6 } as const
 export type TrafficKind = keyof typeof kindCodes
 /** Everything large. The layers above take each kind with a handler of its own. */
 export type DataKind = Exclude<TrafficKind, 'control'>

@@ -47,6 +47,7 @@ export const headerTexts = {
   } satisfies Record<ShownPhase, string>,
   /** what a tab does before training, by the stage it reports */
   stages: {
+    weights: 'receiving the weights',
     data: 'loading data',
     photos: 'looking at the images',
     model: 'building the model',

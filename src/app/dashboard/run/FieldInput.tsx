@@ -8,11 +8,12 @@ import {
   TextInput,
 } from '@mantine/core'
 import { setField } from '../../lab/page-actions.ts'
+import { ImportedModel } from './ImportedModel.tsx'
 import { FieldOrigin } from './Origins.tsx'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
-import { countedIn, describeRange, isImported, modalities, nounsOf, readLayerGraph, settings } from '../../../engine/index.ts'
+import { countedIn, describeRange, isImported, modalities, nounsOf, settings } from '../../../engine/index.ts'
 import { type FieldSpec, fieldAdvice, fieldNote } from '../../../form/index.ts'
 import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/index.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
@@ -52,9 +53,8 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     error,
     onChange: (option: string | null) => option !== null && setField(path, option),
   }
-  // The graph of an imported model is nothing to type in.
   if (path === 'layers' && !issue && isImported({ model: 'own-layers', layers: String(value) }))
-    return <TextInput className="field wide" name={path} label={label} readOnly value={readLayerGraph(String(value)).file} />
+    return <ImportedModel layers={String(value)} />
   switch (field.kind) {
     case 'switch':
       return (

@@ -1,8 +1,8 @@
 /* A PyTorch model that somebody has opened on this page. Its graph is in the form, and its weights stay here until a run hands them to its workers. */
 
 import type { Imported } from '../../../cluster/import/index.ts'
-import { workersFrom } from '../../../cluster/index.ts'
-import { isImported, messageOf, parseRunConfig, type RunConfigInput } from '../../../engine/index.ts'
+import type { ImportedWeights } from '../../../cluster/index.ts'
+import { isImported, messageOf, parseRunConfig, type RunConfigInput, readLayerGraph } from '../../../engine/index.ts'
 import { formatBytes } from '../../base/format.ts'
 import { leaveFront, setField } from '../page-actions.ts'
 import { addToLog } from '../store.ts'
@@ -32,14 +32,20 @@ export async function openOnnx(file: File, files: readonly File[]): Promise<void
   }
 }
 
-/** The settings and workers with which a run of that model begins; null for other models. */
-export function importedStart(input: RunConfigInput) {
+/** The form can change the normalization of a graph, and nothing else. */
+const isSameModel = (...graphs: (string | undefined)[]) =>
+  new Set(graphs.map((layers) => JSON.stringify({ ...readLayerGraph(layers), normalization: null }))).size === 1
+
+/** The settings and weights with which a run of that model begins; null for other models. @param received the weights of the room's last such run */
+export function importedStart(input: RunConfigInput, received: ImportedWeights | null) {
   if (!isImported(input)) return null
-  if (!opened || opened.settings.layers !== input.layers) {
+  const own = opened && { ...opened.settings, ...opened.found, values: opened.values }
+  const weights = [own, received].find((one) => one && isSameModel(one.layers, input.layers))
+  if (!weights) {
     addToLog('warning', runTexts.imported.noWeights)
     return null
   }
-  const config = parseRunConfig({ ...input, ...opened.found })
-  for (const note of opened.notesFor(config)) addToLog('info', note)
-  return { config, workers: workersFrom(opened.startOf(config), config) }
+  const config = parseRunConfig({ ...input, parent: weights.parent })
+  if (weights === own) for (const note of opened?.notesFor(config) ?? []) addToLog('info', note)
+  return { config, weights }
 }
