@@ -13,6 +13,7 @@ import {
   isImported,
   isKept,
   isPrivacySwitch,
+  partnersOf,
   type Resolved,
   type ResolveOptions,
   type RunConfig,
@@ -21,7 +22,7 @@ import {
   tryResolve,
   valuesWhere,
 } from '../engine/index.ts'
-import { chosenIn, type Draft, draftOf, issueText } from '../form/index.ts'
+import { chosenIn, type Draft, draftOf, issueText, without } from '../form/index.ts'
 import { controls } from './controls.ts'
 import { ruleSettings, withRuleNumbers } from './rule-numbers.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
@@ -48,6 +49,10 @@ export interface Choice {
   trial: PlannedRun
   /** a run for each seed */
   runs: PlannedRun[]
+  /** Workers that never exchange are judged by their own models, because the average of these says little. */
+  score?: 'mean'
+  /** At an edge of the grid: the same choice with the next learning rate, which is planned only when it is needed. */
+  beyond?(): Choice | null
 }
 
 export interface SweepPlan {
@@ -63,6 +68,7 @@ export interface SweepPlan {
 
 const MAX_RUNS = 20_000
 const MAX_ISSUES = 10
+const MAX_ADDED_RATES = 6
 /** Share of the training images that is held out for tuning, unless the file gives a number. */
 const HELD_OUT_SHARE = 0.1
 
@@ -94,7 +100,8 @@ export function planOfSweep(
   const rows = new Map<string, PlannedRow>()
   /** Combines entries to a run; null if its configuration is invalid. */
   const planned = (entries: SweepEntry[], extra: Draft = {}): PlannedRun | null => {
-    const resolved = complaints.check(entries, { ...baseline, ...draftIn(entries), ...extra }, options)
+    const given = 'steps' in extra ? without(draftIn(entries), 'epochs') : draftIn(entries)
+    const resolved = complaints.check(entries, { ...baseline, ...given, ...extra }, options)
     if (!resolved) return null
     const { config } = resolved
     // Trials and controls differ from the runs only in what the lab itself has chosen.
@@ -113,6 +120,30 @@ export function planOfSweep(
     return { key: (data?.keyOf ?? keyOf)(config), config, settings: { ...(control && { control }), ...settings } }
   }
 
+  // A sweep that an earlier release may have begun tunes as that did.
+  const isNew = defaults > 6 || file.trialLength !== undefined
+  const choiceOf = (row: PlannedRun, entries: SweepEntry[]): Choice | null => {
+    const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
+    const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => planned([...entries, ...seed], evaluated))
+    const length = runs[0] && file.trialLength && shortened(runs[0].config, file.trialLength)
+    const trial = planned([...entries, ...seeds.slice(0, 1)], tune.length > 0 ? { heldOutImages: heldOutOf(row.config), ...length } : {})
+    if (!trial || !runs.every((run) => run !== null)) return null
+    // A trial belongs to its row even if that is named by its length.
+    const { settings } = length ? runs[0] : trial
+    const tuned = Object.fromEntries(Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
+    return { tuned, trial: { ...trial, settings }, runs, ...(isNew && partnersOf(trial.config) === 'nobody' && { score: 'mean' }) }
+  }
+  const withRates = (choice: Choice, row: PlannedRun, entries: SweepEntry[], [rate, ...further]: number[]): Choice => {
+    let next: Choice | null | undefined
+    const beyond = () => {
+      if (next !== undefined) return next
+      const found = choiceOf(row, [...entries, { place: name, draft: { learningRate: String(rate) } }])
+      next = found && withRates(found, row, entries, further)
+      return next
+    }
+    return rate ? { ...choice, beyond } : choice
+  }
+
   /** A control changes the run of `base`, with the first value of each axis that this leaves open. */
   const controlled = file.controls.flatMap(({ id, place }) => {
     const open = others.map(({ options }) => options[0]).filter(({ draft }) => Object.keys(draft).every((path) => !(path in draftIn(base))))
@@ -126,21 +157,21 @@ export function planOfSweep(
     // Combinations that only differ in settings that the algorithm does not use are the same run.
     if (!row || rows.has(JSON.stringify(row.settings)) || (row.settings.control && rowKeys.has(row.key))) continue
     rowKeys.add(row.key)
-    const choices = new Map<string, Choice>()
-    for (const choice of product(tune)) {
-      const entries = [...own, ...choice]
-      const trial = planned([...entries, ...seeds.slice(0, 1)], tune.length > 0 ? { heldOutImages: heldOutOf(row.config) } : {})
-      const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
-      const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => planned([...entries, ...seed], evaluated))
-      if (!trial || runs.includes(null) || choices.has(trial.key)) continue
+    const choices = new Map<string, { choice: Choice; entries: SweepEntry[] }>()
+    for (const values of product(tune)) {
+      const entries = [...own, ...values]
+      const choice = choiceOf(row, entries)
+      if (!choice || choices.has(choice.trial.key)) continue
       const inVersion = (version: number) =>
         tryResolve(chosenIn(withRuleNumbers({ ...baseline, ...draftIn(entries) })), { ...options, version })
       if (choices.size === 0 && !data && !('recipe' in draftIn(entries)))
         for (const one of correctedDefaults(inVersion(since), inVersion(CONFIG_VERSION))) corrected.set(one.path, one)
-      const tuned = Object.fromEntries(Object.entries(trial.settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
-      choices.set(trial.key, { tuned, trial, runs: runs.filter((run) => run !== null) })
+      choices.set(choice.trial.key, { choice, entries })
     }
-    rows.set(JSON.stringify(row.settings), { settings: row.settings, choices: [...choices.values()] })
+    const grid = [...choices.values()].map(({ choice }) => choice)
+    const rates = [...new Set(grid.map(({ tuned }) => Number(tuned.learningRate)))].sort((a, b) => a - b)
+    const growing = [...choices.values()].map(({ choice, entries }) => withRates(choice, row, entries, ratesBeyond(choice, rates)))
+    rows.set(JSON.stringify(row.settings), { settings: row.settings, choices: isNew ? growing : grid })
   }
   complaints.end()
   refuseIdle([...axes, ...tune], base, used)
@@ -156,13 +187,24 @@ function denseBaseline(entries: readonly SweepEntry[]): Draft {
 
 const draftIn = (entries: readonly SweepEntry[]): Draft => Object.assign({}, ...entries.map((entry) => entry.draft))
 
-/** The keys of all runs that the plan may need. */
+/** The keys of all runs in the plan's grids. */
 export const keysIn = ({ rows }: SweepPlan): string[] =>
   rows.flatMap(({ choices }) => choices.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]))
 
-/** The number of runs in a plan. Of a row's choices, all are tried, but only one gets a run for each seed. */
-export function countRuns({ rows }: SweepPlan): number {
-  return rows.reduce((sum, { choices }) => sum + (choices.length > 1 ? choices.length : 0) + (choices.at(0)?.runs.length ?? 0), 0)
+/** If a choice has the highest or lowest learning rate of the grid: the rates that continue it, spaced like its last two. */
+function ratesBeyond({ tuned }: Choice, sorted: number[]): number[] {
+  const rate = Number(tuned.learningRate)
+  const neighbor = rate === sorted[0] ? sorted.at(1) : rate === sorted.at(-1) && sorted.at(-2)
+  if (!neighbor) return []
+  const factor = rate / neighbor
+  const rates = [rate * factor]
+  while (rates.length < MAX_ADDED_RATES) rates.push(rates[rates.length - 1] * factor)
+  return rates.map((one) => Number(one.toPrecision(3)))
+}
+
+/** The length of a trial, in place of that of its run. */
+function shortened({ steps, rounds }: RunConfig, share: number): Draft {
+  return { [rounds > 0 ? 'rounds' : 'steps']: String(Math.ceil(share * steps)) }
 }
 
 /**

@@ -50,6 +50,8 @@ export interface SweepFile {
   base: SweepEntry[]
   axes: Axis[]
   tune: Axis[]
+  /** the share of a run's steps that a trial takes, if the file names one */
+  trialLength?: number
   controls: { id: ControlId; place: string }[]
   /** the version whose defaults apply to everything that the file leaves out, if it names one */
   defaults?: number
@@ -68,7 +70,7 @@ export interface SweepFile {
 /** Reading stops after this many errors, because nobody reads more at once. */
 const MAX_ISSUES = 10
 
-const PARTS = ['name', 'defaults', 'base', 'axes', 'tune', 'controls']
+const PARTS = ['name', 'defaults', 'base', 'axes', 'tune', 'controls', 'trialLength']
 const fieldNames = [...new Set([...fieldAt.keys()].map((path) => path.replace(/\.id$/, '')).concat(choosableNames))]
 /** As people write it: `algorithm`, not `algorithm.id` */
 const nameIn = (written: string) => (fieldAt.has(`${written}.id`) ? written : pathOfName(written))
@@ -140,6 +142,7 @@ class SweepReader {
       base: others.flatMap(({ name, place, value }) => this.entry(name, place, value) ?? []),
       axes: this.axesOf('axes', parts),
       tune: this.axesOf('tune', parts),
+      trialLength: this.trialLengthOf(parts),
       controls: this.controlsIn(parts.get('controls')),
       defaults: this.defaultsOf(parts),
       notes: this.said,
@@ -180,6 +183,16 @@ class SweepReader {
     if (version >= 1 && isVersion(version)) return version
     const place = node?.range ? `${this.at(node.range[0])} defaults` : 'defaults'
     this.complain(place, `got ${node ? this.source(node) : 'nothing'}; allowed: whole numbers, 1 to ${CONFIG_VERSION}`)
+    return undefined
+  }
+
+  private trialLengthOf(parts: ReadonlyMap<string, Node | null>): number | undefined {
+    const node = parts.get('trialLength')
+    if (node === undefined) return undefined
+    const share = numberIn('learningRate', typedIn(node)) ?? 0
+    if (share > 0 && share <= 1 && parts.has('tune')) return share
+    const allowed = parts.has('tune') ? 'allowed: a share of a run’s steps, above 0 and at most 1' : 'allowed only beside tune'
+    this.complain(`${this.at(node?.range?.[0] ?? 0)} trialLength`, `got ${(node && this.source(node)) || 'nothing'}; ${allowed}`)
     return undefined
   }
 

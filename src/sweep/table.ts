@@ -2,44 +2,13 @@ import type { SweepSummary } from '../cluster/index.ts'
 import { type Evaluation, type RunSummary, sentByClients } from '../cluster/index.ts'
 import { isPersonalized, meanOf, ruleInOneLine, storedConfig } from '../engine/index.ts'
 import { csvOf } from '../export/index.ts'
-import type { PlannedRow, PlannedRun, Settings, SweepPlan } from './plan.ts'
+import type { Settings, SweepPlan } from './plan.ts'
+import { chosenOf, type Records, type RunRecord } from './tuning.ts'
 
 /** A row of the table in a sweep's `summary.json`. */
 export type TableRow = SweepSummary['table'][number]
 
 export type Estimate = NonNullable<TableRow['accuracy']>
-
-/** A run in the same file. */
-export type RunRecord = SweepSummary['runs'][number]
-
-export type Records = ReadonlyMap<string, RunRecord>
-
-/** The choice with the best trial; null before all trials are over, or if all have failed. */
-export function chosenOf({ choices }: PlannedRow, records: Records): PlannedRow['choices'][number] | null {
-  if (choices.length === 1) return choices[0]
-  const scores = choices.map(({ trial }) => {
-    const record = records.get(trial.key)
-    return record && ((record.r2 ?? record.accuracy)?.averaged ?? Number.NEGATIVE_INFINITY)
-  })
-  if (scores.includes(undefined)) return null
-  const best = Math.max(...scores.map(Number))
-  return Number.isFinite(best) ? choices[scores.indexOf(best)] : null
-}
-
-export interface WantedRun extends PlannedRun {
-  purpose: RunRecord['purpose']
-  /** Trials come first, then all rows with the first seed, and so on. So a sweep that is stopped early has results for all rows. */
-  turn: number
-}
-
-/** The runs that a plan needs, as far as its trials have decided. */
-export function wantedRuns({ rows }: SweepPlan, records: Records): WantedRun[] {
-  return rows.flatMap((row, i) => {
-    const trials = row.choices.length > 1 ? row.choices.map(({ trial }): WantedRun => ({ ...trial, purpose: 'trial', turn: i })) : []
-    const runs = chosenOf(row, records)?.runs ?? []
-    return [...trials, ...runs.map((run, seed): WantedRun => ({ ...run, purpose: 'result', turn: (seed + 1) * rows.length + i }))]
-  })
-}
 
 export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): TableRow[] {
   const isPersonal = rows.some(({ choices }) => isPersonalized(choices[0].runs[0].config))

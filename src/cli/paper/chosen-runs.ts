@@ -85,14 +85,14 @@ export async function readKnownRuns(folder: string, sweep: string): Promise<Swee
 }
 
 /**
- * Writes a sweep's summary to that folder, a line for each run, so that changes are easy to read. It leaves out curves and names of machines. It never
+ * Writes a sweep's summary to that folder, a line for each run, so that changes are easy to read. It leaves out names of machines, and curves that have only their last point. It never
  * replaces a summary of more runs.
  */
 export async function keepSummary(folder: string, summary: SweepSummary): Promise<void> {
   const finished = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
   if (finished.length < (await readKnownRuns(folder, summary.name)).length) return
   const { runs: _, ...rest } = { ...summary, machines: [], expectedEnd: null }
-  const lines = finished.map((run) => JSON.stringify({ ...run, machine: null, curve: [] }))
+  const lines = finished.map((run) => JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }))
   await mkdir(folder, { recursive: true })
   await writeWhole(fileOf(folder, summary.name), `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`)
 }

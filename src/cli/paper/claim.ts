@@ -1,7 +1,7 @@
 /* What a claim of a paper consists of, the sizes at which it is tested, and the runs that follow from it. */
 
 import type { Settings } from '../../export/index.ts'
-import { planOfSweep, readSweep, type SweepPlan } from '../../sweep/index.ts'
+import { type Choice, planOfSweep, readSweep, type SweepPlan } from '../../sweep/index.ts'
 
 /** How large the experiments are. All claims together take 15 minutes or 8 hours on two cores; `full` is as in the papers, for GPUs. */
 export const scales = ['minutes', 'night', 'full'] as const
@@ -21,6 +21,10 @@ export interface Sweep {
   base: Record<string, SettingValue>
   axes: Record<string, SettingValue | SettingValue[]>
   tune?: Record<string, number[]>
+  trialLength?: number
+  defaults?: number
+  /** the most seeds that its rows get */
+  maxSeeds?: number
 }
 
 /** A claim of a paper, and the runs that test it. */
@@ -108,21 +112,31 @@ const DEFAULTS = 1
  */
 export function planOfClaim({ name, sweeps }: Claim, scale: Scale, most: number, countOf = (_: Settings) => most): SweepPlan {
   const seed = Array.from({ length: most }, (_, i) => i + 1)
-  const plans = (sweeps[scale] ?? []).map(({ base, axes, tune = {} }) =>
-    planOfSweep(readSweep(name, JSON.stringify({ defaults: DEFAULTS, base, axes: { ...axes, seed }, tune }))),
+  const plans = (sweeps[scale] ?? []).map(({ base, axes, tune = {}, maxSeeds, ...parts }) =>
+    planOfSweep(
+      readSweep(name, JSON.stringify({ defaults: DEFAULTS, ...parts, base, axes: { ...axes, seed: seed.slice(0, maxSeeds) }, tune })),
+    ),
   )
   const rows = plans.flatMap(({ rows }) => rows)
   return {
-    defaults: DEFAULTS,
+    defaults: plans.at(0)?.defaults ?? DEFAULTS,
     corrected: [],
     name: `${name}-${scale}`,
     rows: rows
       .filter(({ settings }) => countOf(settings) > 0)
       .map(({ settings, choices }) => ({
         settings,
-        choices: choices.map((choice) => ({ ...choice, runs: choice.runs.slice(0, countOf(settings)) })),
+        choices: choices.map((choice) => withSeeds(choice, countOf(settings))),
       })),
   }
+}
+
+function withSeeds({ runs, beyond, ...choice }: Choice, count: number): Choice {
+  const next = () => {
+    const found = beyond?.()
+    return found ? withSeeds(found, count) : null
+  }
+  return { ...choice, runs: runs.slice(0, count), beyond: beyond && next }
 }
 
 /** What runs on CIFAR-10 have in common: for minutes and for a night on a few cores, and with the papers' own lengths. */

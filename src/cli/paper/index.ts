@@ -4,6 +4,7 @@ import { gmcResnet20 } from './claims/gmc-resnet20.ts'
 import { gmcTables } from './claims/gmc-tables.ts'
 import { gmcVariants } from './claims/gmc-variants.ts'
 import { gossipUnderSkew } from './claims/gossip-under-skew.ts'
+import { mainModels } from './claims/main-models.ts'
 import { niidBench } from './claims/niid-bench.ts'
 import { fedavgCifar10, femnist, mnistLogistic, pflCifar10 } from './claims/phones.ts'
 import { prSgd } from './claims/pr-sgd.ts'
@@ -24,6 +25,7 @@ export const claims: readonly Claim[] = [
   gmcVariants,
   prSgd,
   ump,
+  mainModels,
   serverSteps,
   gossipUnderSkew,
   niidBench,

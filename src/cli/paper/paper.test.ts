@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { SweepSummary } from '../../cluster/index.ts'
-import { keysIn } from '../../sweep/index.ts'
+import { possibleChoices } from '../../sweep/index.ts'
 import { projectFolder } from '../system/paths.ts'
 import { issueOfOnly, isWanted, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
 import { type ClaimMap, isRow, placesOf, planOfClaim, type Scale, scalesOf } from './claim.ts'
@@ -25,7 +25,7 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
     const { rows } = plan
     const { maps, compared } = judge(claim, { table: rows as unknown as SweepSummary['table'], runs: [] })
     return {
-      keys: keysIn(plan),
+      keys: possibleChoices(plan).flatMap(({ trial, runs }) => [trial, ...runs].map(({ key }) => key)),
       rows,
       comparisons: [...maps.flatMap(({ places }) => places.flat()), ...compared].map(({ comparison }) => comparison),
       published: besidePublished(claim, { table: rows as unknown as SweepSummary['table'], runs: [] }).map(({ published }) => published),
@@ -191,8 +191,10 @@ describe('a map', () => {
   it('says where the claim holds, where it does not, and where that is open', () => {
     const { maps, compared } = judge(claim, all)
     expect(compared).toEqual([])
-    expect(countsText(maps[0])).toBe('holds in 2 of 4 settings, does not hold in 1')
-    expect(countsText(maps[0], { isReconstructed: true })).toBe('holds in 2 of 4 settings, not reproduced by our reconstruction in 1')
+    expect(countsText(maps[0])).toBe('holds in 2 of 4 settings, does not hold in 1, not decided in 1')
+    expect(countsText(maps[0], { isReconstructed: true })).toBe(
+      'holds in 2 of 4 settings, not reproduced by our reconstruction in 1, not decided in 1',
+    )
     expect(mapText(maps[0])).toBe(
       'GMC is ahead of DGC. Holds: local steps 1 with alpha 100, 0.1. Does not hold: local steps 4 with alpha 100. Not decided: local steps 4 with alpha 0.1.',
     )

@@ -34,11 +34,12 @@ export function comparedText(compared: Compared, claim?: Provenance): string {
 
 const verdicts: readonly Verdict[] = ['holds', 'does not hold', 'not decided']
 
-/** In how many of the map's places a claim holds: `holds in 3 of 16 settings, does not hold in 5` */
+/** In how many of the map's places a claim holds: `holds in 3 of 16 settings, does not hold in 5, not decided in 8` */
 export function countsText({ places }: ComparedMap, claim?: Provenance): string {
   const all = places.flat()
-  const [holds, fails] = verdicts.map((wanted) => all.filter(({ verdict }) => verdict === wanted).length)
-  return `holds in ${holds} of ${all.length} settings, ${verdictText('does not hold', claim)} in ${fails}`
+  const [holds, ...others] = verdicts.map((wanted) => all.filter(({ verdict }) => verdict === wanted).length)
+  const rest = others.flatMap((count, i) => (count > 0 ? `, ${verdictText(verdicts[i + 1], claim)} in ${count}` : []))
+  return `holds in ${holds} of ${all.length} settings${rest.join('')}`
 }
 
 /** Where a claim holds, where it does not, and where that is open, in a sentence each. */

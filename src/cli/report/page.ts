@@ -3,7 +3,7 @@ import { type RunConfig, stepsPerRound } from '../../engine/index.ts'
 import { drawFigure, figureOf, figureWidths, MAX_LINES, type Method, type MethodFigure, methodsOf, svgOf } from '../../export/index.ts'
 import { activeFields, draftOf, fieldValue, scriptDefault } from '../../form/index.ts'
 import type { TableRow } from '../../sweep/index.ts'
-import { estimateText, markdownTable, type SweepPlan, settingNames, settingsText, settingText } from '../../sweep/index.ts'
+import { estimateText, markdownTable, possibleChoices, type SweepPlan, settingNames, settingsText, settingText } from '../../sweep/index.ts'
 import {
   besideCells,
   besideHeader,
@@ -94,9 +94,9 @@ function sectionOf(sweep: ReportedSweep): Section {
 }
 
 /** The configurations of runs whose folders are elsewhere. */
-function configsOf({ rows }: SweepPlan, { runs }: SweepSummary): Map<string, RunConfig> {
+function configsOf(plan: SweepPlan, { runs }: SweepSummary): Map<string, RunConfig> {
   const results = new Set(runs.filter(({ purpose }) => purpose === 'result').map(({ key }) => key))
-  const planned = rows.flatMap(({ choices }) => choices.flatMap((choice) => choice.runs))
+  const planned = possibleChoices(plan).flatMap((choice) => choice.runs)
   return new Map(planned.filter(({ key }) => results.has(key)).map(({ key, config }) => [key, config]))
 }
 

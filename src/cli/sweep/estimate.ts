@@ -1,6 +1,6 @@
 import { computingSeconds } from '../../cluster/index.ts'
 import { measureRunSpeed, type RunSpeed, speedKeyOf } from '../../engine/speed/index.ts'
-import { countRuns, type SweepPlan, settingsText } from '../../sweep/index.ts'
+import { countRuns, expectedRuns, type SweepPlan, settingsText } from '../../sweep/index.ts'
 import { inNode } from '../system/tunings.ts'
 
 /**
@@ -8,16 +8,13 @@ import { inNode } from '../system/tunings.ts'
  *
  * @param speeds earlier measurements, to which new ones are added
  */
-export async function estimateSeconds({ rows }: SweepPlan, threads: number, speeds = new Map<string, RunSpeed>()): Promise<number> {
+export async function estimateSeconds(plan: SweepPlan, threads: number, speeds = new Map<string, RunSpeed>()): Promise<number> {
   let seconds = 0
-  for (const { choices } of rows) {
-    const trials = choices.length > 1 ? choices.map(({ trial }) => trial) : []
-    for (const { config } of [...trials, ...choices[0].runs]) {
-      const key = speedKeyOf(config)
-      const speed = speeds.get(key) ?? (await measureRunSpeed(config, inNode))
-      speeds.set(key, speed)
-      seconds += computingSeconds(config, speed)
-    }
+  for (const { config } of expectedRuns(plan)) {
+    const key = speedKeyOf(config)
+    const speed = speeds.get(key) ?? (await measureRunSpeed(config, inNode))
+    speeds.set(key, speed)
+    seconds += computingSeconds(config, speed)
   }
   return seconds / threads
 }
@@ -30,6 +27,8 @@ export async function dryRunText(plan: SweepPlan, threads: number): Promise<stri
       choices.length > 1 ? `${settingsText({ ...settings, ...unknownOf(choices[0].tuned) })}` : settingsText(settings),
     ),
   ])
+  if (plan.rows.some(({ choices }) => choices.some(({ beyond }) => beyond)))
+    lines.push('more trials where the best learning rate lies at an edge')
   const [seconds, runs] = [await estimateSeconds(plan, threads), countRuns(plan)]
   return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${durationText(seconds)} on ${threads} threads of this machine\n`
 }

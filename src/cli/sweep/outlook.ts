@@ -1,19 +1,16 @@
 import { imagesLearned } from '../../cluster/index.ts'
-import { chosenOf, countRuns, type PlannedRun, type Records, type SweepPlan } from '../../sweep/index.ts'
+import { expectedRuns, type Records, type SweepPlan } from '../../sweep/index.ts'
 import type { JobState, Machine } from './queue.ts'
 
 /** Predicts when a sweep will end, from the time that each model has taken per image so far. */
 export class Outlook {
-  readonly runCount: number
   /** time and images of each run so far, by its key */
   private readonly seen = new Map<string, { model: string; coreSeconds: number; images: number }>()
 
-  constructor(private readonly plan: SweepPlan) {
-    this.runCount = countRuns(plan)
-  }
+  constructor(private readonly plan: SweepPlan) {}
 
   look(records: Records, states: ReadonlyMap<string, JobState>, machines: readonly Machine[]): { fraction: number; end: Date | null } {
-    const runs = this.runs(records)
+    const runs = expectedRuns(this.plan, records)
     let [done, all, coreSeconds] = [0, 0, 0]
     for (const { key, config } of runs) {
       const state = states.get(key)
@@ -32,14 +29,6 @@ export class Outlook {
     const threads = machines.reduce((sum, machine) => sum + machine.threads, 0)
     const leftMs = (1000 * coreSeconds) / threads
     return { fraction: all > 0 ? done / all : 1, end: Number.isFinite(leftMs) ? new Date(Date.now() + leftMs) : null }
-  }
-
-  /** All runs of the sweep. Before a row's best choice is known, its first one stands in for it. */
-  private runs(records: Records): PlannedRun[] {
-    return this.plan.rows.flatMap((row) => [
-      ...(row.choices.length > 1 ? row.choices.map(({ trial }) => trial) : []),
-      ...(chosenOf(row, records) ?? row.choices[0]).runs,
-    ])
   }
 
   /** Core-seconds per image. A model without measurements gets the average of the others; NaN before the first measurement. */

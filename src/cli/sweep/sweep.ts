@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises'
 import { averagedCurve, type Evaluation, type SweepSummary } from '../../cluster/index.ts'
 import { notebookOfSweep } from '../../export/index.ts'
 import type { SweepPlan } from '../../sweep/index.ts'
-import { type RunRecord, resultsIn, runsCsv, tableCsv, tableOf, type WantedRun, wantedRuns } from '../../sweep/index.ts'
+import { countRuns, type RunRecord, resultsIn, runsCsv, tableCsv, tableOf, type WantedRun, wantedRuns } from '../../sweep/index.ts'
 import { evaluationsIn, jsonText, SAVE_MS, summaryIn, writeWhole } from '../runs/results.ts'
 import { labStart, projectFolder } from '../system/paths.ts'
 import type { ArtifactTransfer } from './artifact-transfer.ts'
@@ -151,7 +151,7 @@ class Collector {
       defaults: plan.defaults,
       notes: plan.notes,
       status,
-      runCount: this.outlook.runCount,
+      runCount: countRuns(plan, this.records),
       expectedEnd: end?.toISOString() ?? null,
       machines,
       table: tableOf(plan, this.records),

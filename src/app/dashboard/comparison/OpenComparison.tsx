@@ -49,7 +49,7 @@ function Planned({ comparison, plan }: { comparison: Comparison; plan: SweepPlan
   const records = useAwaited(useMemo(() => recordsFor(plan, simulated, kept ?? []), [plan, simulated, kept]))
   const curves = useMemo(() => curvesOfPlan(plan, records ?? new Map()), [plan, records])
   const shown = useLab(({ run }) => run?.id)
-  const all = countRuns(plan)
+  const all = countRuns(plan, records ?? undefined)
   const done = records ? wantedRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []) : []
   const missing = all - done.length
   const status = useRef<HTMLParagraphElement>(null)

@@ -2,7 +2,7 @@
 
 import { RunRefused } from '../../../cluster/index.ts'
 import { messageOf, sleep } from '../../../engine/index.ts'
-import { keyOf, keysIn, type PlannedRun, type SweepPlan, wantedRuns } from '../../../sweep/index.ts'
+import { keyOf, type PlannedRun, possibleChoices, type SweepPlan, wantedRuns } from '../../../sweep/index.ts'
 import { takeLock } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
@@ -102,5 +102,6 @@ async function stopDisturbed(plan: SweepPlan, actions: Steering, signal: AbortSi
   // The room tells of its run after it has told of its tabs.
   await sleep(0)
   const { run } = useLab.getState()
-  if (isActive(run) && keysIn(plan).includes(keyOf(run.config))) actions.stop()
+  const keys = possibleChoices(plan).flatMap(({ trial, runs }) => [trial, ...runs].map(({ key }) => key))
+  if (isActive(run) && keys.includes(keyOf(run.config))) actions.stop()
 }

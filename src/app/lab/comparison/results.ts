@@ -3,7 +3,7 @@
 import { averagedCurve, summarize } from '../../../cluster/index.ts'
 import { type RunConfig, userDataOf } from '../../../engine/index.ts'
 import { overSeeds } from '../../../export/index.ts'
-import { keyOf, type RunRecord, resultsIn, type SweepPlan, tableOf, wantedRuns } from '../../../sweep/index.ts'
+import { keyOf, possibleChoices, type RunRecord, resultsIn, type SweepPlan, tableOf, wantedRuns } from '../../../sweep/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { curvesOf, type SweepCurve } from '../../record/comparison/curves.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
@@ -52,7 +52,7 @@ export type KeptRecord = RunRecord & { run: ArchivedRun }
 
 /** The newest undisturbed result of each run that a plan may need. Times in tabs and in the simulator are never mixed. */
 export async function recordsFor(plan: SweepPlan, simulated: boolean, kept: readonly ArchivedRun[]): Promise<Map<string, KeptRecord>> {
-  const choices = plan.rows.flatMap((row) => row.choices)
+  const choices = possibleChoices(plan)
   const planned = new Map(choices.flatMap(({ trial, runs }) => [trial, ...runs]).map((run) => [run.key, run]))
   const results = new Set(choices.flatMap(({ runs }) => runs.map(({ key }) => key)))
   const records = new Map<string, KeptRecord>()

@@ -14,25 +14,41 @@ const base: Sweep['base'] = {
 }
 const masked = { id: 'dgc', masking: true }
 
-/** Puts a number of our own beside a published one. The paper gives no learning rates: these were the best of several after one epoch. */
+/** Puts a number of our own beside a published one. The paper gives no learning rates: those of `night` were the best of several after one epoch. */
 export const gmcResnet20: Claim = {
   name: 'gmc-resnet20',
   paper: 'GMC, Table 2, with ResNet20',
   isReconstructed: true,
-  says: 'Global momentum is ahead of local momentum with masking on skewed data',
+  says: 'Global momentum is ahead of local momentum on skewed data',
   sweeps: {
     night: [
       { base, axes: { algorithm: 'gmc', learningRate: 0.05 } },
       { base, axes: { algorithm: masked, learningRate: 0.007 } },
+    ],
+    full: [
+      {
+        base: { ...base, epochs: full.epochs, evaluateEvery: full.evaluateEvery, ownModelTests: 250, backend: 'int16' },
+        axes: { algorithm: ['gmc', { id: 'dgc', masking: false }] },
+        tune: { learningRate: [0.0125, 0.025, 0.05] },
+        trialLength: 0.025,
+        maxSeeds: 1,
+      },
     ],
   },
   comparisons: [
     {
       says: 'GMC is ahead of DGC with masking on skewed data',
       more: [{ algorithm: 'gmc' }],
-      less: [{ algorithm: 'dgc' }],
+      less: [{ algorithm: 'dgc', 'algorithm.masking': true }],
       from: 0,
       published: { more: [86.51], less: [67.13], place: 'Table 2' },
+    },
+    {
+      says: 'GMC is ahead of DGC without masking on skewed data',
+      more: [{ algorithm: 'gmc' }],
+      less: [{ algorithm: 'dgc', 'algorithm.masking': false }],
+      from: 0,
+      published: { more: [86.51], less: [81.93], place: 'Table 2' },
     },
   ],
   maps: [],

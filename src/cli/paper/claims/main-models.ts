@@ -1,0 +1,62 @@
+import type { Claim, Comparison, Sweep, WantedSettings } from '../claim.ts'
+
+const common = { dataset: 'cifar10', testImages: 10_000, alpha: 0.1, backend: 'int16', workers: 4, evaluateAveraged: 'always' }
+/** Every row freezes and calibrates BatchNorm alike, whatever its recipe does. */
+const resnet = { epochs: 4, freezeBatchNorm: 0.7, calibrationImages: 512 }
+
+/** Each family of optimizers has a grid of three rates around these. */
+const tasks = [
+  { model: 'resnet20-bn', partition: 'dirichlet', base: resnet, maxSeeds: undefined, rates: { momentum: 0.04, sgd: 0.3, muon: 0.015 } },
+  { model: 'resnet20-bn', partition: 'iid', base: resnet, maxSeeds: 1, rates: { momentum: 0.04, sgd: 0.3, muon: 0.015 } },
+  { model: 'vit', partition: 'dirichlet', base: { epochs: 2 }, maxSeeds: 1, rates: { momentum: 0.05, sgd: 0.2, muon: 0.003 } },
+]
+
+/** Evaluations come once an epoch, which has fewer steps with Muon's batches. */
+const evaluateEvery = { momentum: 784, sgd: 784, muon: 195 }
+
+const rows: ({ family: keyof (typeof tasks)[0]['rates'] } & Partial<Pick<Sweep, 'axes' | 'base'>>)[] = [
+  { family: 'momentum', axes: { algorithm: 'gt-dsum', 'algorithm.trackingStrength': [1, 0] } },
+  { family: 'momentum', axes: { algorithm: ['d-sum', 'pr-sgd-m', 'gmc', 'gmc-plus', 'qg-gutm'] } },
+  { family: 'sgd', axes: { algorithm: 'fedavg' } },
+  { family: 'muon', axes: { algorithm: 'gt-muon' } },
+  // Gossip after every step, with GT-Muon's optimizer.
+  { family: 'muon', axes: { algorithm: 'd-psgd', optimizer: 'muon' }, base: { 'optimizer.matrixBeta': 0.8 } },
+  { family: 'momentum', axes: { algorithm: 'centralized' }, base: { workers: 1, batchSize: 64 } },
+  // Its result is that of the workers' own models.
+  { family: 'momentum', axes: { algorithm: 'local' }, base: { ownModelTests: 0 } },
+]
+
+const skewed = { model: 'resnet20-bn', partition: 'dirichlet' }
+const ahead = (says: string, more: WantedSettings, less: WantedSettings): Comparison => ({
+  says,
+  more: [{ ...skewed, ...more }],
+  less: [{ ...skewed, ...less }],
+  from: 0,
+})
+const gtDsum = (strength: number) => ({ algorithm: 'gt-dsum', 'algorithm.trackingStrength': strength })
+
+/** The three papers' algorithms, the lab's own and the baselines on the two main models, with equal length and tuning. */
+export const mainModels: Claim = {
+  name: 'main-models',
+  paper: 'UMP, with ResNet20 and the ViT',
+  isReconstructed: true,
+  says: 'Gradient tracking gains accuracy under strong label skew',
+  sweeps: {
+    full: tasks.flatMap(({ model, partition, base, maxSeeds, rates }) =>
+      rows.map((row) => ({
+        defaults: 7,
+        base: { ...common, ...base, evaluateEvery: evaluateEvery[row.family], ...row.base },
+        axes: { model, partition, ...row.axes },
+        tune: { learningRate: [0.5, 1, 2].map((factor) => factor * rates[row.family]) },
+        trialLength: 0.125,
+        maxSeeds,
+      })),
+    ),
+  },
+  comparisons: [
+    ahead('GT-DSUM is ahead of D-SUM', gtDsum(1), { algorithm: 'd-sum' }),
+    ahead('GT-DSUM is ahead of itself without tracking', gtDsum(1), gtDsum(0)),
+    ahead('GT-Muon is ahead of Muon with gossip alone', { algorithm: 'gt-muon' }, { algorithm: 'd-psgd' }),
+  ],
+  maps: [],
+}
