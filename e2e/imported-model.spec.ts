@@ -26,14 +26,27 @@ test('a PyTorch model trains to the same weights from the form, in lab run, in t
   expect((await runLab('sweep', sweep, '--out', swept)).code).toBe(0)
   expect(await readFile(await fileIn(`${swept}/runs`, 'state_dict.safetensors'))).toEqual(stateDict)
 
-  const tabs = await openTabs(2, '?algorithm.id=gt-muon&steps=6&batchSize=8&trainImages=200&testImages=20&backend=simd&v=7', 1)
-  const { page } = tabs[0]
+  const tabs = await openTabs(2, '?algorithm.id=gt-muon&steps=6&batchSize=8&trainImages=200&testImages=20&backend=simd&v=7', 2)
+  // The file is opened in a tab that is not the host.
+  const { page } = tabs[1]
   await page.getByRole('tab', { name: 'Runs' }).click()
   await page.locator('input[type=file][accept*=onnx]').setInputFiles(file)
-  await expect(page.getByRole('textbox', { name: 'Layers' })).toHaveValue('mixed.good.onnx')
+  await expect(page.getByRole('textbox', { name: 'ONNX file' })).toHaveValue('mixed.good.onnx')
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await tabs[1].waitForPhase('finished')
   await expect.poll(async () => (await tabs[1].summary())?.parametersSha256).toBe(parametersSha256)
   expect(page.url().length).toBeLessThan(1_000)
+
+  // The host has the weights now, and chooses another normalization.
+  const host = tabs[0].page
+  const other = await summaryOf('simulate', '--model', file, '--normalization', 'none', ...flags, '--steps', '6', '--out', simulated)
+  expect(other.parametersSha256).not.toBe(parametersSha256)
+  await host.getByRole('combobox', { name: 'Normalization' }).click()
+  await host.getByRole('option', { name: /^None/ }).click()
+  await host
+    .getByRole('button', { name: /^Start/ })
+    .first()
+    .click()
+  await expect.poll(async () => (await tabs[0].summary())?.parametersSha256, { timeout: 60_000 }).toBe(other.parametersSha256)
   expect(tabs.flatMap(({ problems }) => problems)).toEqual([])
 })

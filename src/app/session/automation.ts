@@ -61,14 +61,9 @@ export function automationOf({ actions, tab }: Session): LabAutomation {
         leaveFront()
       },
       hasWorker: (worker) => tab.coordinator.hasWorker(worker),
-      async saveOwn(url, part) {
+      async saveOwn(part) {
         const worker = await tab.coordinator.saveOwn(part)
-        if (!worker) return
-        const pieces = await packWorker(worker)
-        const body = new Blob(pieces)
-        // An idle page would keep the garbage of all parts.
-        for (const buffer of new Set(pieces.map(({ buffer }) => buffer))) (buffer as { transfer?(bytes: number): void }).transfer?.(0)
-        await fetch(url, { method: 'POST', body })
+        return worker ? packWorker(worker) : []
       },
       async restoreOwn(url, size) {
         const slice = (start: number, end: number) => ({

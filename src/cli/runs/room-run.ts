@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RunningSummary, type RunSummary, type SavedWorkers, type SimulatedWorkerState, savedWorker } from '../../cluster/index.ts'
-import type { BackendChoice, MetricEvent, RunConfig } from '../../engine/index.ts'
+import { type BackendChoice, type MetricEvent, messageOf, type RunConfig } from '../../engine/index.ts'
 import type { RunRecorder } from './results.ts'
 import { CheckpointSkipped } from './results.ts'
 
@@ -92,7 +92,11 @@ async function* workersOf(room: OwnRoom, { workers }: RunConfig): AsyncGenerator
   let steps: number | undefined
   for (let rank = 0; rank < workers; rank++) {
     const member = await memberWith(room, rank)
-    const worker = await Promise.race([member?.saveOwn(), sleep(PAUSING_MS, null, { ref: false })])
+    const worker = await Promise.race([member?.saveOwn(), sleep(PAUSING_MS, null, { ref: false })]).catch((error) => {
+      throw new CheckpointSkipped(
+        `no checkpoint was written, because worker ${rank} could not be read (${messageOf(error).split('\n')[0]}); an earlier one stays`,
+      )
+    })
     steps ??= worker?.steps
     if (!worker || worker.steps !== steps)
       throw new CheckpointSkipped(`no checkpoint was written, because worker ${rank} is away; an earlier one stays`)

@@ -73,8 +73,23 @@ export class TabStates {
   private async savePart(page: Page, part: number): Promise<SimulatedWorkerState | null> {
     const url = `/states/${randomUUID()}`
     const chunks: Buffer<ArrayBuffer>[] = []
+    const pieces = await page.evaluateHandle((part) => window.lab.checkpoints.saveOwn(part), part)
     this.awaited.set(url, chunks)
-    await page.evaluate(({ url, part }) => window.lab.checkpoints.saveOwn(url, part), { url, part }).finally(() => this.awaited.delete(url))
+    try {
+      // An idle page collects no garbage. Its blobs would stay in memory, until the browser refuses more.
+      while (await pieces.evaluate(postSome, url)) await page.requestGC()
+      await pieces.dispose()
+    } finally {
+      this.awaited.delete(url)
+    }
     return chunks.length > 0 ? unpackWorker(new Blob(chunks)) : null
   }
+}
+
+/** Runs in the page, and posts about 30 MB as a blob, which unlike other bodies is not copied to Playwright. Returns false if nothing was left. */
+async function postSome(pieces: Uint8Array<ArrayBuffer>[], url: string): Promise<boolean> {
+  let count = 0
+  for (let bytes = 0; count < pieces.length && bytes < 30e6; count++) bytes += pieces[count].length
+  if (count > 0) await fetch(url, { method: 'POST', body: new Blob(pieces.splice(0, count)) })
+  return count > 0
 }

@@ -64,11 +64,11 @@ export interface LabAutomation {
   start(config?: RunConfigInput, options?: { simulated?: boolean }): Promise<void>
   /** For `lab run`: gives this tab its shard of user data, each array in pieces of base64. Resolves when all tabs of the room have theirs. */
   takeShard(shard: Record<string, string[]>): Promise<void>
-  /** For the checkpoints of `lab run`, as in RunCoordinator. A packed worker is posted to that address, or read from it (cli/tabs/tab-states.ts). */
+  /** For the checkpoints of `lab run`, as in RunCoordinator. A worker is packed; `restoreOwn` reads it from an address (cli/tabs/tab-states.ts). */
   checkpoints: {
     restore(config: RunConfig): void
     hasWorker(worker: number): boolean
-    saveOwn(url: string, part: number): Promise<void>
+    saveOwn(part: number): Promise<Uint8Array<ArrayBuffer>[]>
     restoreOwn(url: string, size: number): Promise<void>
   }
   /** For `lab run`, whose browser keeps nothing: adds results of autotuning by their keys, and resolves with all that are known. */

@@ -314,6 +314,12 @@ export class TrainingWorker {
       from: from ?? undefined,
       joinsAs: joins ? (from ? 'returned' : 'new') : undefined,
       startIsUnknown: joins && !from && command.restored,
+      onInsight: (insight) => {
+        if (insight.type !== 'models') return shared.onInsight?.(insight)
+        // A message would copy them twice.
+        const [own, averaged] = [insight.own.slice(), insight.averaged.slice()]
+        this.post({ type: 'insight', run, insight: { ...insight, own, averaged } }, [own.buffer, averaged.buffer])
+      },
       onRoundEnd: (save) => this.states.keep(run, worker, save),
       onEvent: (event) => {
         if (event.type === 'finished') {

@@ -220,7 +220,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
   const whole: Snapshot =
     config.startFrom === 'cifar10'
       ? startingFrom(await cifar10Model(), config)
-      : { parameters: commonParameters(model, config.seed), state: null }
+      : { parameters: (config.parent && from?.start) || commonParameters(model, config.seed), state: null }
   if (options.startIsUnknown && config.frozen !== 'none')
     throw new LabError(
       'model',
@@ -291,7 +291,8 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     parameters: start.parameters.length,
     shards: data.counts,
     shardSize: data.shardSize,
-    checksums: { shards: data.checksum, weights: crc32(new Uint8Array(whole.parameters.buffer)) },
+    // The settings of a run that began from a file have the hash of its weights, which a latecomer does not get.
+    checksums: { shards: data.checksum, weights: config.parent ? 0 : crc32(new Uint8Array(whole.parameters.buffer)) },
     selfTest,
   }
   const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>

@@ -45,7 +45,6 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
     const takeStep = (parts.optimizer?.id ?? 'sgd') === 'sgd' ? null : localStep(parts)
     const v = memory.vector('v')
     const before = memory.vector('before')
-    const scratch = memory.scratch()
     return {
       model: x,
       async step(context) {
@@ -55,12 +54,13 @@ export const gtDsgd: AlgorithmDefinition<typeof hyperparameters.shape> = {
         before.set(g)
         if (!takeStep) x.add(-context.learningRate, v)
         await context.mix({ model: x, tracker: v })
-        await takeStep?.(x, scratch.set(v), context)
+        await takeStep?.(x, g.set(v), context)
       },
       async onRosterChange(context) {
         // The sum of v - g_before over the workers must be zero.
         v.add(-1, before)
-        await center(v, scratch, context)
+        const scratch = memory.space.zeros()
+        await center(v, scratch, context).finally(() => scratch.dispose())
         v.add(1, before)
       },
       correction(into) {

@@ -129,7 +129,7 @@ export const optimizerOf = ({ algorithm, optimizer }: { algorithm: AlgorithmConf
 export const partnersOf = ({ algorithm }: { algorithm: AlgorithmConfig }): AlgorithmDefinition['partners'] =>
   findAlgorithm(algorithm)?.partners ?? 'neighbors'
 
-export { Memory, type Remembered } from '../base/memory.ts'
+export { LARGE_MODEL_SIZE, Memory, type Remembered } from '../base/memory.ts'
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './box.ts'
 export type { Equation } from './notation.ts'
 export { pullOf } from './pull.ts'

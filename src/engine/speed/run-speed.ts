@@ -79,7 +79,7 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
   if (!('matrixBeta' in optimizer)) return 0
   const memory = new Memory(backend.vectors(model.size))
   const [x, gradient] = [memory.scratch(), memory.scratch()]
-  const takeStep = localStep({ memory, optimizer, matrices: innerMatrices(model) })
+  const takeStep = localStep({ memory, optimizer, matrices: innerMatrices(model), inFloat32: config.trainerVersion > 6 })
   return fastestSeconds(async () => {
     gradient.write(commonParameters(model, SEED))
     await takeStep(x, gradient, config)

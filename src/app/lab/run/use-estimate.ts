@@ -1,9 +1,9 @@
 /* How long a run will take on this device, from a short measurement of its model. */
 
 import { useWindowEvent } from '@mantine/hooks'
-import { useEffect, useState } from 'react'
+import { useEffect, useMemo, useState } from 'react'
 import { computingSeconds } from '../../../cluster/index.ts'
-import { meanOf, type RunConfig } from '../../../engine/index.ts'
+import { isImported, LARGE_MODEL_SIZE, meanOf, plainModelOf, type RunConfig } from '../../../engine/index.ts'
 import { speedKeyOf } from '../../../engine/speed/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
@@ -38,6 +38,8 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
   }
 }
 
+const isLarge = (config: RunConfig) => isImported(config) && plainModelOf(config).size > LARGE_MODEL_SIZE
+
 /** `unknown`: it cannot be measured, or not now. */
 type Pace = DevicePace | 'measuring' | 'unknown'
 
@@ -54,7 +56,10 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, 
   ])
   const isBusy = useLab(({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden))
   const isUsed = useIsUsed()
-  const waits = isBusy || (waitsForUse && !isUsed)
+  // The worker of the last run keeps its memory, and a measurement would need as much again.
+  const lastRun = useLab(({ run }) => run?.config)
+  const isFull = useMemo(() => lastRun !== undefined && isLarge(lastRun), [lastRun])
+  const waits = isBusy || isFull || (waitsForUse && !isUsed)
   const [, setMeasured] = useState('')
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all of the configuration that matters
   useEffect(() => {
@@ -84,7 +89,7 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, 
 /** A run has neither the best moment of a core, nor a whole one if hyper-threads share it. So a slow model is measured again, with all threads at work. */
 async function measurePace(config: RunConfig, isSimulated: boolean, threads: number, signal: AbortSignal): Promise<DevicePace> {
   const alone = await inThread((jobs) => jobs.measurePace(config, isSimulated), signal)
-  if (alone.speed.isOnGpu || alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE) return alone
+  if (alone.speed.isOnGpu || alone.speed.secondsPerImage < SLOW_SECONDS_PER_IMAGE || isLarge(config)) return alone
   const measure = () => inThread((jobs) => jobs.measureSustained(config), signal)
   const speeds = await Promise.all(Array.from({ length: Math.min(threads, MAX_MEASURING_THREADS) }, measure))
   return { ...alone, speed: { ...alone.speed, secondsPerImage: meanOf(speeds.map(({ secondsPerImage }) => secondsPerImage)) } }
