@@ -21,7 +21,7 @@ const onGpuDriver = {
   test: {
     name: 'gpu-driver',
     environment: 'node' as const,
-    setupFiles: [seedProperties, 'scripts/test/set-up-tests.mjs'],
+    setupFiles: [seedProperties, 'scripts/test/set-up-tests.mjs', 'scripts/test/poll-gently.mjs'],
     include: ['src/engine/backends/wgsl/**/*.browser.test.ts', 'src/cluster/gpu/*.browser.test.ts'],
     testTimeout: DRIVER_TEST_TIMEOUT_MS,
     hookTimeout: DRIVER_TEST_TIMEOUT_MS,

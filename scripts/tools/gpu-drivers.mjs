@@ -34,6 +34,10 @@ export function driverEnvironment(name) {
       'The Vulkan drivers for checks without a GPU are not here: `npm run gpu-drivers` unpacks them into .cache (Debian or Ubuntu, 200 MB to download).',
     )
   const use = (file) => ({ LD_LIBRARY_PATH: libraries, VK_DRIVER_FILES: manifest(name, file), VK_ICD_FILENAMES: manifest(name, file) })
+  const ownLavapipe = name === 'lavapipe' && process.env.TABSWARM_LAVAPIPE && path.resolve(process.env.TABSWARM_LAVAPIPE)
+  if (ownLavapipe && !existsSync(ownLavapipe))
+    throw new SetupError(`TABSWARM_LAVAPIPE: got "${ownLavapipe}"; allowed: the path of a libvulkan_lvp.so`)
+  if (ownLavapipe) return { ...use(ownLavapipe), LD_LIBRARY_PATH: path.dirname(ownLavapipe) }
   if (name === 'lavapipe') return use(path.join(libraries, 'libvulkan_lvp.so'))
   if (name === 'amd')
     return {

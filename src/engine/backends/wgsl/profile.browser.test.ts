@@ -7,7 +7,8 @@ import { profileStep } from './profile.ts'
 it('times every dispatch of a training step, and knows what its products compute', async () => {
   const batch = { images: Float32Array.from({ length: 2 * 3_072 }, (_, i) => Math.sin(i)), labels: Uint8Array.of(1, 2) }
   const model = buildModel('cnn', shapes10.manifest)
-  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(await chooseBackend('wgsl'), model, batch, 0.001)
+  // The kernels for hardware fuse a convolution with its normalization.
+  const { peakGflops, stepMs, stepGflops, kernels } = await profileStep(await chooseBackend('wgsl'), model, batch, 0.001, 'plain')
   expect(Math.min(peakGflops, stepMs, stepGflops, ...kernels.map(({ msPerStep }) => msPerStep))).toBeGreaterThan(0)
   expect(kernels.map(({ msPerStep }) => msPerStep)).toEqual(kernels.map(({ msPerStep }) => msPerStep).sort((a, b) => b - a))
   const flopsOf = (kernel: string, size: string) => {
