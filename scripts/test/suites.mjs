@@ -37,6 +37,7 @@ const long = [
   'src/cluster/gpu/read-backs.browser.test.ts',
   'src/cluster/simulation/combinations.test.ts',
   'src/cluster/worker/faults.test.ts',
+  'src/cluster/worker/large-model.test.ts',
   'src/cluster/worker/protected-runs.test.ts',
   'src/cluster/worker/insight.test.ts',
   'src/cluster/worker/joining.test.ts',

@@ -61,7 +61,15 @@ it.each([
 ])('orthogonalizes %i x %i as float64 does, whatever its rank and scale', async (rows, columns) => {
   const [left, right, full] = [noise(rows), noise(columns), noise(rows * columns)]
   const nearRankOne = (share: number) => full.map((value, k) => left[Math.floor(k / columns)] * right[k % columns] + share * value)
-  for (const values of [full, full.map((value) => 1e-30 * value), full.map(() => 0), ...[0.1, 0.01, 0.001, 0].map(nearRankOne)]) {
+  // as the gradient of a convolution whose outer taps see only padding
+  const middleRows = full.map((value, k) => (Math.abs(k / full.length - 0.5) < 0.15 ? value : 0))
+  for (const values of [
+    full,
+    middleRows,
+    full.map((value) => 1e-30 * value),
+    full.map(() => 0),
+    ...[0.1, 0.01, 0.001, 0].map(nearRankOne),
+  ]) {
     const [v, matrix] = [vectorOf([7, ...values, 7]), { offset: 1, rows, columns }]
     simdVectors(v.size, heap).orthogonalize?.(v, [matrix], () => 2, 5)
     const expected = Float32Array.from([0, ...values, 0])
