@@ -18,6 +18,13 @@ th:not([align]) { text-align: start }`
 
 const INDEX = 'docs/README.md'
 
+/** Addresses that earlier releases served, and where their text is now. */
+const MOVED = {
+  'few-bytes': 'cifar10.html#few-bytes',
+  'label-skew': 'cifar10.html#label-skew',
+  comparing: 'benchmarks.html#compared-with-other-tools',
+}
+
 const placeOf = (file: string) => path.join('manual', file.replace(/README\.md$/, 'index.md').replace(/\.md$/, '.html'))
 
 /** Source code and raw results are only in the repository, so links to them become plain text. */
@@ -28,6 +35,8 @@ export function manualFiles(): Record<string, string | Uint8Array> {
   const files: Record<string, string | Uint8Array> = {}
   const reached = new Set([INDEX, 'README.md'])
   for (const file of reached) files[placeOf(file)] = file.endsWith('.md') ? pageOf(file, reached) : readFileSync(file)
+  for (const [name, target] of Object.entries(MOVED))
+    files[`manual/docs/${name}.html`] = `<!doctype html><title>Moved</title><meta http-equiv="refresh" content="0; url=${target}">`
   return files
 }
 

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { slug } from 'github-slugger'
 import { expect, it } from 'vitest'
+import { withHeadlines } from '../tools/headlines.mts'
 
 const root = path.resolve(import.meta.dirname, '../..')
 const read = (file) => readFileSync(path.join(root, file), 'utf8')
@@ -32,6 +33,11 @@ it.each(pages)('all links of %s lead to a file and a heading', (page) => {
 it('the index of the manual links to every page', () => {
   const linked = new Set(['docs/README.md', ...linksOf('docs/README.md').map(({ file }) => file)])
   expect(manual.filter((page) => !linked.has(page))).toEqual([])
+})
+
+it('the README’s results are those of the raw data: npx tsx scripts/tools/headlines.mts', () => {
+  const readme = read('README.md')
+  expect(withHeadlines(readme.replaceAll(/\d\.\d % \|/g, '9.9 % |'))).toBe(readme)
 })
 
 it('the source names only pages that exist', () => {

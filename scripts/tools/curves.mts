@@ -7,7 +7,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { findAlgorithm, isPretrained, readPastConfig } from '../../src/engine/index.ts'
+import { type EvaluationEvent, findAlgorithm, isImported, isPretrained, readLayerGraph, readPastConfig } from '../../src/engine/index.ts'
 import { drawFigure, type Figure, figureWidths, svgOf } from '../../src/export/index.ts'
 
 /** accuracy on all test images, as a fraction, at each evaluation */
@@ -27,13 +27,14 @@ export function drawCurves(title: string, curves: Record<string, Curve>): string
 }
 
 async function averagedOverEpochs(folder: string): Promise<Figure['lines'][number]> {
-  const { model, algorithm, steps, epochs, loraRank } = readPastConfig(JSON.parse(await readFile(path.join(folder, 'config.json'), 'utf8')))
-  const evaluations = (await curveIn(folder)) as unknown as { rank: number; step: number; averagedAccuracy: number | null }[]
-  const points = evaluations.flatMap(({ rank, step, averagedAccuracy }) =>
-    rank === 0 && averagedAccuracy !== null ? [{ x: (epochs * step) / steps, y: 100 * averagedAccuracy }] : [],
+  const config = readPastConfig(JSON.parse(await readFile(path.join(folder, 'config.json'), 'utf8')))
+  const { model, algorithm, loraRank } = config
+  const evaluations = (await curveIn(folder)) as unknown as EvaluationEvent[]
+  const points = evaluations.flatMap(({ rank, epoch, averagedAccuracy }) =>
+    rank === 0 && averagedAccuracy !== null ? [{ x: epoch, y: 100 * averagedAccuracy }] : [],
   )
   const how = isPretrained(model) ? (loraRank > 0 ? 'LoRA' : 'linear probe') : findAlgorithm(algorithm)?.title
-  return { name: `${model}, ${how}`, points }
+  return { name: `${isImported(config) ? readLayerGraph(config.layers).file : model}, ${how}`, points }
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

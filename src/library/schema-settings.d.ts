@@ -45,7 +45,7 @@ export interface SchemaSettings {
   canaryShare?: number
   /** The older name of `canaryShare` */
   secretShare?: number
-  /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: tuned values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe. The path of an ONNX file trains your own PyTorch model */
+  /** Network to train. ResNets, ViTs and the fast CNNs bring their recipe: values for the learning rate and other settings that you leave out. The small CNN takes 7 times the computing and 9 times the bytes of the tiny one, and learns a little more. Compared with the small CNN, ResNet20 takes 5 times the computing and 4 times the bytes, ViT 10 and 18 times, ResNet56 16 and 13 times. dinov2-small is a pretrained ViT, fine-tuned with LoRA: by far the most accurate. From scratch, fast-bn learns most from photos in little time. Five repeat published benchmarks: logistic regression (7,850 parameters for MNIST), cnn-niid of NIID-Bench (62,006 for CIFAR-10), cnn-dropout of pfl-research, FLUTE and FedML (1,626,442), cnn-leaf of LEAF (6,603,710 for FEMNIST) and cnn-fedavg of FedAvg (1,756,426). gpt-tiny and gpt-small learn to write, from text. For rows of numbers there are logistic and mlp, which has a hidden layer; mlp-ple, for tables, has two and a piecewise linear encoding of each feature. own-layers is a network that you describe. The path of an ONNX file trains your own PyTorch model */
   model?: 'cnn-tiny' | 'cnn' | 'resnet20-gn' | 'resnet20-bn' | 'resnet20-evonorm' | 'resnet56-gn' | 'resnet56-bn' | 'vit' | 'vit-sl' | 'dinov2-small' | 'fast-gn' | 'fast-bn' | 'fast-wide-bn' | 'fast-narrow-bn' | 'logistic' | 'mlp' | 'mlp-ple' | 'own-layers' | 'cnn-niid' | 'cnn-dropout' | 'cnn-leaf' | 'cnn-fedavg' | 'gpt-tiny' | 'gpt-small'
   /** The layers of the model own-layers, as a list in JSON: conv, dense, group-norm, batch-norm, relu, gelu, max-pool, mean-pool, dropout and add. For an ONNX file, the lab writes its graph here */
   layers?: string
@@ -133,7 +133,7 @@ export interface SchemaSettings {
   masking?: boolean
   /** Steps between error resets (H); 1 to 10,000; in cser */
   resetInterval?: number
-  /** How much of the old quasi-global momentum is kept at each step; at least 0, below 1; in qg-dsgdm, gut, qg-gutm */
+  /** How much of the old quasi-global momentum is kept at each step (in gut and qg-gutm: how much of the correction is applied); at least 0, below 1; in qg-dsgdm, gut, qg-gutm */
   mu?: number
   /** How much of the quasi-global momentum is replaced by the last movement at each step; 0 to 1; in dpa, dpa-1g */
   momentumRate?: number

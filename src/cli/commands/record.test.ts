@@ -54,15 +54,17 @@ it('ends with 1 for what is no record, and says what it is', () => {
   for (const [ended, message] of refusals) expect(ended).toMatchObject({ status: 1, stderr: expect.stringContaining(message) })
 })
 
-it('sorts each table by its own figure, keeps markup out of it, and takes no record that breaks the rules', async () => {
+it('sorts each ranking by its own figure, keeps markup out of the table, and takes no record that breaks the rules', async () => {
   mkdirSync(at('entries'))
   const entry = (name: string, by: string, steps: number, bytes: number) =>
     changed(`entries/${name}.json`, { by, config: { ...TASK, steps }, result: { accuracy: 0.8, steps, images: 64 * steps, bytes } })
   entry('a', 'short', 1, 9e6)
   entry('b', '<b>|quiet', 2, 1e6)
-  const names = [...(await recordsPage(at('entries'))).matchAll(/\| (\S*(?:short|quiet)) +\|$/gm)].map(([, name]) => name)
-  const quiet = '&#60;b&#62;&#124;quiet'
-  expect(names).toEqual([quiet, 'short', quiet, 'short', 'short', quiet])
+  const rows = [...(await recordsPage(at('entries'))).matchAll(/^\| (\d) \| (\d) \| (\d) \|.* (\S+) \|$/gm)].map((row) => row.slice(1))
+  expect(rows).toEqual([
+    ['1', '1', '2', '&#60;b&#62;&#124;quiet'],
+    ['2', '2', '1', 'short'],
+  ])
   changed('entries/c.json', {})
   await expect(recordsPage(at('entries'))).rejects.toThrow('c.json: dataset: got "shapes10"; allowed: "cifar10"')
 })

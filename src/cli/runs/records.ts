@@ -65,13 +65,11 @@ function rowOf({ name, by, config: { algorithm, model }, result }: Entry): strin
 export async function recordsPage(folder: string): Promise<string> {
   const entries = await entriesIn(folder)
   const flags = Object.entries(TASK).map(([path, value]) => `${flagOf({ path })} ${value}`)
-  const sections = tables.map(({ title, least, admits = () => true }) => {
-    const rows = entries
-      .filter(({ config }) => admits(config))
-      .sort((a, b) => a.result[least] - b.result[least])
-      .map(rowOf)
-    return `## ${title}\n\n${rows.length > 0 ? markdownTable(['algorithm', 'model', 'MB', 'images', '%', 'by'], rows).trim() : 'No entry yet.'}\n`
-  })
+  const rankings = tables.map(({ least, admits = () => true }) =>
+    entries.filter(({ config }) => admits(config)).sort((a, b) => a.result[least] - b.result[least]),
+  )
+  const rows = rankings[0].map((entry) => [...rankings.map((ranking) => String(ranking.indexOf(entry) + 1 || '')), ...rowOf(entry)])
+  const header = [...tables.map(({ title }) => title), 'algorithm', 'model', 'MB', 'images', '%', 'by']
   return `# Leaderboard
 
 Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/cluster/records/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](reference/communication.md#batchnorm-calibration).
@@ -83,9 +81,10 @@ node scripts/lab.mjs record records/METHOD.json    # runs it again: does it hold
 node scripts/lab.mjs record records --markdown > docs/records.md
 \`\`\`
 
-The dashboard exports and opens records too.
+The dashboard exports and opens records too. The first columns give an entry's place in each ranking.
 
-${sections.join('\n')}
-[Few bytes](few-bytes.md) explains the entries with Muon. The others are barely tuned. All were made with [a copy of CIFAR-10](results.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
+${rows.length > 0 ? markdownTable(header, rows, { isAligned: false }) : 'No entry yet.'}
+
+[Few bytes](cifar10.md#few-bytes) explains the entries with Muon. The others are barely tuned, have a larger model with GroupNorm, and send 32-bit values without compressing the downlink, so the table does not compare algorithms. All were made with [a copy of CIFAR-10](cifar10.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
 `
 }

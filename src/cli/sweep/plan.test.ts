@@ -145,7 +145,10 @@ describe('a sweep', () => {
 
   it.each([
     ['base: {\n', /sweep.yaml:2:1: is no YAML/],
-    ['axis: {}', /sweep.yaml:1:1 axis: unknown part; allowed: name, defaults, base, axes, tune, controls, trialLength. Did you mean axes\?$/],
+    [
+      'axis: {}',
+      /sweep.yaml:1:1 axis: unknown part; allowed: name, defaults, base, axes, tune, controls, trialLength. Did you mean axes\?$/,
+    ],
     ['defaults: 99', /sweep.yaml:1:11 defaults: got 99; allowed: whole numbers, 1 to \d+$/],
     ['axes: { alhpa: [1, 2] }', /^[^\n]*sweep.yaml:1:9 axes.alhpa: unknown field. Did you mean alpha\?$/],
     ['axes: { seed: 1, 2 }', /sweep.yaml:1:18 axes.2: unknown field; a list has brackets, as in \[1, 2, 3\]$/],

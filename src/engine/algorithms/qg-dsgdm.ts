@@ -6,7 +6,10 @@ import { momentumStep } from './vector-algebra.ts'
 
 const hyperparameters = z.object({
   beta,
-  mu: coefficient(0.9, 'How much of the old quasi-global momentum is kept at each step'),
+  mu: coefficient(
+    0.9,
+    'How much of the old quasi-global momentum is kept at each step (in gut and qg-gutm: how much of the correction is applied)',
+  ),
   nesterov,
 })
 
