@@ -75,6 +75,9 @@ test('a cluster uses a lab that is running, and leaves it running', async ({ bro
     const cluster = await openCluster(browser, { tabs: 1, lab: server.url })
     expect(cluster.pages[0].url()).toContain(server.url)
     expect((await cluster.train(tiny)).summary.status).toBe('finished')
+    // Weights reach the tab without the cluster's own server.
+    const model = await readFile(path.join(root, 'src/cluster/import/cases/mixed.good.onnx'))
+    expect((await cluster.train({ ...tiny, model })).summary.status).toBe('finished')
     await cluster.close()
     expect(await isServed(server.url)).toBe(true)
   } finally {

@@ -52,7 +52,7 @@ const optionLabels: Record<string, string> = {
   own: 'Your own images',
   'own-texts': 'Your own texts',
   'own-table': 'Your own table',
-  'own-layers': 'Your own: layers or ONNX',
+  'own-layers': 'Your own model',
   mlp: 'One hidden layer',
   'mlp-ple': 'MLP for tables',
   scratch: 'scratch',

@@ -21,12 +21,17 @@ export function RunProgress() {
   const next = useLab(startSummary)
   const clients = useInsight(({ run: of, clients }) => (of === run?.id ? clients : none))
   const example = useLab(({ replay }) => replay?.example)
+  // Of the weights of an imported model, by the tab that has least of them.
+  const received = useLab(({ room }) =>
+    Math.min(1, ...room.tabs.map(({ preparing }) => (preparing?.stage === 'weights' ? preparing.fraction : 1))),
+  )
   if (!run || example) return <div className="progress idle">{next ?? headerTexts.idle}</div>
   const step = metrics.maxStep
   const { steps } = run.config
   const round = roundUnderWay(run, clients, step)
   const left = run.phase === 'running' ? secondsLeft(run.config, step, metrics.seconds) : null
-  const preparing = run.phase === 'preparing' ? run.simulation?.preparing : null
+  const receiving = received < 1 ? { stage: 'weights', fraction: received } : null
+  const preparing = run.phase === 'preparing' ? (run.simulation ? run.simulation.preparing : receiving) : null
   const facts = preparing
     ? [`${stageText(preparing.stage)} ${Math.floor(100 * preparing.fraction)} %`]
     : [`${formatCount(step)} of ${stepsText(run.config, steps)}`]
