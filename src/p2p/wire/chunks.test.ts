@@ -63,7 +63,7 @@ describe('what goes wrong', () => {
   const cases: [string, ArrayBuffer[], ChunkFault[]][] = [
     ['too short for a header', [new ArrayBuffer(15)], ['not-a-chunk']],
     ['another version', [field(a, (view) => view.setUint8(0, 9))], ['not-a-chunk']],
-    ['an unknown kind', [field(a, (view) => view.setUint8(1, 6))], ['not-a-chunk']],
+    ['an unknown kind', [field(a, (view) => view.setUint8(1, 255))], ['not-a-chunk']],
     ['a used reserve', [field(a, (view) => view.setUint8(2, 1))], ['not-a-chunk']],
     ['a message over the cap', [field(a, (view) => view.setUint32(8, 2 ** 32 - 1, true)), b, c], ['too-large']],
     ['a missing chunk', [a, c], ['out-of-order']],

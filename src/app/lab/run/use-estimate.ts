@@ -1,7 +1,7 @@
 /* How long a run will take on this device, from a short measurement of its model. */
 
 import { useWindowEvent } from '@mantine/hooks'
-import { useEffect, useMemo, useState } from 'react'
+import { useEffect, useState } from 'react'
 import { computingSeconds } from '../../../cluster/index.ts'
 import { isImported, LARGE_MODEL_SIZE, meanOf, plainModelOf, type RunConfig } from '../../../engine/index.ts'
 import { speedKeyOf } from '../../../engine/speed/index.ts'
@@ -57,8 +57,7 @@ function usePace(config: RunConfig, isSimulated: boolean, waitsForUse: boolean, 
   const isBusy = useLab(({ run, room }) => isActive(run) || room.tabs.some(({ self, hidden }) => self && hidden))
   const isUsed = useIsUsed()
   // The worker of the last run keeps its memory, and a measurement would need as much again.
-  const lastRun = useLab(({ run }) => run?.config)
-  const isFull = useMemo(() => lastRun !== undefined && isLarge(lastRun), [lastRun])
+  const isFull = useLab(({ run, replay }) => !replay && (run?.parameters ?? 0) > LARGE_MODEL_SIZE)
   const waits = isBusy || isFull || (waitsForUse && !isUsed)
   const [, setMeasured] = useState('')
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all of the configuration that matters

@@ -19,7 +19,7 @@ export const gmcResnet20: Claim = {
   name: 'gmc-resnet20',
   paper: 'GMC, Table 2, with ResNet20',
   isReconstructed: true,
-  says: 'Global momentum is ahead of local momentum on skewed data',
+  says: 'GMC is ahead of DGC on skewed data',
   sweeps: {
     night: [
       { base, axes: { algorithm: 'gmc', learningRate: 0.05 } },
