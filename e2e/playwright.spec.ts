@@ -110,7 +110,13 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
       const lists = server.process().spawnargs.flatMap((flag) => (flag.startsWith(name) ? [flag.split(/[=,]/)] : []))
       expect(lists.at(-1)).toEqual(expect.arrayContaining(lists[0]))
     }
-    const cluster = await openCluster(await chromium.connect(server.wsEndpoint()), { tabs: 1 })
+  } finally {
+    await server.close()
+  }
+  // As the commands start it, because these flags alone hang on some Vulkan drivers.
+  const browser = await launchChromium({}, { options: { ...launchOptions(), args: gpuFlags() } })
+  try {
+    const cluster = await openCluster(browser, { tabs: 1 })
     try {
       const { summary } = await cluster.train({ ...tiny, steps: 2, backend: 'wgsl' })
       expect(summary).toMatchObject({ status: 'finished', workers: [{ backend: 'wgsl', adapter: expect.any(String) }] })
@@ -119,7 +125,7 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
       await cluster.close()
     }
   } finally {
-    await server.close()
+    await browser.close()
   }
 })
 

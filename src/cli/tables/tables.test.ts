@@ -135,14 +135,15 @@ it('a sweep may deal the rows of three owners to more workers, and tunes on a va
 it('a sweep of a regression tunes by R² and shows it, also where it is negative', async () => {
   const rows = Array.from({ length: 200 }, (_, i) => `${(i * 37) % 101},${(i * 53) % 89},${((i * 37) % 101) * 1.5 + (i % 7)}`)
   const table = file('prices.csv', ['size,age,price', ...rows])
-  const text = `base: { dataset: "table:${table}", label: price, workers: 2, model: logistic, steps: 2 }\naxes: { seed: [1] }\ntune: { learningRate: [0.1, 0.3] }`
+  const text = `base: { dataset: "table:${table}", label: price, workers: 2, model: logistic, steps: 2 }\naxes: { seed: [1] }\ntune: { learningRate: [0.1, 0.3, 0.9] }`
   const plan = planOfSweep(await withUserData(readSweep('s.yaml', text)))
-  const [worse, better] = plan.rows[0].choices
+  const [low, best, high] = plan.rows[0].choices
   const record = (key: string, r2: number): [string, RunRecord] => [
     key,
     { key, status: 'finished', accuracy: { mean: 0, worst: 0, averaged: 0 }, r2: { mean: r2, worst: r2, averaged: r2 } } as RunRecord,
   ]
-  const found = tableOf(plan, new Map([record(worse.trial.key, -2), record(better.trial.key, -1), record(better.runs[0].key, -0.5)]))
+  const trials = [record(low.trial.key, -2), record(best.trial.key, -1), record(high.trial.key, -3)]
+  const found = tableOf(plan, new Map([...trials, record(best.runs[0].key, -0.5)]))
   expect(found).toMatchObject([{ tuned: { learningRate: 0.3 }, accuracy: { mean: 0 }, r2: { mean: -0.5 } }])
   expect(tableText(found)).toMatch(/R² of the averaged model.*-50\.0 %/s)
 })
