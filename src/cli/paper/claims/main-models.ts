@@ -2,21 +2,25 @@ import type { Claim, Comparison, Sweep, WantedSettings } from '../claim.ts'
 
 const common = { dataset: 'cifar10', testImages: 10_000, alpha: 0.1, backend: 'int16', workers: 4, evaluateAveraged: 'always' }
 /** Every row freezes and calibrates BatchNorm alike, whatever its recipe does. */
-const resnet = { epochs: 4, freezeBatchNorm: 0.7, calibrationImages: 512 }
+const resnet = { epochs: 4, freezeBatchNorm: 0.3, calibrationImages: 512 }
 
-/** Each family of optimizers has a grid of three rates around these. */
+/** Each family of optimizers has a grid of three rates around these. `delayed`: error feedback or a correction makes a momentum less stable. */
+const resnetRates = { momentum: 0.08, delayed: 0.04, sgd: 0.3, muon: 0.015 }
+const vitRates = { momentum: 0.05, delayed: 0.025, sgd: 0.2, muon: 0.003 }
+
 const tasks = [
-  { model: 'resnet20-bn', partition: 'dirichlet', base: resnet, maxSeeds: undefined, rates: { momentum: 0.04, sgd: 0.3, muon: 0.015 } },
-  { model: 'resnet20-bn', partition: 'iid', base: resnet, maxSeeds: 1, rates: { momentum: 0.04, sgd: 0.3, muon: 0.015 } },
-  { model: 'vit', partition: 'dirichlet', base: { epochs: 2 }, maxSeeds: 1, rates: { momentum: 0.05, sgd: 0.2, muon: 0.003 } },
+  { model: 'resnet20-bn', partition: 'dirichlet', base: resnet, maxSeeds: 3, rates: resnetRates },
+  { model: 'resnet20-bn', partition: 'iid', base: resnet, maxSeeds: 1, rates: resnetRates },
+  { model: 'vit', partition: 'dirichlet', base: { epochs: 2 }, maxSeeds: 1, rates: vitRates },
 ]
 
 /** Evaluations come once an epoch, which has fewer steps with Muon's batches. */
-const evaluateEvery = { momentum: 784, sgd: 784, muon: 195 }
+const evaluateEvery = { momentum: 784, delayed: 784, sgd: 784, muon: 195 }
 
-const rows: ({ family: keyof (typeof tasks)[0]['rates'] } & Partial<Pick<Sweep, 'axes' | 'base'>>)[] = [
+const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' | 'base'>>)[] = [
   { family: 'momentum', axes: { algorithm: 'gt-dsum', 'algorithm.trackingStrength': [1, 0] } },
-  { family: 'momentum', axes: { algorithm: ['d-sum', 'pr-sgd-m', 'gmc', 'gmc-plus', 'qg-gutm'] } },
+  { family: 'momentum', axes: { algorithm: ['d-sum', 'pr-sgd-m'] } },
+  { family: 'delayed', axes: { algorithm: ['gmc', 'gmc-plus', 'qg-gutm'] } },
   { family: 'sgd', axes: { algorithm: 'fedavg' } },
   { family: 'muon', axes: { algorithm: 'gt-muon' } },
   // Gossip after every step, with GT-Muon's optimizer.
