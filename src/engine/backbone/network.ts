@@ -3,7 +3,7 @@
  * `startFrom: 'photos'` train only a small head on these, such as a linear probe. The backbone itself is frozen; models/dinov2.ts has its layers.
  */
 
-import type { ImageFormat, PublishedFile } from '../data/dataset.ts'
+import { type ImageFormat, imagenetColors, type PublishedFile } from '../data/dataset.ts'
 
 /** The size of the small crops from which DINOv2 learned. With 112 pixels it is slower, and with small photos worse too. */
 const SIDE = 98
@@ -19,7 +19,7 @@ export const backbone = {
   license: 'https://www.apache.org/licenses/LICENSE-2.0',
   /** number of values in a row */
   width: 384,
-  input: { imageShape: [SIDE, SIDE, 3], mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] } satisfies ImageFormat as ImageFormat,
+  input: { imageShape: [SIDE, SIDE, 3], ...imagenetColors } satisfies ImageFormat as ImageFormat,
   published: {
     fileName: 'dinov2-small.safetensors',
     url: 'https://huggingface.co/facebook/dinov2-small/resolve/ed25f3a31f01632728cabb09d1542f84ab7b0056/model.safetensors',

@@ -21,6 +21,9 @@ export interface ImageFormat {
   canFlip?: boolean
 }
 
+/** The normalization with which most pretrained models have learned. */
+export const imagenetColors = { mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] }
+
 /** Data sets that nobody prepares: each worker brings its own pictures, texts or table, and keeps them to itself. */
 export const ownDatasets = ['own', 'own-texts', 'own-table'] as const
 

@@ -8,6 +8,7 @@
 import { z } from 'zod'
 import { LabError, shown } from '../base/errors.ts'
 import { productOf } from '../base/sums.ts'
+import { imagenetColors } from '../data/dataset.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
 import type { DataShape, Init, Model, ModelExtras } from './types.ts'
 
@@ -64,7 +65,7 @@ export type OriginalTensor = z.output<typeof tensor>
 
 export const normalizations: Record<string, LayerGraph['normalization']> = {
   dataset: 'dataset',
-  imagenet: { mean: [0.485, 0.456, 0.406], std: [0.229, 0.224, 0.225] },
+  imagenet: imagenetColors,
   none: { mean: [0], std: [1] },
 }
 
