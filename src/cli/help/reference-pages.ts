@@ -1,5 +1,6 @@
 /* Writes the manual's reference of commands and settings from the command line itself, so that it cannot differ from `--help`. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { Command, type Option } from 'commander'
 import { slug } from 'github-slugger'
 import { aliases, groupNames } from '../../engine/index.ts'
@@ -43,7 +44,6 @@ export const referencePages = (): Record<string, string> => ({
 
 function commandsPage(): string {
   const commands = commandsBelow(labProgram())
-  const index = commands.map((one) => [`[\`${namesOf(one)}\`](#${slug(`lab ${namesOf(one)}`)})`, cell(one.description())])
   return `# Commands
 
 ${GENERATED}
@@ -56,24 +56,38 @@ ${LAB} COMMAND --help
 
 In running text, the manual shortens that to \`lab COMMAND\`. [\`lab completion\`](#lab-completion) makes the short form a real command of your shell, and the [installed package](../guides/hosting.md#without-the-sources) calls it \`tabswarm\`.
 
-${table(['command', 'does'], index)}
+The commands are ${commands.map(linkTo).join(', ')}.
 
-${commands.map(commandSection).join('\n\n')}
+${commands.map((one, i) => commandSection(one, commands.slice(0, i))).join('\n\n')}
 `
 }
 
-function commandSection(command: Command): string {
-  const names = namesOf(command)
-  const options = command.options.filter(({ hidden }) => !hidden)
-  const hasSettings = runOptions.every(({ flags }) => options.some((one) => one.flags === flags))
+const linkTo = (command: Command) => `[\`${namesOf(command)}\`](#${slug(`lab ${namesOf(command)}`)})`
+
+const hasSettings = ({ options }: Command) => runOptions.every(({ flags }) => options.some((one) => !one.hidden && one.flags === flags))
+
+const flagsOf = (command: Command) =>
+  command.options
+    .filter((one) => !one.hidden && !(hasSettings(command) && isOfRun(one)))
+    .map((one) => rowOf(one, localDefaults[`${namesOf(command)} ${one.long}`]))
+
+/** From this many on, flags that an earlier command explains are only named. */
+const MIN_SHARED_FLAGS = 3
+
+function commandSection(command: Command, earlier: readonly Command[]): string {
+  const flags = flagsOf(command)
+  const sharedWith = (other: Command) => flags.filter((row) => flagsOf(other).some((theirs) => isDeepStrictEqual(row, theirs)))
+  const like = earlier.find((other) => sharedWith(other).length >= MIN_SHARED_FLAGS)
+  const shared = like ? sharedWith(like) : []
   const rows = [
     ...command.registeredArguments.map((one) => [`\`${one.name().toUpperCase()}\``, cell(withChoices(one)), '']),
-    ...options.filter((one) => !(hasSettings && isOfRun(one))).map((one) => rowOf(one, localDefaults[`${names} ${one.long}`])),
+    ...flags.filter((row) => !shared.includes(row)),
+    ...(like ? [[shared.map(([flag]) => flag).join(', '), `as for ${linkTo(like)}`, '']] : []),
   ]
   const examples = examplesOf(command).map(([line, effect]) => `# ${effect}\n${LAB} ${line}`)
   return [
-    `## \`lab ${names}\``,
-    `${cell(command.description())}.${hasSettings ? ' It also takes [all settings of a run](settings.md).' : ''}`,
+    `## \`lab ${namesOf(command)}\``,
+    `${cell(command.description())}.${hasSettings(command) ? ' It also takes [all settings of a run](settings.md).' : ''}`,
     `\`\`\`sh\n${examples.join('\n')}\n\`\`\``,
     ...(rows.length > 0 ? [table(['argument or flag', 'meaning', 'default'], rows)] : []),
   ].join('\n\n')

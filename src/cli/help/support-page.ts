@@ -57,6 +57,12 @@ function objectionOf(algorithm: string, ...names: string[]): string | undefined 
   ][0]
 }
 
+function shortestListOf(ids: readonly string[]): string {
+  const others = algorithms.map(({ id }) => id).filter((id) => !ids.includes(id))
+  if (others.length === 0) return 'all'
+  return others.length < ids.length ? `all but ${others.join(', ')}` : ids.join(', ')
+}
+
 export function supportPage(generated: string): string {
   const reasons: string[] = []
   const answer = (why?: string | null) => (why ? `no (${reasons.indexOf(why) + 1 || reasons.push(why)})` : 'yes')
@@ -68,7 +74,7 @@ export function supportPage(generated: string): string {
   }
   const table = (header: string[], rows: string[][]) => markdownTable(header, rows, { isAligned: false })
   const pairs = names.slice(1).map((a, i) => [a, ...names.slice(0, -1).map((b, j) => (j > i ? '' : pair(a, b)))])
-  const ofAlgorithms = [...takers].map(([name, ids]) => [name, ids.join(', ')])
+  const ofAlgorithms = [...takers].map(([name, ids]) => [name, shortestListOf(ids)])
   const ofData = [
     ['`--dataset`', ...all.map(({ user, needsBackbone }) => `\`${user.prefix}PATH${needsBackbone ? ' --start-from backbone' : ''}\``)],
     ['default model', ...all.map(({ models }) => `\`${models[0]}\``)],
