@@ -131,7 +131,8 @@ export function planOfSweep(
     // A trial belongs to its row even if that is named by its length.
     const { settings } = length ? runs[0] : trial
     const tuned = Object.fromEntries(Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
-    return { tuned, trial: { ...trial, settings }, runs, ...(isNew && partnersOf(trial.config) === 'nobody' && { score: 'mean' }) }
+    const areApart = trial.config.workers > 1 && partnersOf(trial.config) === 'nobody'
+    return { tuned, trial: { ...trial, settings }, runs, ...(isNew && areApart && { score: 'mean' }) }
   }
   const withRates = (choice: Choice, row: PlannedRun, entries: SweepEntry[], [rate, ...further]: number[]): Choice => {
     let next: Choice | null | undefined

@@ -62,6 +62,10 @@ it('workers that never exchange are tuned by their own models', () => {
   expect(swept(`base: { algorithm: local }\n${GRID}`, bestAt(0.16)).tuned).toEqual({ learningRate: 0.02 })
 })
 
+it('centralized training is tuned on all held-out images, like the averaged model of several workers', () => {
+  expect(swept(`base: { algorithm: centralized, workers: 1 }\n${GRID}`, bestAt(0.16)).tuned).toEqual({ learningRate: 0.16 })
+})
+
 it('a sweep of an earlier release keeps its grid', () => {
   expect(swept(`defaults: 6\n${GRID}`, bestAt(0.16))).toEqual({ added: [], tuned: { learningRate: 0.04 } })
 })

@@ -56,6 +56,13 @@ it('keeps what is finished, in a small file without names of machines, and never
   expect(text.split('\n')).toHaveLength(runs.length + 3)
 })
 
+it('keeps the trials of a row while other rows are computed', async () => {
+  const trial = { ...runs[0], key: 'trial', purpose: 'trial', settings: { algorithm: 'gmc' } } as const
+  await keepSummary(folder, summaryOf([trial]))
+  await keepSummary(folder, summaryOf(runs))
+  expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual([...runs.map(({ key }) => key), 'trial'])
+})
+
 it('a sweep does not compute again what is known', async () => {
   const out = path.join(folder, 'out')
   const signal = new AbortController().signal

@@ -89,8 +89,11 @@ export async function readKnownRuns(folder: string, sweep: string): Promise<Swee
  * replaces a summary of more runs.
  */
 export async function keepSummary(folder: string, summary: SweepSummary): Promise<void> {
-  const finished = summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged)
-  if (finished.length < (await readKnownRuns(folder, summary.name)).length) return
+  const known = await readKnownRuns(folder, summary.name)
+  // A row that has only trials so far is not in the plan while `--only` names others.
+  const waiting = known.filter((run) => run.purpose === 'trial' && !summary.table.some(({ settings }) => isRow(run.settings, settings)))
+  const finished = [...summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged), ...waiting]
+  if (finished.length < known.length) return
   const { runs: _, ...rest } = { ...summary, machines: [], expectedEnd: null }
   const lines = finished.map((run) => JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }))
   await mkdir(folder, { recursive: true })

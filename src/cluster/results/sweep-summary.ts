@@ -61,6 +61,8 @@ const run = z.object({
   r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
   consensusDistance: size.nullable(),
   sentBytes: z.object({ payload: size, framing: size, control: size }).nullable(),
+  /** Only for algorithms with global averages. */
+  relativeCommunicationCost: size.optional(),
   parametersSha256: z.string().nullable(),
   curve: z.array(evaluationSchema),
 })

@@ -4,23 +4,24 @@ const common = { dataset: 'cifar10', testImages: 10_000, alpha: 0.1, backend: 'i
 /** Every row freezes and calibrates BatchNorm alike, whatever its recipe does. */
 const resnet = { epochs: 4, freezeBatchNorm: 0.3, calibrationImages: 512 }
 
-/** Each family of optimizers has a grid of three rates around these. `delayed`: error feedback or a correction makes a momentum less stable. */
-const resnetRates = { momentum: 0.08, delayed: 0.04, sgd: 0.3, muon: 0.015 }
-const vitRates = { momentum: 0.05, delayed: 0.025, sgd: 0.2, muon: 0.003 }
+/** Each family of algorithms begins with a grid of three rates around these, which the tuner extends. */
+const resnetRates = { momentum: 0.08, compressed: 0.04, quasiGlobal: 0.04, sgd: 0.3, muon: 0.015 }
+const vitRates = { momentum: 0.05, compressed: 0.1, quasiGlobal: 0.025, sgd: 0.2, muon: 0.003 }
 
 const tasks = [
   { model: 'resnet20-bn', partition: 'dirichlet', base: resnet, maxSeeds: 3, rates: resnetRates },
-  { model: 'resnet20-bn', partition: 'iid', base: resnet, maxSeeds: 1, rates: resnetRates },
+  { model: 'resnet20-bn', partition: 'iid', base: resnet, maxSeeds: 1, rates: { ...resnetRates, compressed: 0.32, muon: 0.03 } },
   { model: 'vit', partition: 'dirichlet', base: { epochs: 2 }, maxSeeds: 1, rates: vitRates },
 ]
 
 /** Evaluations come once an epoch, which has fewer steps with Muon's batches. */
-const evaluateEvery = { momentum: 784, delayed: 784, sgd: 784, muon: 195 }
+const evaluateEvery = (family: string) => (family === 'muon' ? 195 : 784)
 
 const rows: ({ family: keyof typeof resnetRates } & Partial<Pick<Sweep, 'axes' | 'base'>>)[] = [
   { family: 'momentum', axes: { algorithm: 'gt-dsum', 'algorithm.trackingStrength': [1, 0] } },
   { family: 'momentum', axes: { algorithm: ['d-sum', 'pr-sgd-m'] } },
-  { family: 'delayed', axes: { algorithm: ['gmc', 'gmc-plus', 'qg-gutm'] } },
+  { family: 'compressed', axes: { algorithm: ['gmc', 'gmc-plus'] } },
+  { family: 'quasiGlobal', axes: { algorithm: 'qg-gutm' } },
   { family: 'sgd', axes: { algorithm: 'fedavg' } },
   { family: 'muon', axes: { algorithm: 'gt-muon' } },
   // Gossip after every step, with GT-Muon's optimizer.
@@ -49,7 +50,7 @@ export const mainModels: Claim = {
     full: tasks.flatMap(({ model, partition, base, maxSeeds, rates }) =>
       rows.map((row) => ({
         defaults: 7,
-        base: { ...common, ...base, evaluateEvery: evaluateEvery[row.family], ...row.base },
+        base: { ...common, ...base, evaluateEvery: evaluateEvery(row.family), ...row.base },
         axes: { model, partition, ...row.axes },
         tune: { learningRate: [0.5, 1, 2].map((factor) => factor * rates[row.family]) },
         trialLength: 0.125,
