@@ -3,11 +3,12 @@
 import { optimizerOf, ownIndicesOf, type RunConfig } from '../engine/index.ts'
 import { type Draft, draftOf } from '../form/index.ts'
 
-/** Local optimizer, schedule, batch size and workers stay, even if the algorithm or its graph has brought them. */
+/** Local optimizer, schedule, frozen BatchNorm, batch size and workers stay, even if the algorithm or its graph has brought them. */
 const alone = (id: string, config: RunConfig): Draft =>
   draftOf({
     algorithm: { id },
     schedule: config.schedule,
+    ...(config.freezeBatchNorm > 0 && { freezeBatchNorm: config.freezeBatchNorm }),
     batchSize: config.batchSize,
     workers: config.workers,
     ...(optimizerOf(config).id !== 'sgd' && { optimizer: optimizerOf(config) }),

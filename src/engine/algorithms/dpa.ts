@@ -69,7 +69,7 @@ export const dpa: AlgorithmDefinition<typeof hyperparameters.shape> = {
   whenMembersChange: 'The lead of the fast iterate over the model becomes its mean over the workers that stayed.',
   partners: 'neighbors',
   onTimeVaryingTopologies: pullOnOtherGraphs,
-  recipe: { plain: { learningRate: 0.2 }, rateFactor: 8, schedule: 'constant' },
+  recipe: { plain: { learningRate: 0.1 }, rateFactor: 8, schedule: 'constant' },
   compressors: 0,
   hyperparameters,
   stepsPerRound: () => 1,

@@ -48,6 +48,24 @@ it('the fast CNNs calibrate BatchNorm on all of CIFAR, unless workers train alon
   expect(others.map(images)).toEqual([0, 0, 0, 0])
 })
 
+it.each(algorithms.map(({ id }) => id))('ResNet20 on CIFAR freezes BatchNorm with %s', (id) => {
+  const config = parseRunConfig({ dataset: 'cifar10', model: 'resnet20-bn', algorithm: { id }, workers: 1, topology: 'chain' })
+  expect(config.freezeBatchNorm).toBe(0.3)
+})
+
+it.each([
+  ['gmc', { learningRate: 0.08, freezeBatchNorm: 0, calibrationImages: 0 }],
+  ['gt-muon', { learningRate: 0.015, freezeBatchNorm: 0.3, calibrationImages: 0 }],
+])('ResNet20 with %s keeps its former recipe in version 6', (id, former) => {
+  expect(resolveStored({ version: 6, dataset: 'cifar10', model: 'resnet20-bn', algorithm: { id } }).config).toMatchObject(former)
+})
+
+it('the main job keeps its rate and its early freeze for GT-Muon', () => {
+  const of = (id: string) => parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id } })
+  expect(of('gt-muon')).toMatchObject({ learningRate: 0.015, freezeBatchNorm: 0.75, calibrationImages: 512 })
+  expect(of('gmc')).toMatchObject({ learningRate: 0.32, freezeBatchNorm: 0.3, calibrationImages: 512 })
+})
+
 it('images are not whitened where that would share something that is protected or private', () => {
   const whitens = (settings: object) => parseRunConfig({ model: 'resnet20-gn', algorithm: { id: 'fedavg' }, ...settings }).whitening
   expect(whitens({})).toBe(true)
@@ -73,7 +91,8 @@ it.each(modelsWithRecipe)('a run of %s is stored whole, in a version that earlie
 it('QG-GUTm and DPA bring their own rates and schedules, which give way to those of a run', () => {
   const of = (id: string, others = {}) => parseRunConfig({ algorithm: { id }, ...others })
   expect(of('qg-gutm')).toMatchObject({ learningRate: 0.0125, schedule: 'linear' })
-  expect(of('dpa-1g')).toMatchObject({ learningRate: 0.2, schedule: 'constant' })
+  expect(of('dpa-1g')).toMatchObject({ learningRate: 0.1, schedule: 'constant' })
+  for (const id of ['dpa', 'dpa-1g']) expect(resolveStored({ version: 6, algorithm: { id } }).config.learningRate).toBe(0.2)
   const vit = { model: 'vit' }
   expect(of('qg-gutm', vit)).toMatchObject({ learningRate: of('d-sum', vit).learningRate / 2, schedule: 'triangle' })
   expect(of('dpa', vit)).toMatchObject({ learningRate: 8 * of('d-sum', vit).learningRate, schedule: 'constant' })

@@ -108,6 +108,15 @@ function recipeOfGraph(layers: string): ModelRecipe {
 /** The CNNs of published benchmarks. With the plain learning rate, Adam leaves them at or near chance, so they get the one of its paper. */
 const withoutNormalization: readonly unknown[] = ['cnn-niid', 'cnn-dropout', 'cnn-leaf', 'cnn-fedavg'] satisfies ModelName[]
 
+/** What held-out trials with all of CIFAR-10 have chosen for `resnet20-bn` in version 7; other algorithms did best with the rate of their family. */
+const ratesOfResnet20: Partial<Record<string, number>> = { gmc: 0.32, 'gmc-plus': 0.32, 'gt-muon': 0.03 }
+
+function tunedOnCifar({ model, algorithm }: RunConfig): Recipe {
+  if (model !== 'resnet20-bn') return {}
+  const learningRate = ratesOfResnet20[algorithm.id]
+  return { freezeBatchNorm: 0.3, calibrationImages: 512, ...(learningRate && { learningRate }) }
+}
+
 export const modelsWithRecipe = Object.keys(recipes) as ModelName[]
 
 const CIFAR_IMAGES = 50_000
@@ -128,13 +137,17 @@ export const modelRecipe: Stage = ({ run, given, chosen, edition, data }) => {
   if (withoutNormalization.includes(run.model) && !table && ['adam', 'adamw'].includes(family))
     return [{ origin: 'model', values: { learningRate: 0.001 } }]
   // The rates of tables follow from their columns.
-  if (!table) return [own && data?.modality !== 'tabular' && { origin: 'algorithm', values: own.plain }]
+  if (!table)
+    return [
+      own && data?.modality !== 'tabular' && { origin: 'algorithm', values: { ...own.plain, ...edition.plainRecipes[run.algorithm.id] } },
+    ]
+  // Whoever chooses fewer images, or clients, keeps the plain size and length.
+  const isWholeCifar = run.dataset in cifarFormats && (given.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES && !hasClients(run)
   const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, calibrationImages, preferInt16, ...always } = {
     ...table.all,
     ...table[family],
+    ...(isWholeCifar && edition.isTunedByAlgorithm && tunedOnCifar(run)),
   }
-  // Whoever chooses fewer images, or clients, keeps the plain size and length.
-  const isWholeCifar = run.dataset in cifarFormats && (given.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES && !hasClients(run)
   const values = {
     ...always,
     batchSize: isWholeCifar ? batchSize : Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS),

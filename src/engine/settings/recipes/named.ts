@@ -42,9 +42,10 @@ export const namedRecipes = {
   'cifar10-resnet20': {
     title: 'CIFAR-10: ResNet20',
     help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
-    choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, freezeBatchNorm: 0.75, preferInt16: true },
+    choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, preferInt16: true },
     compression: fourBits,
-    tuned: { schedule: 'linear' },
+    // Momentum SGD loses 7 to 10 points if BatchNorm freezes this early.
+    tuned: { schedule: 'linear', learningRate: 0.015, freezeBatchNorm: 0.75 },
     evaluations: 7,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
   },

@@ -94,6 +94,7 @@ const recipesUpTo6: Partial<Record<RecipeName, { choices: RunConfigInput }>> = {
     },
   },
 }
+const plainRecipesUpTo6: Partial<Record<string, Values>> = { dpa: { learningRate: 0.2 }, 'dpa-1g': { learningRate: 0.2 } }
 const namedUpTo6: readonly unknown[] = ['usual', 'fast', 'slow-network', 'photos']
 
 export type Edition = ReturnType<typeof editionOf>
@@ -113,6 +114,9 @@ export function editionOf({
     }),
     hasModelRecipes: ({ recipe }: Values) => (recipe === undefined ? versionOfRecipes >= 6 : !(isOld && namedUpTo6.includes(recipe))),
     namedRecipes: isOld ? recipesUpTo6 : {},
+    /** whether ResNet20 on CIFAR has rates for single algorithms, and freezes BatchNorm with all of them */
+    isTunedByAlgorithm: !isOld,
+    plainRecipes: isOld ? plainRecipesUpTo6 : {},
     /** whether text has a recipe, fewer bits turn compression on, and recipes follow what flags change in a file */
     followsChoices: !isOld,
     backboneHasRecipe: frontEnd === 'flags' || (!isOld && frontEnd !== 'internal'),
