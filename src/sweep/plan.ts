@@ -24,6 +24,7 @@ import {
 } from '../engine/index.ts'
 import { chosenIn, type Draft, draftOf, issueText, without } from '../form/index.ts'
 import { controls } from './controls.ts'
+import { growingBeyond } from './growing-grid.ts'
 import { ruleSettings, withRuleNumbers } from './rule-numbers.ts'
 import type { Axis, SweepEntry, SweepFile } from './sweep-file.ts'
 
@@ -68,7 +69,6 @@ export interface SweepPlan {
 
 const MAX_RUNS = 20_000
 const MAX_ISSUES = 10
-const MAX_ADDED_RATES = 6
 /** Share of the training images that is held out for tuning, unless the file gives a number. */
 const HELD_OUT_SHARE = 0.1
 
@@ -134,16 +134,6 @@ export function planOfSweep(
     const areApart = trial.config.workers > 1 && partnersOf(trial.config) === 'nobody'
     return { tuned, trial: { ...trial, settings }, runs, ...(isNew && areApart && { score: 'mean' }) }
   }
-  const withRates = (choice: Choice, row: PlannedRun, entries: SweepEntry[], [rate, ...further]: number[]): Choice => {
-    let next: Choice | null | undefined
-    const beyond = () => {
-      if (next !== undefined) return next
-      const found = choiceOf(row, [...entries, { place: name, draft: { learningRate: String(rate) } }])
-      next = found && withRates(found, row, entries, further)
-      return next
-    }
-    return rate ? { ...choice, beyond } : choice
-  }
 
   /** A control changes the run of `base`, with the first value of each axis that this leaves open. */
   const controlled = file.controls.flatMap(({ id, place }) => {
@@ -171,7 +161,9 @@ export function planOfSweep(
     }
     const grid = [...choices.values()].map(({ choice }) => choice)
     const rates = [...new Set(grid.map(({ tuned }) => Number(tuned.learningRate)))].sort((a, b) => a - b)
-    const growing = [...choices.values()].map(({ choice, entries }) => withRates(choice, row, entries, ratesBeyond(choice, rates)))
+    const growing = [...choices.values()].map(({ choice, entries }) =>
+      growingBeyond(choice, rates, (rate) => choiceOf(row, [...entries, { place: name, draft: { learningRate: String(rate) } }])),
+    )
     rows.set(JSON.stringify(row.settings), { settings: row.settings, choices: isNew ? growing : grid })
   }
   complaints.end()
@@ -191,17 +183,6 @@ const draftIn = (entries: readonly SweepEntry[]): Draft => Object.assign({}, ...
 /** The keys of all runs in the plan's grids. */
 export const keysIn = ({ rows }: SweepPlan): string[] =>
   rows.flatMap(({ choices }) => choices.flatMap(({ trial, runs }) => [trial.key, ...runs.map(({ key }) => key)]))
-
-/** If a choice has the highest or lowest learning rate of the grid: the rates that continue it, spaced like its last two. */
-function ratesBeyond({ tuned }: Choice, sorted: number[]): number[] {
-  const rate = Number(tuned.learningRate)
-  const neighbor = rate === sorted[0] ? sorted.at(1) : rate === sorted.at(-1) && sorted.at(-2)
-  if (!neighbor) return []
-  const factor = rate / neighbor
-  const rates = [rate * factor]
-  while (rates.length < MAX_ADDED_RATES) rates.push(rates[rates.length - 1] * factor)
-  return rates.map((one) => Number(one.toPrecision(3)))
-}
 
 /** The length of a trial, in place of that of its run. */
 function shortened({ steps, rounds }: RunConfig, share: number): Draft {

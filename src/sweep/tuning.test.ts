@@ -66,6 +66,11 @@ it('centralized training is tuned on all held-out images, like the averaged mode
   expect(swept(`base: { algorithm: centralized, workers: 1 }\n${GRID}`, bestAt(0.16)).tuned).toEqual({ learningRate: 0.16 })
 })
 
+it('controls freeze BatchNorm when their run does', () => {
+  const { rows } = planOf('base: { recipe: cifar10-resnet20 }\naxes: { seed: [1] }\ncontrols: [iid, centralized, no-communication]')
+  expect(rows.map(({ choices }) => choices[0].runs[0].config.freezeBatchNorm)).toEqual([0.75, 0.75, 0.75, 0.75])
+})
+
 it('a sweep of an earlier release keeps its grid', () => {
   expect(swept(`defaults: 6\n${GRID}`, bestAt(0.16))).toEqual({ added: [], tuned: { learningRate: 0.04 } })
 })

@@ -86,6 +86,14 @@ it('goes on after kill -9, and ends with the numbers of runs that nobody has int
   expect(JSON.parse(await readFile(path.join(folder, 'out/notebook.ipynb'), 'utf8'))).toMatchObject({ nbformat: 4 })
 })
 
+it('records the relative communication cost of runs with global averages', async () => {
+  await writeFile(file, 'base: { steps: 2, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { algorithm: [dmsgd, d-psgd] }')
+  await says(lab(file, '--out', path.join(folder, 'out')), /results in/)
+  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const costs = Object.fromEntries(runs.map((run) => [run.settings.algorithm, run.relativeCommunicationCost]))
+  expect(costs).toEqual({ dmsgd: 1, 'd-psgd': undefined })
+})
+
 it('lets a worker for each thread play the clients of a run, with the same result', async () => {
   const clients = 'algorithm: fedavg, clients: 20, clientsPerRound: 6, rounds: 2'
   await writeFile(file, `base: { ${clients}, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { seed: [1] }`)

@@ -38,7 +38,7 @@ const PULL = 1 / 3
 export const gtDsum: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gt-dsum',
   title: 'GT-DSUM',
-  goodFor: 'Mildly non-IID shards. With strong label skew, it needs few local steps',
+  goodFor: 'Non-IID shards. With strong label skew, it needs few local steps',
   source: 'Du, Cheng, Ni (2024), GT-DSUM',
   arxiv: '2303.00179',
   reconstructedFrom:

@@ -27,7 +27,15 @@ export const gmcResnet20: Claim = {
     ],
     full: [
       {
-        base: { ...base, epochs: full.epochs, evaluateEvery: full.evaluateEvery, ownModelTests: 250, backend: 'int16' },
+        // The paper names no ratio. With this one, GMC's first 100 steps have an RCC of 0.65 %; the paper has 0.64 %.
+        base: {
+          ...base,
+          'compressor.ratio': 0.002,
+          epochs: full.epochs,
+          evaluateEvery: full.evaluateEvery,
+          ownModelTests: 250,
+          backend: 'int16',
+        },
         axes: { algorithm: ['gmc', { id: 'dgc', masking: false }] },
         tune: { learningRate: [0.0125, 0.025, 0.05] },
         trialLength: 0.025,
