@@ -15,6 +15,8 @@ interface NamedRecipe {
   compression?: RunConfigInput
   /** how often a run is evaluated, however long it is */
   evaluations?: number
+  /** for its own algorithm, with any model */
+  forAlgorithm?: RunConfigInput
   /** what was tuned for its own model and algorithm, and holds only for these */
   tuned?: RunConfigInput
   /** Each of these gives way if it does not go with the user's choices. */
@@ -45,7 +47,8 @@ export const namedRecipes = {
     choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, preferInt16: true },
     compression: fourBits,
     // Momentum SGD loses 7 to 10 points if BatchNorm freezes this early.
-    tuned: { schedule: 'linear', learningRate: 0.015, freezeBatchNorm: 0.75 },
+    forAlgorithm: { freezeBatchNorm: 0.75 },
+    tuned: { schedule: 'linear', learningRate: 0.015 },
     evaluations: 7,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
   },
@@ -119,12 +122,14 @@ export const namedEvaluations: Stage = (input) => {
 
 export const namedTuning: Stage = (input) => {
   const { run, chosen } = input
-  const { choices, compression, tuned, extras = {} } = recipeIn(input)
+  const { choices, compression, forAlgorithm, tuned, extras = {} } = recipeIn(input)
   const part = (values: object, optional?: string): Layer => ({ origin: 'recipe', values: chosenOf(values), optional })
   const isDense = chosen.valueBits === 32 && (chosen['compressor.id'] ?? compression?.compressor?.id) === 'identity'
+  const hasItsAlgorithm = run.algorithm.id === choices?.algorithm?.id
   return [
     choices?.dataset === run.dataset && part({ testImages: 10_000 }),
-    tuned && run.model === choices?.model && run.algorithm.id === choices.algorithm?.id && part(tuned),
+    forAlgorithm && hasItsAlgorithm && part(forAlgorithm),
+    tuned && hasItsAlgorithm && run.model === choices?.model && part(tuned),
     ...Object.entries(extras).map(([name, value]) =>
       part({ [name]: value }, `The recipe’s ${(input.nameOf ?? writtenName)(name)} is left out`),
     ),
