@@ -3,7 +3,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { slug } from 'github-slugger'
 import { expect, it } from 'vitest'
-import { withHeadlines } from '../tools/headlines.mts'
+import { parseRunConfig } from '../../src/engine/index.ts'
+import { resultFiles } from '../tools/headlines.mts'
+import { rowsOf } from '../tools/main-models.mts'
 
 const root = path.resolve(import.meta.dirname, '../..')
 const read = (file) => readFileSync(path.join(root, file), 'utf8')
@@ -35,10 +37,19 @@ it('the index of the manual links to every page', () => {
   expect(manual.filter((page) => !linked.has(page))).toEqual([])
 })
 
-it('the README’s results are those of the raw data: npx tsx scripts/tools/headlines.mts', () => {
-  const readme = read('README.md')
-  expect(withHeadlines(readme.replaceAll(/\d\.\d % \|/g, '9.9 % |'))).toBe(readme)
+it.each(Object.entries(resultFiles()))('%s has the results of the raw data: npx tsx scripts/tools/headlines.mts', (file, text) => {
+  expect(read(file)).toBe(text)
 })
+
+it.each(['GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'QG-GUTm', 'FedAvg (local SGD)', 'GT-Muon'])(
+  'ResNet20 with %s has by default what the manual’s table has tuned',
+  (title) => {
+    const { dataset, model, algorithm, learningRate, freezeBatchNorm, calibrationImages } = rowsOf('resnet20-bn').find(
+      ({ name }) => name === title,
+    ).config
+    expect(parseRunConfig({ dataset, model, algorithm })).toMatchObject({ learningRate, freezeBatchNorm, calibrationImages })
+  },
+)
 
 it('the source names only pages that exist', () => {
   const sources = ['src', 'scripts', 'e2e'].flatMap((folder) => filesIn(folder, /\.(tsx?|m[tj]s)$/))

@@ -1,14 +1,13 @@
-// Writes the README's table of results from their raw data: npx tsx scripts/tools/headlines.mts
+// Writes the README's and the manual's tables of results from their raw data: npx tsx scripts/tools/headlines.mts
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
-import { readSweepSummary } from '../../src/cluster/index.ts'
 import { readRecord } from '../../src/cluster/records/index.ts'
-import { meanOf } from '../../src/engine/index.ts'
 import { markdownTable } from '../../src/sweep/index.ts'
+import { algorithmTable, bytesFigure, megabytes, percent, rowsOf } from './main-models.mts'
 
 interface Run {
   steps: number
@@ -31,23 +30,29 @@ function endOfCurve(name: string): Run {
   return { steps: Number(step), accuracy: Number(averagedAccuracy), bytes: Number(payloadBytes), seconds: Number(seconds) }
 }
 
-const ofSweep = (name: string, algorithm: string): Run[] =>
-  readSweepSummary(read(`docs/results/${name}.json`))
-    .runs.filter(({ purpose, settings }) => purpose === 'result' && settings.algorithm === algorithm)
-    .map(({ steps, accuracy, sentBytes }) => ({ steps, accuracy: Number(accuracy?.averaged), bytes: Number(sentBytes?.payload) }))
-
 const row = (model: string, algorithm: string, [workers, batchSize]: number[], runs: Run[], { seconds } = runs[0]) => [
   model,
   algorithm,
   String(workers),
   String(Number(((runs[0].steps * workers * batchSize) / CIFAR_IMAGES).toFixed(1))),
   String(runs.length),
-  `${(100 * meanOf(runs.map(({ accuracy }) => accuracy))).toFixed(1)} %`,
-  `${Math.round(meanOf(runs.map(({ bytes }) => bytes)) / 1e6).toLocaleString('en-US')} MB`,
+  percent(runs.map(({ accuracy }) => accuracy)),
+  megabytes(runs.map(({ bytes }) => bytes)),
   seconds ? `${Math.round(seconds / 60)} min` : '',
 ]
 
-export function withHeadlines(readme: string): string {
+function tunedRow(algorithm: string): string[] {
+  const { config, runs = [] } = rowsOf('resnet20-bn').find(({ name }) => name === algorithm) ?? {}
+  if (!config) throw new Error(`main-models-full.json has no results of ${algorithm}`)
+  return row(
+    '[ResNet20](docs/cifar10.md#the-algorithms-compared)',
+    algorithm,
+    [config.workers, config.batchSize],
+    runs.map(({ steps, accuracy, sentBytes }) => ({ steps, accuracy: Number(accuracy?.averaged), bytes: Number(sentBytes?.payload) })),
+  )
+}
+
+function headlines(): string {
   const mainJob = 'docs/cifar10.md#the-main-job'
   const { result } = readRecord(JSON.parse(read('records/d-muon.json')))
   const rows = [
@@ -60,11 +65,23 @@ export function withHeadlines(readme: string): string {
       [endOfCurve('resnet18-tabs')],
     ),
     row('[a small CNN](docs/cifar10.md#few-bytes)', 'D-Muon, sparse signs', [16, 48], [result]),
-    row('[ResNet20, GroupNorm](docs/results.md#what-the-tests-suggest)', 'GMC, top 0.25 %', [8, 16], ofSweep('gmc-resnet20-night', 'gmc')),
+    ...['D-SUM', 'GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'GT-Muon', 'Muon without tracking'].map(tunedRow),
   ]
-  const table = markdownTable(['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent', 'time'], rows, { isAligned: false })
-  return readme.replace(/(?<=headlines\.mts writes this table -->\n\n)(\|.*\n)+/, `${table}\n`)
+  return markdownTable(['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent', 'time'], rows, { isAligned: false })
 }
 
+function withTables(page: string, tables: string[]): string {
+  const [first, ...rest] = read(page).split(/(?<=headlines\.mts writes this table -->\n\n)(?:\|.*\n)+/)
+  if (rest.length !== tables.length) throw new Error(`${page} marks ${rest.length} tables; expected ${tables.length}`)
+  return first + rest.map((text, i) => `${tables[i]}\n${text}`).join('')
+}
+
+/** What each file must say. */
+export const resultFiles = (): Record<string, string> => ({
+  'README.md': withTables('README.md', [headlines()]),
+  'docs/cifar10.md': withTables('docs/cifar10.md', [algorithmTable('resnet20-bn'), algorithmTable('vit')]),
+  'docs/figures/main-models.svg': bytesFigure(),
+})
+
 if (process.argv[1] === fileURLToPath(import.meta.url))
-  writeFileSync(path.join(projectFolder, 'README.md'), withHeadlines(read('README.md')))
+  for (const [file, text] of Object.entries(resultFiles())) writeFileSync(path.join(projectFolder, file), text)
