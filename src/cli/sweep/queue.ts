@@ -119,6 +119,14 @@ export class SweepQueue {
     )
   }
 
+  /** Removes all other runs that wait. Their progress stays, so they continue if they are offered again. */
+  async keepOnly(keys: readonly string[]): Promise<void> {
+    await this.database.query(`delete from tabswarm_queue.job where name = $1 and state < 'active' and id <> all($2::uuid[])`, [
+      QUEUE,
+      keys,
+    ])
+  }
+
   /** Takes the next run from the queue for this machine; null if there is none. */
   take(): Promise<TakenJob | null> {
     return this.database.transaction(async (query) => {

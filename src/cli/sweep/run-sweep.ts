@@ -5,7 +5,7 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import type { SweepSummary } from '../../cluster/index.ts'
 import type { SweepFile, SweepPlan } from '../../sweep/index.ts'
-import { estimateText, type RunRecord, settingsText } from '../../sweep/index.ts'
+import { estimateText, keysIn, type RunRecord, settingsText } from '../../sweep/index.ts'
 import { parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
 import { makeResultsFolder } from '../runs/results.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
@@ -77,6 +77,8 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     })
   try {
     const plan = (sweep && (await begunIn(queue, sweep, options.plan))) ?? options.plan
+    // An earlier start may have left runs that are no longer wanted. On a server, they could be those of another sweep.
+    if (!url) await queue.keepOnly(keysIn(plan))
     const note = sweep && defaultsNote(sweep, plan)
     if (note) progress.say(note)
     const [working, collecting] = await Promise.allSettled([

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
@@ -84,6 +84,21 @@ it('goes on after kill -9, and ends with the numbers of runs that nobody has int
   const [{ config }] = (await expectSameResults()).table
   expect(config).toMatchObject({ trainImages: 100, seed: 1 })
   expect(JSON.parse(await readFile(path.join(folder, 'out/notebook.ipynb'), 'utf8'))).toMatchObject({ nbformat: 4 })
+})
+
+it('leaves out the waiting runs of an earlier, larger start', async () => {
+  const args = [file, '--out', path.join(folder, 'out'), '--threads', '1']
+  await writeFile(file, sweep.replace('[1, 2]', '[1, 2, 3, 4, 5, 6, 7, 8]'))
+  const first = lab(...args)
+  await says(first, /seed 1: .* % after/)
+  first.kill('SIGKILL')
+  await once(first, 'close')
+  const begun = async () => new Set([...expected.keys(), ...(await readdir(path.join(folder, 'out/runs')))])
+  const before = await begun()
+  await writeFile(file, sweep)
+  await says(lab(...args), /results in/)
+  await expectSameResults()
+  expect(await begun()).toEqual(before)
 })
 
 it('records the relative communication cost of runs with global averages', async () => {
