@@ -60,6 +60,10 @@ it.each([
   expect(resolveStored({ version: 6, dataset: 'cifar10', model: 'resnet20-bn', algorithm: { id } }).config).toMatchObject(former)
 })
 
+it.each(['gt-dsum', 'gmc'])('the ViT with %s keeps the rate of its family in version 6', (id) => {
+  expect(resolveStored({ version: 6, dataset: 'cifar10', model: 'vit', algorithm: { id } }).config.learningRate).toBe(0.05)
+})
+
 it('the main job keeps its rate and its early freeze for GT-Muon', () => {
   const of = (id: string) => parseRunConfig({ recipe: 'cifar10-resnet20', algorithm: { id } })
   expect(of('gt-muon')).toMatchObject({ learningRate: 0.015, freezeBatchNorm: 0.75, calibrationImages: 512 })

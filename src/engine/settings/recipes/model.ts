@@ -108,13 +108,15 @@ function recipeOfGraph(layers: string): ModelRecipe {
 /** The CNNs of published benchmarks. With the plain learning rate, Adam leaves them at or near chance, so they get the one of its paper. */
 const withoutNormalization: readonly unknown[] = ['cnn-niid', 'cnn-dropout', 'cnn-leaf', 'cnn-fedavg'] satisfies ModelName[]
 
-/** What held-out trials with all of CIFAR-10 have chosen for `resnet20-bn` in version 7; other algorithms did best with the rate of their family. */
-const ratesOfResnet20: Partial<Record<string, number>> = { gmc: 0.32, 'gmc-plus': 0.32, 'gt-muon': 0.03 }
+/** What held-out trials with all of CIFAR-10 have chosen in version 7, where it is not the rate of the algorithm's family. */
+const ratesOnCifar: Partial<Record<ModelName, Partial<Record<string, number>>>> = {
+  'resnet20-bn': { gmc: 0.32, 'gmc-plus': 0.32, 'gt-muon': 0.03 },
+  vit: { 'gt-dsum': 0.1, gmc: 0.2 },
+}
 
 function tunedOnCifar({ model, algorithm }: RunConfig): Recipe {
-  if (model !== 'resnet20-bn') return {}
-  const learningRate = ratesOfResnet20[algorithm.id]
-  return { freezeBatchNorm: 0.3, calibrationImages: 512, ...(learningRate && { learningRate }) }
+  const learningRate = ratesOnCifar[model]?.[algorithm.id]
+  return { ...(model === 'resnet20-bn' && { freezeBatchNorm: 0.3, calibrationImages: 512 }), ...(learningRate && { learningRate }) }
 }
 
 export const modelsWithRecipe = Object.keys(recipes) as ModelName[]

@@ -114,7 +114,7 @@ export function editionOf({
     }),
     hasModelRecipes: ({ recipe }: Values) => (recipe === undefined ? versionOfRecipes >= 6 : !(isOld && namedUpTo6.includes(recipe))),
     namedRecipes: isOld ? recipesUpTo6 : {},
-    /** whether ResNet20 on CIFAR has rates for single algorithms, and freezes BatchNorm with all of them */
+    /** whether ResNet20 and the ViT on CIFAR have rates for single algorithms, and ResNet20 freezes BatchNorm with all of them */
     isTunedByAlgorithm: !isOld,
     plainRecipes: isOld ? plainRecipesUpTo6 : {},
     /** whether text has a recipe, fewer bits turn compression on, and recipes follow what flags change in a file */
