@@ -94,7 +94,7 @@ export async function keepSummary(folder: string, summary: SweepSummary): Promis
   const waiting = known.filter((run) => run.purpose === 'trial' && !summary.table.some(({ settings }) => isRow(run.settings, settings)))
   const finished = [...summary.runs.filter(({ status, diverged }) => status === 'finished' || diverged), ...waiting]
   if (finished.length < known.length) return
-  const { runs: _, ...rest } = { ...summary, machines: [], expectedEnd: null }
+  const { runs: _, ...rest } = { ...summary, runCount: summary.runCount + waiting.length, machines: [], expectedEnd: null }
   const lines = finished.map((run) => JSON.stringify({ ...run, machine: null, curve: run.curve.length > 1 ? run.curve : [] }))
   await mkdir(folder, { recursive: true })
   await writeWhole(fileOf(folder, summary.name), `${JSON.stringify(rest).slice(0, -1)},"runs":[\n${lines.join(',\n')}\n]}\n`)
