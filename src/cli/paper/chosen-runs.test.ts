@@ -61,6 +61,7 @@ it('keeps the trials of a row while other rows are computed', async () => {
   await keepSummary(folder, summaryOf([trial]))
   await keepSummary(folder, summaryOf(runs))
   expect((await readKnownRuns(folder, 'small')).map(({ key }) => key)).toEqual([...runs.map(({ key }) => key), 'trial'])
+  expect(JSON.parse(await readFile(path.join(folder, 'small.json'), 'utf8')).runCount).toBe(3)
 })
 
 it('a sweep does not compute again what is known', async () => {

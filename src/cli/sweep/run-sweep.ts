@@ -4,15 +4,14 @@ import { availableParallelism } from 'node:os'
 import path from 'node:path'
 import type { Command } from 'commander'
 import type { SweepSummary } from '../../cluster/index.ts'
-import type { SweepFile, SweepPlan } from '../../sweep/index.ts'
-import { estimateText, keysIn, type RunRecord, settingsText } from '../../sweep/index.ts'
+import { keysIn, type SweepFile, type SweepPlan } from '../../sweep/index.ts'
 import { parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
 import { makeResultsFolder } from '../runs/results.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
-import { progressLine } from '../system/progress.ts'
 import { ArtifactTransfer } from './artifact-transfer.ts'
 import { openEmbedded, openServer } from './database.ts'
 import { begunIn, defaultsNote } from './defaults.ts'
+import { SweepProgress } from './progress.ts'
 import { SweepQueue } from './queue.ts'
 import { collectSweep, runsFolder } from './sweep.ts'
 import { work } from './work.ts'
@@ -104,7 +103,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
           artifacts,
           known,
           signal,
-          onRun: (record, summary) => progress.run(record, summary),
+          onRun: (record, summary) => progress.run(record, summary, plan),
           onProgress: (summary, fraction) => progress.update(summary, fraction),
         }),
       ).finally(() => {
@@ -121,53 +120,4 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
   } finally {
     await queue.close()
   }
-}
-
-const HOUR_MS = 3_600_000
-
-/** Shows a sweep on the terminal: a line with its progress and, above it, a line for each finished run and each finished row of the table. */
-class SweepProgress {
-  private readonly line = progressLine('sweep')
-
-  prepare(): void {
-    this.line.update('preparing the queue', 0)
-  }
-
-  update({ runs, runCount, machines, expectedEnd }: SweepSummary, fraction: number): void {
-    const running = machines.reduce((sum, machine) => sum + machine.runs, 0)
-    const places = new Set(machines.map(({ name }) => name)).size
-    const end = expectedEnd ? `, until about ${timeText(new Date(expectedEnd))}` : ''
-    this.line.update(
-      'training',
-      fraction,
-      `${runs.length} of ${runCount} runs done, ${running} running on ${places} machine${places === 1 ? '' : 's'}${end}`,
-    )
-  }
-
-  run({ settings, purpose, status, message, accuracy, r2, seconds, machine }: RunRecord, { table }: SweepSummary): void {
-    const result =
-      status === 'failed'
-        ? `FAILED: ${message}`
-        : `${r2 ? 'R² ' : ''}${(((r2 ?? accuracy)?.averaged ?? 0) * 100).toFixed(1)} %${purpose === 'trial' ? ' on the validation set' : ''}`
-    this.say(`${settingsText(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`)
-    const row = table.find((row) => Object.entries(row.settings).every(([name, value]) => settings[name] === value))
-    if (purpose === 'result' && row && row.planned > 1 && row.finished + row.failed === row.planned)
-      this.say(`${settingsText(row.settings)}: ${estimateText(row.r2 ?? row.accuracy)} over ${row.finished} runs`)
-  }
-
-  say(message: string): void {
-    this.line.done(message)
-  }
-}
-
-/** A time such as `18:40`, or `Sat 18:40` if it is more than 12 hours away. */
-function timeText(time: Date): string {
-  const isFar = time.getTime() - Date.now() > 12 * HOUR_MS
-  const isVeryFar = time.getTime() - Date.now() > 6 * 24 * HOUR_MS
-  return time.toLocaleString('en-GB', {
-    hour: '2-digit',
-    minute: '2-digit',
-    ...(isFar && { weekday: 'short' }),
-    ...(isVeryFar && { day: 'numeric', month: 'short' }),
-  })
 }

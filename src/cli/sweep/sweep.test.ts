@@ -86,6 +86,17 @@ it('goes on after kill -9, and ends with the numbers of runs that nobody has int
   expect(JSON.parse(await readFile(path.join(folder, 'out/notebook.ipynb'), 'utf8'))).toMatchObject({ nbformat: 4 })
 })
 
+it('shows the accuracy by which a trial is judged: without communication, that of the own models', async () => {
+  const base = { trainImages: 200, heldOutImages: 100, testImages: 10, workers: 2, steps: 10, batchSize: 4, algorithm: 'local' }
+  await writeFile(file, JSON.stringify({ base, tune: { weightDecay: [0, 0.01] } }))
+  const running = lab(file, '--out', path.join(folder, 'out'), '--threads', '1')
+  const [line] = await Promise.all([says(running, /weightDecay 0[,:].*validation set/), once(running, 'exit')])
+  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const { accuracy } = runs.find(({ purpose, settings }) => purpose === 'trial' && settings.weightDecay === 0) ?? {}
+  expect(accuracy?.mean).not.toBe(accuracy?.averaged)
+  expect(line).toContain(`workers' own models ${(100 * Number(accuracy?.mean)).toFixed(1)} %`)
+})
+
 it('leaves out the waiting runs of an earlier, larger start', async () => {
   const args = [file, '--out', path.join(folder, 'out'), '--threads', '1']
   await writeFile(file, sweep.replace('[1, 2]', '[1, 2, 3, 4, 5, 6, 7, 8]'))
