@@ -41,12 +41,12 @@ it.each(Object.entries(resultFiles()))('%s has the results of the raw data: npx 
   expect(read(file)).toBe(text)
 })
 
-it.each(['GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'QG-GUTm', 'FedAvg (local SGD)', 'GT-Muon'])(
-  'ResNet20 with %s has by default what the manual’s table has tuned',
-  (title) => {
-    const { dataset, model, algorithm, learningRate, freezeBatchNorm, calibrationImages } = rowsOf('resnet20-bn').find(
-      ({ name }) => name === title,
-    ).config
+const tuned = ['GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'QG-GUTm', 'FedAvg (local SGD)', 'GT-Muon']
+
+it.each([...tuned.map((title) => ['resnet20-bn', title]), ...['D-SUM', ...tuned].map((title) => ['vit', title])])(
+  '%s with %s has by default what the manual’s table has tuned',
+  (model, title) => {
+    const { dataset, algorithm, learningRate, freezeBatchNorm, calibrationImages } = rowsOf(model).find(({ name }) => name === title).config
     expect(parseRunConfig({ dataset, model, algorithm })).toMatchObject({ learningRate, freezeBatchNorm, calibrationImages })
   },
 )

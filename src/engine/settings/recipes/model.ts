@@ -111,7 +111,7 @@ const withoutNormalization: readonly unknown[] = ['cnn-niid', 'cnn-dropout', 'cn
 /** What held-out trials with all of CIFAR-10 have chosen in version 7, where it is not the rate of the algorithm's family. */
 const ratesOnCifar: Partial<Record<ModelName, Partial<Record<string, number>>>> = {
   'resnet20-bn': { gmc: 0.32, 'gmc-plus': 0.32, 'gt-muon': 0.03 },
-  vit: { 'gt-dsum': 0.1, gmc: 0.2 },
+  vit: { 'gt-dsum': 0.1, gmc: 0.2, 'gmc-plus': 0.2, 'qg-gutm': 0.4, 'gt-muon': 0.012 },
 }
 
 function tunedOnCifar({ model, algorithm }: RunConfig): Recipe {
@@ -145,10 +145,11 @@ export const modelRecipe: Stage = ({ run, given, chosen, edition, data }) => {
     ]
   // Whoever chooses fewer images, or clients, keeps the plain size and length.
   const isWholeCifar = run.dataset in cifarFormats && (given.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES && !hasClients(run)
+  const tuned = isWholeCifar && edition.isTunedByAlgorithm ? tunedOnCifar(run) : {}
   const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, calibrationImages, preferInt16, ...always } = {
     ...table.all,
     ...table[family],
-    ...(isWholeCifar && edition.isTunedByAlgorithm && tunedOnCifar(run)),
+    ...tuned,
   }
   const values = {
     ...always,
@@ -174,7 +175,7 @@ export const modelRecipe: Stage = ({ run, given, chosen, edition, data }) => {
     own && {
       origin: 'algorithm',
       above,
-      values: { learningRate: always.learningRate && own.rateFactor * always.learningRate, schedule: own.schedule },
+      values: { learningRate: tuned.learningRate ?? (always.learningRate && own.rateFactor * always.learningRate), schedule: own.schedule },
     },
   ]
 }
