@@ -58,7 +58,7 @@ export const namedRecipes = {
     choices: { ...mainJob, model: 'vit', epochs: 4 },
     compression: fourBits,
     // Bytes are sent for each step, so large batches save them.
-    tuned: { batchSize: 192 },
+    tuned: { batchSize: 192, learningRate: 0.012 },
     evaluations: 8,
   },
   'cifar10-lora': {
