@@ -79,7 +79,11 @@ function withTables(page: string, tables: string[]): string {
 /** What each file must say. */
 export const resultFiles = (): Record<string, string> => ({
   'README.md': withTables('README.md', [headlines()]),
-  'docs/cifar10.md': withTables('docs/cifar10.md', [algorithmTable('resnet20-bn'), algorithmTable('vit')]),
+  'docs/cifar10.md': withTables('docs/cifar10.md', [
+    algorithmTable('resnet20-bn'),
+    algorithmTable('resnet20-bn', 'iid'),
+    algorithmTable('vit'),
+  ]),
   'docs/figures/main-models.svg': bytesFigure(),
 })
 
