@@ -6,9 +6,9 @@ import { InvalidArgumentError } from 'commander'
 import { readSweepSummary, type SweepSummary } from '../../cluster/index.ts'
 import { allowedNames } from '../../engine/index.ts'
 import type { Settings } from '../../export/index.ts'
-import { settingNames } from '../../sweep/index.ts'
+import { isRow, rowOf, settingNames } from '../../sweep/index.ts'
 import { writeWhole } from '../runs/results.ts'
-import { type Claim, isRow, planOfClaim, type Scale } from './claim.ts'
+import { type Claim, planOfClaim, type Scale } from './claim.ts'
 import type { Compared } from './verdict.ts'
 
 /**
@@ -66,10 +66,8 @@ export class Seeds {
 export function chosenPlan(claim: Claim, scale: Scale, { seeds, only, known }: { seeds: Seeds; only: Only; known: SweepSummary['runs'] }) {
   const results = known.filter(({ purpose }) => purpose === 'result')
   const lastSeed = Math.max(seeds.most, ...results.map(({ settings }) => Number(settings.seed)))
-  // A run can fit two rows, such as those with and without clipping. It belongs to the row with more settings.
-  const rows = planOfClaim(claim, scale, 1).rows.map(({ settings }) => settings)
-  rows.sort((a, b) => Object.keys(b).length - Object.keys(a).length)
-  const rowsOfResults = results.map((run) => JSON.stringify(rows.find((row) => isRow(run.settings, row))))
+  const { rows } = planOfClaim(claim, scale, 1)
+  const rowsOfResults = results.map((run) => JSON.stringify(rowOf(run.settings, rows)?.settings))
   return planOfClaim(claim, scale, lastSeed, (settings) => {
     const row = JSON.stringify(settings)
     return Math.max(isWanted(settings, only) ? seeds.of(settings) : 0, rowsOfResults.filter((other) => other === row).length)

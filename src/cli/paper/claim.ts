@@ -99,9 +99,6 @@ export const placesOf = ({ says, rows, columns, at }: ClaimMap): Comparison[][] 
 /** The scales at which a claim can be tested. */
 export const scalesOf = ({ sweeps }: Claim): Scale[] => scales.filter((scale) => sweeps[scale])
 
-export const isRow = (settings: Settings, wanted: WantedSettings) =>
-  Object.entries(wanted).every(([name, value]) => settings[name] === value)
-
 /** The version whose defaults the stored results of the claims have. A claim names the better ones that have come since. */
 const DEFAULTS = 1
 

@@ -1,9 +1,9 @@
 /* What others have published beside what the lab reaches with the same settings. */
 
 import type { SweepSummary } from '../../cluster/index.ts'
-import { type Estimate, estimateOf, estimateText } from '../../sweep/index.ts'
+import { type Estimate, estimateOf, estimateText, isRow } from '../../sweep/index.ts'
 import { durationText } from '../sweep/index.ts'
-import { type Claim, isRow, type PublishedRow } from './claim.ts'
+import type { Claim, PublishedRow } from './claim.ts'
 
 /** A published row, and our runs of the same settings. */
 export interface Beside {

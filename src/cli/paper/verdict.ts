@@ -1,6 +1,6 @@
 import type { SweepSummary } from '../../cluster/index.ts'
-import { type Estimate, estimateOf } from '../../sweep/index.ts'
-import { type Claim, type ClaimMap, type Comparison, isRow, placesOf, type WantedSettings } from './claim.ts'
+import { type Estimate, estimateOf, isRow } from '../../sweep/index.ts'
+import { type Claim, type ClaimMap, type Comparison, placesOf, type WantedSettings } from './claim.ts'
 
 export type Verdict = 'holds' | 'does not hold' | 'not decided'
 

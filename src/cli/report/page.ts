@@ -3,7 +3,16 @@ import { type RunConfig, stepsPerRound } from '../../engine/index.ts'
 import { drawFigure, figureOf, figureWidths, MAX_LINES, type Method, type MethodFigure, methodsOf, svgOf } from '../../export/index.ts'
 import { activeFields, draftOf, fieldValue, scriptDefault } from '../../form/index.ts'
 import type { TableRow } from '../../sweep/index.ts'
-import { estimateText, markdownTable, possibleChoices, type SweepPlan, settingNames, settingsText, settingText } from '../../sweep/index.ts'
+import {
+  estimateText,
+  isRow,
+  markdownTable,
+  possibleChoices,
+  type SweepPlan,
+  settingNames,
+  settingsText,
+  settingText,
+} from '../../sweep/index.ts'
 import {
   besideCells,
   besideHeader,
@@ -14,7 +23,6 @@ import {
   claims,
   countsText,
   differenceText,
-  isRow,
   judge,
   mapText,
   pairedDifference,

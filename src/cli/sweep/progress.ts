@@ -1,5 +1,5 @@
 import type { SweepSummary } from '../../cluster/index.ts'
-import { estimateText, type RunRecord, type SweepPlan, settingsText } from '../../sweep/index.ts'
+import { estimateText, type RunRecord, rowOf, type SweepPlan, settingsText } from '../../sweep/index.ts'
 import { progressLine } from '../system/progress.ts'
 
 const HOUR_MS = 3_600_000
@@ -25,10 +25,9 @@ export class SweepProgress {
 
   run(record: RunRecord, { table }: SweepSummary, { rows }: SweepPlan): void {
     const { settings, purpose, seconds, machine } = record
-    const isOwnRow = (row: Pick<RunRecord, 'settings'>) => Object.entries(row.settings).every(([name, value]) => settings[name] === value)
-    const result = resultText(record, purpose === 'trial' ? rows.find(isOwnRow)?.choices.at(0)?.score : undefined)
+    const result = resultText(record, purpose === 'trial' ? rowOf(settings, rows)?.choices.at(0)?.score : undefined)
     this.say(`${settingsText(settings)}: ${result} after ${seconds.toFixed(0)} s on ${machine}`)
-    const row = table.find(isOwnRow)
+    const row = rowOf(settings, table)
     if (purpose === 'result' && row && row.planned > 1 && row.finished + row.failed === row.planned)
       this.say(`${settingsText(row.settings)}: ${estimateText(row.r2 ?? row.accuracy)} over ${row.finished} runs`)
   }

@@ -87,12 +87,12 @@ it('goes on after kill -9, and ends with the numbers of runs that nobody has int
 })
 
 it('shows the accuracy by which a trial is judged: without communication, that of the own models', async () => {
-  const base = { trainImages: 200, heldOutImages: 100, testImages: 10, workers: 2, steps: 10, batchSize: 4, algorithm: 'local' }
-  await writeFile(file, JSON.stringify({ base, tune: { weightDecay: [0, 0.01] } }))
+  const base = { trainImages: 200, heldOutImages: 100, testImages: 10, workers: 2, steps: 10, batchSize: 4 }
+  await writeFile(file, JSON.stringify({ base, controls: ['no-communication'], tune: { weightDecay: [0, 0.01] } }))
   const running = lab(file, '--out', path.join(folder, 'out'), '--threads', '1')
-  const [line] = await Promise.all([says(running, /weightDecay 0[,:].*validation set/), once(running, 'exit')])
+  const [line] = await Promise.all([says(running, /no-communication.*weightDecay 0[,:].*validation set/), once(running, 'exit')])
   const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
-  const { accuracy } = runs.find(({ purpose, settings }) => purpose === 'trial' && settings.weightDecay === 0) ?? {}
+  const { accuracy } = runs.find(({ purpose, settings }) => purpose === 'trial' && settings.control && settings.weightDecay === 0) ?? {}
   expect(accuracy?.mean).not.toBe(accuracy?.averaged)
   expect(line).toContain(`workers' own models ${(100 * Number(accuracy?.mean)).toFixed(1)} %`)
 })
