@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { randomStream } from '../base/random.ts'
-import { candidatesOf, countOf, kthLargest, largestOf, ratio } from './select.ts'
+import { candidatesOf, countOf, kthMagnitude, largestOf, ratio } from './select.ts'
 import type { CompressorDefinition } from './types.ts'
 
 const hyperparameters = z.object({
@@ -36,7 +36,7 @@ export const sampledTopK: CompressorDefinition<typeof hyperparameters.shape> = {
         const candidates = candidatesOf(v, k)
         const reaching = v.gpu
           ? v.gpu.reachingRank(rank, most, { start, stride, count: sampleSize })
-          : v.reaching(kthLargest((await v.sample(start, stride, sampleSize)).map(Math.abs), rank), most)
+          : v.reaching(kthMagnitude(await v.sample(start, stride, sampleSize), rank), most)
         const [entries] = await Promise.all([reaching, candidates])
         return { kind: 'sparse', size, ...(entries ?? (await largestOf(v, k, candidates))) }
       },

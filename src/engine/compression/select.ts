@@ -70,10 +70,15 @@ function inTopBins(values: Float32Array, k: number): Uint32Array | null {
   return positions
 }
 
-function selectLargest(values: Float32Array, k: number): Uint32Array {
+/** Returns the k-th largest magnitude (k from 1). */
+export function kthMagnitude(values: Float32Array, k: number): number {
   const magnitudes = new Float32Array(values.length)
   for (let i = 0; i < values.length; i++) magnitudes[i] = Math.abs(values[i])
-  const threshold = kthLargest(magnitudes, k)
+  return kthLargest(magnitudes, k)
+}
+
+function selectLargest(values: Float32Array, k: number): Uint32Array {
+  const threshold = kthMagnitude(values, k)
   const indices = new Uint32Array(k)
   let above = 0
   for (let i = 0; i < values.length; i++) if (Math.abs(values[i]) > threshold) above++

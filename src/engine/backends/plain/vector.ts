@@ -113,7 +113,9 @@ export function plainVectors(size: number): VectorSpace {
 
 /** Does `Vector.sample` for values on the host. */
 export function sampleOf(values: Float32Array, start: number, stride: number, count: number): Float32Array {
-  return Float32Array.from({ length: count }, (_, i) => values[(start + i * stride) % values.length])
+  const sample = new Float32Array(count)
+  for (let i = 0; i < count; i++) sample[i] = values[(start + i * stride) % values.length]
+  return sample
 }
 
 /** Does `Vector.reaching` for values on the host. */
