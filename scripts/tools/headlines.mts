@@ -5,8 +5,10 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
+import type { SweepSummary } from '../../src/cluster/index.ts'
 import { readRecord } from '../../src/cluster/records/index.ts'
 import { markdownTable } from '../../src/sweep/index.ts'
+import { gmcRows, gmcTable, gmcTrials } from './gmc-table.mts'
 import { algorithmTable, bytesFigure, megabytes, percent, rowsOf } from './main-models.mts'
 
 interface Run {
@@ -25,16 +27,24 @@ const ofRecipe = (name: string): Run[] =>
     .filter(({ recipe }) => recipe === name)
     .map((run) => ({ steps: Number(run.steps), accuracy: Number(run.testAccuracy), bytes: Number(run.payloadBytes) }))
 
+const ofSweep = ({ steps, accuracy, sentBytes }: SweepSummary['runs'][number]): Run => ({
+  steps,
+  accuracy: Number(accuracy?.averaged),
+  bytes: Number(sentBytes?.payload),
+})
+
 function endOfCurve(name: string): Run {
   const { step, averagedAccuracy, payloadBytes, seconds } = linesOf(name).at(-1) ?? {}
   return { steps: Number(step), accuracy: Number(averagedAccuracy), bytes: Number(payloadBytes), seconds: Number(seconds) }
 }
 
+const epochsText = (epochs: number) => String(Number(epochs.toFixed(epochs < 10 ? 1 : 0)))
+
 const row = (model: string, algorithm: string, [workers, batchSize]: number[], runs: Run[], { seconds } = runs[0]) => [
   model,
   algorithm,
   String(workers),
-  String(Number(((runs[0].steps * workers * batchSize) / CIFAR_IMAGES).toFixed(1))),
+  epochsText((runs[0].steps * workers * batchSize) / CIFAR_IMAGES),
   String(runs.length),
   percent(runs.map(({ accuracy }) => accuracy)),
   megabytes(runs.map(({ bytes }) => bytes)),
@@ -44,12 +54,7 @@ const row = (model: string, algorithm: string, [workers, batchSize]: number[], r
 function tunedRow(algorithm: string): string[] {
   const { config, runs = [] } = rowsOf('resnet20-bn').find(({ name }) => name === algorithm) ?? {}
   if (!config) throw new Error(`main-models-full.json has no results of ${algorithm}`)
-  return row(
-    '[ResNet20](docs/cifar10.md#the-algorithms-compared)',
-    algorithm,
-    [config.workers, config.batchSize],
-    runs.map(({ steps, accuracy, sentBytes }) => ({ steps, accuracy: Number(accuracy?.averaged), bytes: Number(sentBytes?.payload) })),
-  )
+  return row('[ResNet20](docs/cifar10.md#the-algorithms-compared)', algorithm, [config.workers, config.batchSize], runs.map(ofSweep))
 }
 
 function headlines(): string {
@@ -66,6 +71,9 @@ function headlines(): string {
     ),
     row('[a small CNN](docs/cifar10.md#few-bytes)', 'D-Muon, sparse signs', [16, 48], [result]),
     ...['D-SUM', 'GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'GT-Muon', 'Muon without tracking'].map(tunedRow),
+    ...gmcRows.map(({ run, paper }) =>
+      row('[ResNet20, GroupNorm](docs/results.md#gmc-at-full-length)', paper.name, [8, 16], [ofSweep(run)]),
+    ),
   ]
   return markdownTable(['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent', 'time'], rows, { isAligned: false })
 }
@@ -84,6 +92,7 @@ export const resultFiles = (): Record<string, string> => ({
     algorithmTable('resnet20-bn', 'iid'),
     algorithmTable('vit'),
   ]),
+  'docs/results.md': withTables('docs/results.md', [gmcTable(), gmcTrials()]),
   'docs/figures/main-models.svg': bytesFigure(),
 })
 

@@ -8,7 +8,9 @@ import { meanOf } from '../../src/engine/index.ts'
 import { drawFigure, figureOf, figureWidths, methodsOf, nameOf, type Settings, svgOf } from '../../src/export/index.ts'
 import { markdownTable } from '../../src/sweep/index.ts'
 
-const summary = readSweepSummary(readFileSync(path.join(projectFolder, 'docs/results/main-models-full.json'), 'utf8'))
+export const storedSweep = (name: string) => readSweepSummary(readFileSync(path.join(projectFolder, `docs/results/${name}.json`), 'utf8'))
+
+const summary = storedSweep('main-models-full')
 
 const titles: Record<string, string> = { 'd-psgd': 'Muon without tracking', centralized: 'centralized', local: 'no communication' }
 const titleOf = ({ algorithm, 'algorithm.trackingStrength': strength }: Settings) =>
