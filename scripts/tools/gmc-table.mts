@@ -12,7 +12,7 @@ const published: Record<string, { name: string; accuracy: number; rcc: number }>
   dgc: { name: 'DGC without masking', accuracy: 0.8193, rcc: 0.0065 },
 }
 
-const exactly = (fraction?: number | null) => `${(100 * Number(fraction)).toFixed(2)} %`
+const percentAsPublished = (fraction?: number | null) => `${(100 * Number(fraction)).toFixed(2)} %`
 
 export const gmcRows = methodsOf(summary).flatMap(({ config, runs }) =>
   runs.map((run) => ({ config, run, paper: published[String(run.settings.algorithm)] })),
@@ -22,7 +22,7 @@ export function gmcTable(): string {
   const rows = gmcRows.map(({ config, run, paper }) => [
     paper.name,
     String(config?.learningRate),
-    ...[run.accuracy?.averaged, paper.accuracy, run.relativeCommunicationCost, paper.rcc].map(exactly),
+    ...[run.accuracy?.averaged, paper.accuracy, run.relativeCommunicationCost, paper.rcc].map(percentAsPublished),
     megabytes([Number(run.sentBytes?.payload)]),
   ])
   return markdownTable(['algorithm', 'rate', 'accuracy', 'published', 'RCC', 'published', 'sent by all'], rows, { isAligned: false })
@@ -31,13 +31,13 @@ export function gmcTable(): string {
 export function gmcTrials(): string {
   const trials = summary.runs.filter(({ purpose }) => purpose === 'trial')
   const rates = [...new Set(trials.map(({ settings }) => Number(settings.learningRate)))].sort((a, b) => a - b)
-  const rows = Object.entries(published).flatMap(([algorithm, { name }]) => {
+  const rows = Object.entries(published).map(([algorithm, { name }]) => {
     const cells = rates.map((rate) => {
       const trial = trials.find(({ settings }) => settings.algorithm === algorithm && settings.learningRate === rate)
       if (!trial) return ''
       return trial.diverged ? 'diverged' : percent([Number(trial.accuracy?.averaged)])
     })
-    return cells.some(Boolean) ? [[name, ...cells]] : []
+    return [name, ...cells]
   })
   return markdownTable(['learning rate', ...rates.map(String)], rows, { isAligned: false })
 }
