@@ -122,8 +122,9 @@ function benchmarksText(benchmarks: readonly (ReportedSweep & { claim: Claim })[
   return ['## Benchmarks', markdownTable(['benchmark', ...besideHeader, 'seeds'], rows), ...notes].join('\n\n')
 }
 
-const EXPLANATION = `A comparison is the difference in the averaged model's test accuracy, in percentage points, between runs with the same seed, and so with the same data, shards and starting weights.
-It *holds* if its whole 95 % confidence interval over seeds (Student's t) lies in the range that the claim expects, *does not hold* if all of it lies outside, and is *not decided* otherwise.
+const EXPLANATION = `The word after a paper is the size of its runs, as in \`lab paper --scale\`.
+A comparison is the difference in the averaged model's test accuracy, in percentage points, between runs with the same seed, and so with the same data, shards and starting weights.
+It *holds* if its whole 95 % confidence interval over seeds (Student's t) lies in the range that the claim expects, *does not hold* if all of it lies outside, and is *not decided* otherwise. One seed gives no interval, so it decides nothing, however large the difference.
 A claim holds if all of its comparisons do. Where a paper's formulas were not available, the runs test the lab's reconstruction of its algorithms and cannot refute the paper, so a comparison that fails is *not reproduced by our reconstruction*. Figures show the expected range shaded, intervals as lines, and published values as diamonds.`
 
 const shareText = (compared: readonly Compared[]) =>
