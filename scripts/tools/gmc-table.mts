@@ -1,7 +1,7 @@
-/* The manual's tables of `lab paper gmc-resnet20 --scale full`. headlines.mts writes them. */
+/* The manual's tables and curves of `lab paper gmc-resnet20 --scale full`. headlines.mts writes them. */
 
 import { publishedRows } from '../../src/cli/paper/claims/gmc-resnet20.ts'
-import { methodsOf } from '../../src/export/index.ts'
+import { drawFigure, figureOf, figureWidths, methodsOf, svgOf } from '../../src/export/index.ts'
 import { markdownTable } from '../../src/sweep/index.ts'
 import { megabytes, percent, storedSweep } from './main-models.mts'
 
@@ -35,4 +35,12 @@ export function gmcTrials(): string {
     return [name, ...cells]
   })
   return markdownTable(['learning rate', ...rates.map(String)], rows, { isAligned: false })
+}
+
+export function gmcCurves(): string {
+  const methods = methodsOf(summary).map((method) => ({
+    ...method,
+    name: `${publishedRows[String(method.config?.algorithm.id)].name}, rate ${method.config?.learningRate}`,
+  }))
+  return svgOf(drawFigure(figureOf(methods, 'epochs').figure, figureWidths.page))
 }

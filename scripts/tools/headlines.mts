@@ -8,7 +8,7 @@ import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { SweepSummary } from '../../src/cluster/index.ts'
 import { readRecord } from '../../src/cluster/records/index.ts'
 import { markdownTable } from '../../src/sweep/index.ts'
-import { gmcRows, gmcTable, gmcTrials } from './gmc-table.mts'
+import { gmcCurves, gmcRows, gmcTable, gmcTrials } from './gmc-table.mts'
 import { algorithmTable, bytesFigure, megabytes, percent, rowsOf } from './main-models.mts'
 
 interface Run {
@@ -94,6 +94,7 @@ export const resultFiles = (): Record<string, string> => ({
   ]),
   'docs/results.md': withTables('docs/results.md', [gmcTable(), gmcTrials()]),
   'docs/figures/main-models.svg': bytesFigure(),
+  'docs/figures/gmc-curves.svg': gmcCurves(),
 })
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
