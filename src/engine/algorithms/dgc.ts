@@ -16,7 +16,7 @@ const hyperparameters = z.object({
 export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'dgc',
   title: 'DGC',
-  goodFor: 'Slow links; under label skew, it starts more slowly than GMC',
+  goodFor: 'Slow links, if the shards are nearly IID',
   source: 'Lin et al. (2018)',
   arxiv: '1712.01887',
   whatIsSent: 'The compressed sum of the local momenta since each entry was last sent, after every step.',
