@@ -24,7 +24,7 @@ module.exports = {
     {
       name: 'form-needs-only-the-engine',
       severity: 'error',
-      from: { path: '^src/form/' },
+      from: { path: '^src/library/form/' },
       to: { path: '^src/(p2p|cluster|export|sweep|library|app|cli)/' },
     },
     {

@@ -5,6 +5,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { brotliCompress, constants, gzip } from 'node:zlib'
 import react from '@vitejs/plugin-react'
+import { globSync } from 'tinyglobby'
 import { tsImport } from 'tsx/esm/api'
 import { build, defineConfig, type Plugin, type Rolldown } from 'vite'
 import { libraryFiles } from './scripts/bundle-library.mts'
@@ -129,11 +130,16 @@ function zodWithoutEval(): Plugin {
  * WebKit evaluates a worker's entry again when a chunk imports from it: the second copy then takes the messages, and knows of nothing that
  * the first was told. So what workers share with their chunks is a chunk of its own, and a build in which it is not fails.
  */
-const sharedInWorkers: Rolldown.CodeSplittingGroup = { name: 'shared', tags: ['$initial'], test: /\/src\/(cluster|engine|p2p)\// }
+const sharedInWorkers: Rolldown.CodeSplittingGroup = { name: 'shared', tags: ['$initial'], test: (id) => !/\/src\/app\/(thread|lab\/threads\/switchboard)\.ts/.test(id) }
 
-/** These layers do nothing when they are imported, so a page or thread leaves out the modules that it does not use, with their schemas. */
+/** These layers, and the extras' logic, do nothing when they are imported, so a page or thread leaves out the modules that it does not use, with their schemas. */
 const treeshake = {
-  moduleSideEffects: [{ test: /\/src\/(cluster|engine|export|form|p2p)\/.*\.ts$/, sideEffects: false }],
+  moduleSideEffects: [
+    {
+      test: /\/src\/(cluster|engine|library|p2p)\/.*\.ts$|\/src\/extras\/(?!.*\/page\/)(own-data|models|experiments)\/.*\.ts$/,
+      sideEffects: false,
+    },
+  ],
 }
 
 function unsharedEntries(): Plugin {
@@ -172,11 +178,12 @@ function mantineStyles(): Plugin {
  * way, so it is not one of `pages`.
  */
 function classifierPage(): Plugin {
-  const entry = '/src/app/pages/classifier/page.ts'
+  const entry = `/${path.posix.dirname(CLASSIFIER)}/page.ts`
   return {
     name: 'tabswarm-classifier-page',
     apply: 'build',
     async generateBundle() {
+      if (!existsSync(CLASSIFIER)) return
       const { output } = (await build({
         configFile: false,
         logLevel: 'warn',
@@ -196,7 +203,7 @@ function classifierPage(): Plugin {
           },
         },
       })) as Rolldown.RolldownOutput
-      const template = await readFile('classifier.html', 'utf8')
+      const template = await readFile(CLASSIFIER, 'utf8')
       const script = output[0].code.replaceAll('</script', '<\\/script')
       const source = template.replace(` src="${entry}">`, () => `>${script}`)
       this.emitFile({ type: 'asset', fileName: 'classifier.html', source })
@@ -209,6 +216,7 @@ function library(): Plugin {
     name: 'tabswarm-library',
     apply: 'build',
     async generateBundle() {
+      if (!existsSync('src/library/api')) return
       for (const [name, source] of Object.entries(await libraryFiles()))
         this.emitFile({ type: 'asset', fileName: `library/${name}`, source })
     },
@@ -250,8 +258,32 @@ export const workerPackages = [
   'saxen',
 ]
 
-/** Every page in the project's folder, but for the one that is built as a single file. */
-const pages = readdirSync('.').filter((name) => name.endsWith('.html') && name !== 'classifier.html')
+/** The pages besides index.html. Each lies with its feature, and is served under its name alone. */
+const pages = globSync('src/extras/**/*.html', { ignore: '**/index.html' })
+const CLASSIFIER = 'src/extras/own-data/inference/classifier/classifier.html'
+
+function pagesAtRoot(): Plugin {
+  return {
+    name: 'tabswarm-pages-at-root',
+    enforce: 'post',
+    configureServer({ middlewares }) {
+      middlewares.use((request, _response, next) => {
+        const page = pages.find((file) => request.url?.split('?')[0] === `/${path.basename(file)}`)
+        if (page) request.url = request.url?.replace(/^[^?]*/, `/${page}`)
+        next()
+      })
+    },
+    generateBundle(_options, bundle) {
+      for (const page of pages) {
+        const built = bundle[page]
+        if (built?.type !== 'asset') continue
+        const toRoot = '../'.repeat(page.split('/').length - 1)
+        this.emitFile({ type: 'asset', fileName: path.basename(page), source: String(built.source).replaceAll(`"${toRoot}`, '"./') })
+        delete bundle[page]
+      }
+    },
+  }
+}
 
 /** How long the parts of a build took says nothing to somebody who starts the lab. */
 const checks = { bundlerTimings: false }
@@ -264,6 +296,7 @@ export default defineConfig({
   plugins: [
     react(),
     labServer(),
+    pagesAtRoot(),
     staticHostFiles(),
     ownDatasets(),
     policyInPages(),
@@ -287,7 +320,12 @@ export default defineConfig({
     target: 'es2023',
     // of all packages in it
     license: { fileName: 'licenses.md' },
-    rolldownOptions: { checks, treeshake, input: pages, output: { codeSplitting: { groups: [widgets] } } },
+    rolldownOptions: {
+      checks,
+      treeshake,
+      input: ['index.html', ...pages.filter((page) => page !== CLASSIFIER)],
+      output: { codeSplitting: { groups: [widgets] } },
+    },
     // tfjs, in the training worker only, is far above the usual limit.
     chunkSizeWarningLimit: 4_000,
   },

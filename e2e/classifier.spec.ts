@@ -3,26 +3,25 @@ import { pathToFileURL } from 'node:url'
 import { expect, test } from '@playwright/test'
 import sharp from 'sharp'
 import { pictureOf } from '../src/app/base/pen.ts'
-import { trainedIn, writePage } from '../src/cluster/index.ts'
+import { trainedIn } from '../src/cluster/index.ts'
 import {
-  agreeHere,
-  answersFor,
   buildModel,
-  classify,
-  continueText,
-  exampleTables,
   imagesOf,
   initialParameters,
   initialState,
   modelOf,
   parseRunConfig,
-  readTable,
-  roundedFor,
   shapes10,
   speeches,
-  type TableModel,
   tableRecipe,
 } from '../src/engine/index.ts'
+import { classify } from '../src/extras/own-data/inference/classify.ts'
+import { writePage } from '../src/extras/own-data/inference/write-page.ts'
+import { agreeHere } from '../src/extras/own-data/pipeline/table-source.ts'
+import { exampleTables } from '../src/extras/own-data/tables/examples.ts'
+import { answersFor, roundedFor, type TableModel } from '../src/extras/own-data/tables/findings.ts'
+import { readTable } from '../src/extras/own-data/tables/read/index.ts'
+import { continueText } from '../src/extras/own-data/text/continue-text.ts'
 import { violations } from './axe.ts'
 
 test('the page that people take along gives the answers of the lab, from a disk, offline and without a camera', async ({

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { expect, test } from '@playwright/test'
 import sharp from 'sharp'
 import type { RunSummary } from '../src/cluster/index.ts'
-import { randomStream } from '../src/engine/base/random.ts'
+import { randomStream } from '../src/engine/index.ts'
 import { runLab } from './command-line.ts'
 
 const small = '--workers 2 --train-images 80 --test-images 50 --batch-size 4 --evaluate-every 0 --backend simd'

@@ -1,6 +1,6 @@
 import type { Page } from '@playwright/test'
 import { gzipped, idxFiles } from '../src/engine/data/sets/idx.fixture.ts'
-import { idxFormats } from '../src/engine/index.ts'
+import { idxFormats } from '../src/engine/data/sets/index.ts'
 import { expect, quickRun, test } from './lab-fixture.ts'
 
 test('files of Fashion-MNIST that are dropped on the page, one after the other, can be trained on', async ({ openTabs }) => {

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { expect, type Page } from '@playwright/test'
 import { simulate } from '../src/cli/library.ts'
 import { openCluster } from '../src/cli/tabs/open-cluster.ts'
-import { asFlag } from '../src/form/index.ts'
+import { asFlag } from '../src/library/index.ts'
 import { runLab } from './command-line.ts'
 import { Tab, test } from './lab-fixture.ts'
 

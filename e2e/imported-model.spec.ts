@@ -2,7 +2,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { runLab } from './command-line.ts'
 import { expect, test } from './lab-fixture.ts'
 
-const file = 'src/cluster/import/cases/mixed.good.onnx'
+const file = 'src/extras/models/import/cases/mixed.good.onnx'
 const settings = { algorithm: 'gt-muon', steps: 6, batchSize: 8, trainImages: 200, testImages: 20, backend: 'simd' }
 const flags = '--workers 2 --algorithm gt-muon --batch-size 8 --train-images 200 --test-images 20 --backend simd --json'.split(' ')
 

@@ -1,14 +1,14 @@
-import { ensureBackbone } from '../src/cli/datasets/index.ts'
+import { ensureBackbone } from '../src/cli/datasets/backbone.ts'
 import { type RunSummary, simulate } from '../src/cluster/index.ts'
 import { chooseBackend, openBackend, resolveStored } from '../src/engine/index.ts'
+import { dataSources } from '../src/extras/data.ts'
 import { expect, type Tab } from './lab-fixture.ts'
 
 /** Computes a run in Node, in one thread. The tests in src/cluster/threads show that more threads give the same result. */
 export async function inNode(shown: Pick<RunSummary, 'config'>): Promise<RunSummary> {
   const config = resolveStored(shown.config).config
   const backend = await openBackend(await chooseBackend(config.backend))
-  const openDataset = () => Promise.reject(new Error('none is needed'))
-  return (await simulate({ run: 'in Node', config, backend, openDataset, loadBackbone: ensureBackbone })).summary
+  return (await simulate({ run: 'in Node', config, backend, place: { loadBackbone: ensureBackbone, sources: dataSources } })).summary
 }
 
 /** Checks that the tab's last run has the same result to the last bit, for the same bytes, as in Node. */

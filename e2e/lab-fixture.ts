@@ -1,7 +1,8 @@
 import { type BrowserContext, test as base, expect, type Page } from '@playwright/test'
-import { type LabServer, startServer } from '../src/cli/server/index.ts'
+import { type LabServer, startServer } from '../src/cli/server/server.ts'
 import { linkedTabs, openTabs as openLinkedTabs, stateOf } from '../src/cli/tabs/pages.ts'
-import type { AutomationLink, AutomationState, LabAutomation } from '../src/cluster/index.ts'
+import type { AutomationState, LabAutomation } from '../src/cluster/index.ts'
+import type { AutomationLink } from '../src/cluster/tab/automation.ts'
 import type { MetricEvent, RunConfigInput } from '../src/engine/index.ts'
 
 /** A run that takes seconds, in which workers exchange after each step. */

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import type { Page } from '@playwright/test'
-import { exampleTables } from '../src/engine/index.ts'
+import { exampleTables } from '../src/extras/own-data/tables/examples.ts'
 import { violations } from './axe.ts'
 import { simulate } from './command-line.ts'
 import { expect, Tab, test } from './lab-fixture.ts'

@@ -1,7 +1,7 @@
 /* What people do who share a server. Each has a browser of their own, and opens it by a name, as on another computer. */
 
 import { type Browser, expect, type Page } from '@playwright/test'
-import { startServer } from '../src/cli/server/index.ts'
+import { startServer } from '../src/cli/server/server.ts'
 
 /** Browsers of tests take this name for this computer. */
 export const FAR_HOST = 'lab.test'

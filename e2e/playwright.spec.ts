@@ -4,9 +4,10 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { type Browser, chromium, expect, test } from '@playwright/test'
 import { findChromium, gpuFlags } from '../scripts/chromium.mjs'
-import { startServer } from '../src/cli/server/index.ts'
+import { startServer } from '../src/cli/server/server.ts'
 import { launchChromium } from '../src/cli/system/chromium.ts'
-import { ConfigError, launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
+import { launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
+import { ConfigError } from '../src/engine/index.ts'
 import { root, runLab } from './command-line.ts'
 
 const tiny = { steps: 10, trainImages: 200, testImages: 20, batchSize: 4, evaluateEvery: 5, algorithm: 'd-sum', backend: 'simd' }
@@ -76,7 +77,7 @@ test('a cluster uses a lab that is running, and leaves it running', async ({ bro
     expect(cluster.pages[0].url()).toContain(server.url)
     expect((await cluster.train(tiny)).summary.status).toBe('finished')
     // Weights reach the tab without the cluster's own server.
-    const model = await readFile(path.join(root, 'src/cluster/import/cases/mixed.good.onnx'))
+    const model = await readFile(path.join(root, 'src/extras/models/import/cases/mixed.good.onnx'))
     expect((await cluster.train({ ...tiny, model })).summary.status).toBe('finished')
     await cluster.close()
     expect(await isServed(server.url)).toBe(true)

@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { BrowserContext } from '@playwright/test'
-import { openLan } from '../src/cli/lan/index.ts'
-import { startServer } from '../src/cli/server/index.ts'
+import { openLan } from '../src/cli/lan/lan.ts'
+import { startServer } from '../src/cli/server/server.ts'
 import { expect, quickRun, Tab, test } from './lab-fixture.ts'
 
 test.use({ ignoreHTTPSErrors: true })

@@ -1,7 +1,7 @@
 // What several tabs of one room do together: they meet, train, and pay for it in bytes.
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import type { AutomationLink } from '../src/cluster/index.ts'
+import type { AutomationLink } from '../src/cluster/tab/automation.ts'
 import { type PayloadByKind, payloadKinds, type RunConfigInput } from '../src/engine/index.ts'
 import { totalBytes } from '../src/p2p/index.ts'
 import { startLab } from './command-line.ts'

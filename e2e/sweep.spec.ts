@@ -2,9 +2,10 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Page } from '@playwright/test'
-import { sweepUnderWay } from '../src/app/pages/sweep/sweep.fixture.ts'
-import { startServer } from '../src/cli/server/index.ts'
-import type { SweepSummary } from '../src/cluster/index.ts'
+import { startServer } from '../src/cli/server/server.ts'
+import { sweepRoutes } from '../src/extras/experiments/commands/sweep/routes.ts'
+import { sweepUnderWay } from '../src/extras/experiments/page/sweep/sweep.fixture.ts'
+import type { SweepSummary } from '../src/extras/experiments/sweep/sweep-summary.ts'
 import { expectPrintable, violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'
 
@@ -79,7 +80,7 @@ test('the page of a sweep refuses a wrong file, shows table and curves, sorts by
 test('the page follows a sweep that goes on', async ({ page }) => {
   const sweep = await mkdtemp(path.join(tmpdir(), 'tabswarm-followed-'))
   const write = (summary: SweepSummary) => writeFile(path.join(sweep, 'summary.json'), JSON.stringify(summary))
-  const server = await startServer({ sweep })
+  const server = await startServer({ routes: sweepRoutes(sweep) })
   try {
     await page.goto(new URL('sweep.html?follow', server.url).href)
     await expect(page.getByRole('alert')).toContainText('no results yet')

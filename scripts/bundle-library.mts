@@ -59,8 +59,8 @@ async function bundled(entry: string, options: BuildOptions): Promise<string> {
 /** Returns the files by name. */
 export async function libraryFiles(): Promise<Record<string, string | Uint8Array>> {
   const [page, worker, peerjs] = await Promise.all([
-    bundled('src/app/pages/library/tabswarm.ts', { plugins: [partsWith([...replacedInPage, ...replaced], later)] }),
-    bundled('src/app/pages/library/worker.ts', { format: 'iife', plugins: [partsWith(replaced)] }),
+    bundled('src/app/library/tabswarm.ts', { plugins: [partsWith([...replacedInPage, ...replaced], later)] }),
+    bundled('src/app/library/worker.ts', { format: 'iife', plugins: [partsWith(replaced)] }),
     bundled('peerjs', {}),
   ])
   return {

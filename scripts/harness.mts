@@ -4,10 +4,11 @@ import { writeFile } from 'node:fs/promises'
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import type { Browser, Page } from 'playwright'
-import { startServer } from '../src/cli/server/index.ts'
+import { startServer } from '../src/cli/server/server.ts'
 import { launchChromium } from '../src/cli/system/chromium.ts'
 import { readInvitation } from '../src/cli/worker/invitation.ts'
 import { sleep, sum } from '../src/engine/index.ts'
+import { roomExtras } from '../src/extras/room.ts'
 import type { HeadlessWorker } from '../src/library/index.ts'
 import { setUp } from './setup.mjs'
 
@@ -77,7 +78,7 @@ export async function joinRoom(link: string, count: number, cores: number): Prom
   const onBroken = (error: Error) => {
     throw error
   }
-  return startWorkers({ invitation, count, nameOf: () => '', cores, backend: 'simd', onBroken })
+  return startWorkers({ invitation, count, nameOf: () => '', cores, backend: 'simd', extras: roomExtras, onBroken })
 }
 
 /** How many tabs such a worker has links to, including itself. */

@@ -1,11 +1,12 @@
 // Builds the content of the npm package, so that users need not build anything. npm runs this script as `prepack` for `npm pack`, and as `prepare`
 // when somebody installs the lab from a git address. npm also runs `prepare` for `npm ci` and `npm link` in a checkout, where there is nothing to
 // pack. It can be recognized by npm_package_resolved, which only contains the folder's path if the folder becomes a package.
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { bundleLab } from './run-lab.mjs'
 import { filesIn, projectFolder, runScript, setUp } from './setup.mjs'
 
+const FONT = 'KaTeX_SansSerif-Regular.ttf'
 const lib = path.join(projectFolder, 'lib')
 /**
  * Packages that are not part of the bundle, because they are large or differ between systems. npm installs those that are optional dependencies. For
@@ -39,6 +40,8 @@ await runScript(async () => {
   })
   writeFileSync(path.join(lib, 'licenses.txt'), licensesOf(Object.keys(metafile.inputs)))
   for (const file of ['src/library/tabswarm.d.ts', 'src/library/schema-settings.d.ts', 'scripts/playwright.d.mts']) copyForRequire(file)
+  // Programs can import every file of the package, and earlier releases had this one there.
+  cpSync(path.join(projectFolder, 'src/extras/experiments/figures', FONT), path.join(projectFolder, 'src/export', FONT))
 })
 
 /** Before version 5.8, TypeScript lets CommonJS use only types whose file says that they are CommonJS. */

@@ -50,3 +50,6 @@ export function link(name) {
   rmSync(place, { force: true })
   symlinkSync(path.join(projectFolder, name), place, 'junction')
 }
+
+/** The scripts and styles of earlier builds, which the server still gives to pages that were opened before a rebuild. */
+export const FORMER_ASSETS = '.cache/former-assets'

@@ -3,16 +3,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
-import {
-  type Blocks,
-  type DatasetManifest,
-  PASSAGE_BYTES,
-  type PreparedFileName,
-  passagesIn,
-  randomStream,
-  shuffle,
-  speeches,
-} from '../src/engine/index.ts'
+import type { Blocks } from '../src/engine/data/blocks.ts'
+import type { PreparedFileName } from '../src/engine/data/prepare.ts'
+import { type DatasetManifest, PASSAGE_BYTES, passagesIn, randomStream, shuffle, speeches } from '../src/engine/index.ts'
 import { speechesIn } from './speeches.mts'
 
 /** Test passages of each author. With the same number of everybody, the accuracies of all authors are equally exact. */

@@ -16,7 +16,7 @@ const entryPoints = {
   playwright: 'src/cli/tabs/open-cluster.ts',
   thread: 'src/cli/threads/simulation-thread.ts',
   'training-thread': 'src/cli/worker/training-thread.ts',
-  'compile-step': 'src/cli/bench/compile-step.ts',
+  'compile-step': 'src/extras/measure/bench/compile-step.ts',
 }
 /** Old bundles are kept for a day, because commands that still run may load more of their files. */
 const KEPT_MS = 24 * 60 * 60 * 1000
@@ -53,7 +53,9 @@ export async function bundleFolder() {
 
 /** The folder with a bundle of the current sources, which is built if necessary. */
 async function freshBundle() {
-  const sources = filesIn(inProject('src')).filter((file) => !/\.test\.tsx?$/.test(file) && !file.startsWith(inProject('src', 'app')))
+  const sources = filesIn(inProject('src')).filter(
+    (file) => !/\.test\.tsx?$/.test(file) && !file.startsWith(inProject('src', 'app')) && !/\.(tsx|css)$/.test(file),
+  )
   const name = hashOf([...sources, ...filesIn(inProject('scripts')), inProject('package-lock.json')]).slice(0, 16)
   const ready = inProject('.cache/lab', name)
   if (existsSync(ready)) return ready
@@ -89,7 +91,8 @@ export async function bundleLab({ outdir, runsIn = outdir, external = [], ...opt
   const { build } = await import('esbuild')
   return build({
     absWorkingDir: projectFolder,
-    entryPoints,
+    // A lab without its extras has fewer.
+    entryPoints: Object.fromEntries(Object.entries(entryPoints).filter(([, file]) => existsSync(inProject(file)))),
     outdir,
     bundle: true,
     splitting: true,

@@ -11,3 +11,5 @@ export declare function canWrite(place: string): boolean
 export declare class SetupError extends Error {}
 /** Runs `main`. For errors that the user can fix, prints only the message. */
 export declare function runScript(main: () => Promise<void>): Promise<void>
+
+export function replaceBuild(built: string, fresh: string, former: string): void

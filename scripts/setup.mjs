@@ -2,7 +2,19 @@
 // has no packages.
 import { spawn } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { ensureChromium } from './chromium.mjs'
@@ -12,6 +24,7 @@ import { widen } from './widen-kernels.mjs'
 export { canWrite, projectFolder, SetupError }
 
 const inProject = (...names) => path.join(projectFolder, ...names)
+const FORMER_ASSETS_KEPT_MS = 24 * 60 * 60 * 1000
 const OLDEST_NODE = [20, 19]
 
 /**
@@ -179,7 +192,7 @@ function findBrowser(say) {
 async function buildLab(say) {
   const wanted = sourcesHash()
   const stampOf = (folder) => path.join(folder, '.tabswarm-build')
-  const { link, placeFor } = await import('./places.mjs')
+  const { FORMER_ASSETS, link, placeFor } = await import('./places.mjs')
   const built = placeFor('dist')
   if (readOr(stampOf(built), '') === wanted) return
   // Somebody else has built it.
@@ -198,11 +211,27 @@ async function buildLab(say) {
     )
     mkdirSync(aside, { recursive: true })
     writeFileSync(stampOf(aside), wanted)
-    rmSync(built, { recursive: true, force: true })
-    renameSync(aside, built)
+    replaceBuild(built, aside, placeFor(FORMER_ASSETS))
   } finally {
     rmSync(aside, { recursive: true, force: true })
   }
+}
+
+/**
+ * Puts a finished build in the place of the one before, which a server may be serving. Its assets move to `former` for a day, because pages that are
+ * open load some of them only when they are first used.
+ */
+export function replaceBuild(built, fresh, former) {
+  const assets = path.join(built, 'assets')
+  mkdirSync(former, { recursive: true })
+  for (const file of filesIn(former)) if (Date.now() - statSync(file).mtimeMs > FORMER_ASSETS_KEPT_MS) rmSync(file)
+  const plain = (file) => !/\.(br|gz)$/.test(file)
+  if (existsSync(assets)) cpSync(assets, former, { recursive: true, filter: plain })
+  // Deleting takes time, and renaming does not.
+  const old = `${fresh}-old`
+  if (lstatSync(built, { throwIfNoEntry: false })) renameSync(built, old)
+  renameSync(fresh, built)
+  rmSync(old, { recursive: true, force: true })
 }
 
 /** Vite and Vitest usually write their configuration into node_modules before they load it. */
@@ -210,7 +239,7 @@ export const configFlags = () => (canWrite(inProject('node_modules')) ? [] : ['-
 
 /** A hash of all files from which the lab is built. */
 function sourcesHash() {
-  const ours = filesIn(inProject('src')).filter((file) => !/\.test\.tsx?$/.test(file) && !file.startsWith(inProject('src', 'cli')))
+  const ours = filesIn(inProject('src')).filter((file) => !/\.test\.tsx?$/.test(file) && !isForCommands(file))
   const pages = readdirSync(projectFolder).filter((name) => /\.(html|md)$/.test(name))
   const copied = ['tabswarm.json', 'examples/article.html', 'examples/article.js']
   const others = [
@@ -229,6 +258,8 @@ function sourcesHash() {
     ...others.map((file) => inProject(file)).filter((file) => existsSync(file)),
   ])
 }
+
+const isForCommands = (file) => /^src.(cli|extras.[\w-]+.commands)\b/.test(path.relative(projectFolder, file))
 
 /** Lists all files in a folder and its subfolders, sorted. */
 export function filesIn(folder) {

@@ -2,10 +2,10 @@
 // time on one GPU that all share. It needs `npm run gpu-drivers`. Settings follow as JSON:
 //   npx tsx scripts/bench/gpu-share.mts [--tabs 4] [--steps 100] [--gpu "Radeon 780M"] [--recipe cifar10-resnet20] '{"valueBits":2}' ...
 
-import { estimateStep, estimateVectorKernel, gpus } from '../../src/cli/bench/gpu-estimate.ts'
 import { openCluster } from '../../src/cli/tabs/open-cluster.ts'
 import { parametersOf } from '../../src/cluster/limits/rehearsal.ts'
 import { chosenOf, type MetricEvent, meanOf, resolve, sum } from '../../src/engine/index.ts'
+import { estimateStep, estimateVectorKernel, gpus } from '../../src/extras/measure/bench/gpu-estimate.ts'
 import { beginTable, machine, openLab, readFlags } from '../harness.mts'
 import { pretendGpu } from './pretend-gpu.mjs'
 

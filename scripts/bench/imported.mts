@@ -9,10 +9,10 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
-import { importOnnx } from '../../src/cluster/import/index.ts'
 import { trialBatch } from '../../src/engine/backends/trial-data.ts'
-import { chooseBackend, modelsWithRecipe, openBackend, plainModelOf, resolve } from '../../src/engine/index.ts'
-import { labLoop, stepMsOf } from '../../src/engine/selection/training-loop.ts'
+import { chooseBackend, labLoop, openBackend, plainModelOf, resolve, stepMsOf } from '../../src/engine/index.ts'
+import { modelsWithRecipe } from '../../src/engine/settings/recipes/model.ts'
+import { importOnnx } from '../../src/extras/models/import/index.ts'
 import { machine, readFlags } from '../harness.mts'
 
 const [flags] = readFlags({ python: 'python3', turns: 3, seconds: 2, models: 'resnet18,resnet18-gn,vgg11-bn,mobilenet-v2,resnet20-bn' })

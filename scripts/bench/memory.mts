@@ -10,7 +10,7 @@ import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { labScript } from '../../src/cli/system/paths.ts'
-import { csvOf } from '../../src/export/index.ts'
+import { csvOf } from '../../src/library/index.ts'
 
 const file = fileURLToPath(new URL('../../docs/results/memory.csv', import.meta.url))
 const COMMON = '--threads 2 --steps 2 --local-steps 1 --test-images 10 --batch-size 8 --evaluate-every 0'

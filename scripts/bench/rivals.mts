@@ -18,7 +18,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { labScript } from '../../src/cli/system/paths.ts'
 import { parseRunConfig, type RunConfigInput, storedConfig } from '../../src/engine/index.ts'
-import { csvOf } from '../../src/export/index.ts'
+import { csvOf } from '../../src/library/index.ts'
 import { beginTable, machine, readFlags } from '../harness.mts'
 import { writeTask } from '../tools/pytorch-task.mts'
 

@@ -1,7 +1,7 @@
 // Measures how long the tabs of a large room need to agree on host and members, in one process over a network in memory:
 //   npx tsx --expose-gc scripts/bench/room.mts [TABS ...]
 // First all tabs join at once, then a tenth of them leaves at once, and then the host vanishes without saying goodbye.
-import { Room } from '../../src/p2p/room/room.ts'
+import { Room } from '../../src/p2p/index.ts'
 import { FakeNetwork, type FakePage } from '../../src/p2p/room/signaling.fixture.ts'
 import { beginTable, ownSeconds, readFlags, until } from '../harness.mts'
 

@@ -8,18 +8,17 @@ import {
   graphOf,
   type ModelName,
   mixingMatrix,
-  periodOf,
   plainVectors,
   randomStream,
   shapes10,
   type TopologyName,
   topologyNames,
 } from '../../src/engine/index.ts'
-import { csvOf } from '../../src/export/index.ts'
-import type { FrameArray, LinkModel } from '../../src/p2p/index.ts'
+import { periodOf } from '../../src/engine/topology/graphs.ts'
+import { csvOf, markdownTable } from '../../src/library/index.ts'
+import { type LinkModel, MAX_TABS } from '../../src/p2p/index.ts'
 import { type RoundCost, type RoundWay, roundCost } from '../../src/p2p/memory/round-cost.ts'
-import { MAX_TABS } from '../../src/p2p/room/index.ts'
-import { markdownTable } from '../../src/sweep/index.ts'
+import type { FrameArray } from '../../src/p2p/wire/frame.ts'
 
 /** Times of a single core. */
 export interface MachineTimes {

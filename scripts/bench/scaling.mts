@@ -6,8 +6,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { availableParallelism, cpus } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ensureDataset } from '../../src/cli/datasets/index.ts'
-import { startServer } from '../../src/cli/server/index.ts'
+import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
+import { startServer } from '../../src/cli/server/server.ts'
 import { simulate } from '../../src/cluster/index.ts'
 import {
   buildModel,
@@ -104,7 +104,7 @@ async function gradientSeconds(name: ModelName): Promise<number> {
     const network = { model: name, whitening: false, clipNorm: 0 }
     const config = parseRunConfig({ ...network, workers: 1, steps, batchSize: BATCH, trainImages: 320, testImages: 10, evaluateEvery: 0 })
     const before = ownSeconds()
-    await simulate({ run: 'scaling', config, backend, openDataset: ensureDataset })
+    await simulate({ run: 'scaling', config, backend, place: { openDataset: ensureDataset } })
     return ownSeconds() - before
   }
   const [few, many] = [10, 60]

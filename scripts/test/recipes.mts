@@ -11,7 +11,8 @@ import path from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { RunSummary } from '../../src/cluster/index.ts'
-import { modelsFor, modelsWithRecipe } from '../../src/engine/index.ts'
+import { modelsFor } from '../../src/engine/index.ts'
+import { modelsWithRecipe } from '../../src/engine/settings/recipes/model.ts'
 
 /** The three papers, and every family of optimizers for which a recipe has a learning rate. */
 const families: Record<string, string> = {

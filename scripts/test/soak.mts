@@ -3,6 +3,7 @@
  * algorithm's invariants must hold again, and memory must not grow. Otherwise the exit code is 1.
  */
 import { parseArgs } from 'node:util'
+import { datasetLoader } from '../../src/cluster/index.ts'
 import { createRunWorker, type RunWorker } from '../../src/cluster/worker/run-worker.ts'
 import {
   type AlgorithmConfig,
@@ -97,7 +98,7 @@ async function create(worker: number, joins: boolean): Promise<Place> {
     from,
     joinsAs: joins ? (from ? 'returned' : 'new') : undefined,
     transport: network.transport(self),
-    openDataset: () => Promise.reject(new Error('not asked for')),
+    load: datasetLoader(),
     backend,
     renewRoster: () => {},
     onEvent,

@@ -3,7 +3,7 @@
 import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
 import { expect, int16Runs, quickRun } from '../../e2e/lab-fixture.ts'
-import { startServer } from '../../src/cli/server/index.ts'
+import { startServer } from '../../src/cli/server/server.ts'
 import type { AutomationState } from '../../src/cluster/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
 import { runScript, setUp } from '../setup.mjs'

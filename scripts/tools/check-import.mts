@@ -1,14 +1,14 @@
 // Compares imported models with PyTorch: npx tsx scripts/tools/check-import.mts FOLDER [--backend simd] [--spills]
-// The folder has MODEL.ANYTHING.onnx and MODEL.safetensors, as src/cluster/import/cases.fixture.py writes them. --spills compiles their GPU kernels instead,
+// The folder has MODEL.ANYTHING.onnx and MODEL.safetensors, as src/extras/models/import/cases.fixture.py writes them. --spills compiles their GPU kernels instead,
 // as `lab bench gpu-estimate` does.
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { registersOfStep } from '../../src/cli/bench/registers.ts'
-import { registerTable } from '../../src/cli/bench/tables.ts'
 import { widenVectors } from '../../src/cli/system/wide-vectors.ts'
-import { errorsAgainstPytorch } from '../../src/cluster/import/cases.fixture.ts'
 import { type BackendName, chooseBackend, messageOf, openBackend } from '../../src/engine/index.ts'
+import { registersOfStep } from '../../src/extras/measure/bench/registers.ts'
+import { registerTable } from '../../src/extras/measure/bench/tables.ts'
+import { errorsAgainstPytorch } from '../../src/extras/models/import/cases.fixture.ts'
 import { beginTable, machine, readFlags } from '../harness.mts'
 
 const [{ backend: name, spills }, [folder]] = readFlags({ backend: 'simd', spills: false })

@@ -1,7 +1,7 @@
 // Writes a FedAvg run of the lab for docs/compare/fedavg.py, which repeats it in PyTorch: npx tsx scripts/tools/compare-fedavg.mts FOLDER
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { createSimulation } from '../../src/cluster/index.ts'
+import { createSimulation } from '../../src/cluster/simulation/simulation.ts'
 import { BatchStream, chooseBackend, openBackend, parseRunConfig } from '../../src/engine/index.ts'
 import { openDataset, writeTask, writeValues } from './pytorch-task.mts'
 
@@ -29,7 +29,7 @@ const accuracies = new Map<number, number>()
 const simulation = await createSimulation({
   run: 'compare',
   config,
-  openDataset,
+  place: { openDataset },
   backend: await openBackend(await chooseBackend('simd')),
   onEvent(event) {
     if (event.type === 'evaluation' && event.rank === 0 && event.averagedAccuracy !== null)

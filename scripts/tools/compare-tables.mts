@@ -2,18 +2,14 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { simulate, trainedIn } from '../../src/cluster/index.ts'
-import {
-  answersFor,
-  chooseBackend,
-  openBackend,
-  prepare,
-  type ReadOptions,
-  readTable,
-  type TableModel,
-  tableSource,
-  tablesInTurns,
-  wishesFor,
-} from '../../src/engine/index.ts'
+import { chooseBackend, openBackend } from '../../src/engine/index.ts'
+import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
+import { prepare } from '../../src/extras/own-data/pipeline/prepare.ts'
+import { tableSource } from '../../src/extras/own-data/pipeline/table-source.ts'
+import { answersFor, type TableModel } from '../../src/extras/own-data/tables/findings.ts'
+import { type ReadOptions, readTable } from '../../src/extras/own-data/tables/read/index.ts'
+import { wishesFor } from '../../src/extras/own-data/tables/read/wishes.ts'
+import { tablesInTurns } from '../../src/extras/own-data/tables/table.ts'
 
 const folder = path.join(process.argv[2], 'splits')
 const splits: { id: string; label: string; isNumber: boolean }[] = JSON.parse(await readFile(path.join(folder, 'splits.json'), 'utf8'))
@@ -29,8 +25,8 @@ for (const split of splits) {
     run: split.id,
     config,
     backend,
-    userExamples: shards,
-    openDataset: () => Promise.reject(new Error('tables are no data sets')),
+    place: { sources: [ownDataSource] },
+    brought: shards,
     onInsight(insight) {
       if (insight.type === 'models') averaged = insight.averaged
     },

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { Page } from 'playwright'
 import { allLessons } from '../../src/app/lab/lessons/library/index.ts'
-import { sweepUnderWay } from '../../src/app/pages/sweep/sweep.fixture.ts'
+import { sweepUnderWay } from '../../src/extras/experiments/page/sweep/sweep.fixture.ts'
 import { openLab, readFlags } from '../harness.mts'
 
 const sizes = [

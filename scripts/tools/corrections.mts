@@ -6,7 +6,7 @@
  * g is a worker's mean gradient of a round, and c its correction in that round. Their squared lengths are means over workers and rounds.
  */
 
-import { createSimulation } from '../../src/cluster/index.ts'
+import { createSimulation } from '../../src/cluster/simulation/simulation.ts'
 import { type AlgorithmDefinition, chooseBackend, findAlgorithm, openBackend, parseRunConfig } from '../../src/engine/index.ts'
 import { beginTable, readFlags } from '../harness.mts'
 import { openDataset } from './pytorch-task.mts'
@@ -28,7 +28,7 @@ for (const id of ['d-sum', 'gt-dsum', 'qg-dsum'] as const) {
     const simulation = await createSimulation({
       run: 'corrections',
       config: parseRunConfig({ ...data, ...training, alpha, seed, algorithm: { id, localSteps: LOCAL_STEPS } }),
-      openDataset,
+      place: { openDataset },
       backend,
       onEvent(event) {
         if (event.type === 'evaluation') accuracy = event.averagedAccuracy ?? accuracy

@@ -8,7 +8,8 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type EvaluationEvent, findAlgorithm, isImported, isPretrained, readLayerGraph, readPastConfig } from '../../src/engine/index.ts'
-import { drawFigure, type Figure, figureWidths, svgOf } from '../../src/export/index.ts'
+import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure, type Figure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
 
 /** accuracy on all test images, as a fraction, at each evaluation */
 export type Curve = { seconds: number; accuracy: number; label?: string }[]

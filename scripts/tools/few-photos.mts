@@ -4,15 +4,11 @@
  */
 
 import { type Line, pictureOf } from '../../src/app/base/pen.ts'
-import { drawers } from '../../src/app/lab/own-data/drawings.ts'
-import { photoRun, teachingRun } from '../../src/app/own-data/teach/teaching-run.ts'
-import { ensureBackbone, ensureDataset } from '../../src/cli/datasets/index.ts'
-import { embedHere, type RowsOf, simulate, trainedIn, withRows } from '../../src/cluster/index.ts'
+import { ensureBackbone } from '../../src/cli/datasets/backbone.ts'
+import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
+import { simulate, trainedIn } from '../../src/cluster/index.ts'
 import {
-  atSize,
   chooseBackend,
-  classify,
-  deal as dealPool,
   type Examples,
   meanOf,
   openBackend,
@@ -20,10 +16,16 @@ import {
   type RunConfig,
   type RunConfigInput,
   randomStream,
-  shapeOf,
   shuffle,
   sum,
 } from '../../src/engine/index.ts'
+import { type EmbedAll, openEmbedder } from '../../src/extras/own-data/embeddings/embeddings.ts'
+import { atSize, shapeOf } from '../../src/extras/own-data/images/own-images.ts'
+import { classify } from '../../src/extras/own-data/inference/classify.ts'
+import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
+import { drawers } from '../../src/extras/own-data/page/images/drawings.ts'
+import { photoRun, teachingRun } from '../../src/extras/own-data/page/images/teaching-run.ts'
+import { deal as dealPool } from '../../src/extras/own-data/pipeline/deal.ts'
 
 const DRAWS = 5
 const MAX_TAUGHT = 20
@@ -42,7 +44,9 @@ const { classNames, trainClassCounts } = dataset.manifest
 /** Pictures by class. */
 type Pictures = Uint8Array[][]
 
-await withRows({ openEmbedders: embedHere(ensureBackbone) }, async (rowsOf) => {
+await measure(openEmbedder({}, { loadBackbone: ensureBackbone }, 0).embed)
+
+async function measure(rowsOf: EmbedAll): Promise<void> {
   await timeLooking(rowsOf)
   for (const things of only === 'drawings' ? [] : [['bicycle', 'orange', 'rabbit'], null])
     for (const count of [5, 10, 20])
@@ -67,10 +71,10 @@ await withRows({ openEmbedders: embedHere(ensureBackbone) }, async (rowsOf) => {
       const deal = (config: RunConfig) => own.map((_, worker) => labeled(own.map((some, label) => (label === worker ? some : [])))(config))
       return { settings: { workers: 3, seed }, deal, tested: Object.keys(drawers).map((name) => drawn(name, 10, SHAKE, 'test')) }
     })
-})
+}
 process.exit()
 
-async function timeLooking(rowsOf: RowsOf): Promise<void> {
+async function timeLooking(rowsOf: EmbedAll): Promise<void> {
   const { imageShape } = dataset.manifest
   await rowsOf(await dataset.testImages(5), imageShape)
   const before = process.cpuUsage()
@@ -118,7 +122,7 @@ interface Task {
   tested: Pictures
 }
 
-async function compare(title: string, rowsOf: RowsOf, taskOf: (seed: number) => Promise<Task>): Promise<void> {
+async function compare(title: string, rowsOf: EmbedAll, taskOf: (seed: number) => Promise<Task>): Promise<void> {
   const accuracies: number[][] = [[], []]
   for (let seed = 0; seed < DRAWS; seed++) {
     const task = await taskOf(seed)
@@ -134,18 +138,18 @@ async function compare(title: string, rowsOf: RowsOf, taskOf: (seed: number) => 
 }
 
 /** Trains the workers together, and returns the percentage of other pictures that their model gets right. */
-async function accuracyOf(config: RunConfig, { deal, tested }: Task, rowsOf: RowsOf): Promise<number> {
+async function accuracyOf(config: RunConfig, { deal, tested }: Task, rowsOf: EmbedAll): Promise<number> {
   const withItsRows = async (some: Examples): Promise<Examples> =>
     config.startFrom === 'photos' ? { ...some, rows: await rowsOf(some.images, [config.pictureSize, config.pictureSize, 3]) } : some
-  const userExamples: Examples[] = []
-  for (const own of deal(config)) userExamples.push(await withItsRows(own))
+  const brought: Examples[] = []
+  for (const own of deal(config)) brought.push(await withItsRows(own))
   let weights: Float32Array | null = null
   await simulate({
     run: 'few-photos',
     config,
     backend,
-    userExamples,
-    openDataset: ensureDataset,
+    place: { sources: [ownDataSource] },
+    brought,
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged
     },

@@ -1,8 +1,10 @@
 /* The manual's tables and curves of `lab paper gmc-resnet20 --scale full`. headlines.mts writes them. */
 
-import { publishedRows } from '../../src/cli/paper/claims/gmc-resnet20.ts'
-import { drawFigure, figureOf, figureWidths, methodsOf, svgOf } from '../../src/export/index.ts'
-import { markdownTable } from '../../src/sweep/index.ts'
+import { publishedRows } from '../../src/extras/experiments/commands/paper/claims/gmc-resnet20.ts'
+import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
+import { figureOf, methodsOf } from '../../src/extras/experiments/figures/methods.ts'
+import { markdownTable } from '../../src/library/index.ts'
 import { megabytes, percent, storedSweep } from './main-models.mts'
 
 const summary = storedSweep('gmc-resnet20-full')

@@ -3,10 +3,12 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { projectFolder } from '../../src/cli/system/paths.ts'
-import { readSweepSummary } from '../../src/cluster/index.ts'
 import { meanOf } from '../../src/engine/index.ts'
-import { drawFigure, figureOf, figureWidths, methodsOf, nameOf, type Settings, svgOf } from '../../src/export/index.ts'
-import { markdownTable } from '../../src/sweep/index.ts'
+import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
+import { figureOf, methodsOf, nameOf, type Settings } from '../../src/extras/experiments/figures/methods.ts'
+import { readSweepSummary } from '../../src/extras/experiments/sweep/sweep-summary.ts'
+import { markdownTable } from '../../src/library/index.ts'
 
 export const storedSweep = (name: string) => readSweepSummary(readFileSync(path.join(projectFolder, `docs/results/${name}.json`), 'utf8'))
 

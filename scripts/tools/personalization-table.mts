@@ -1,7 +1,7 @@
 // Prints the table of docs/guides/personalization.md: the runs of its lesson with three seeds.
 import { findLesson } from '../../src/app/lab/lessons/library/index.ts'
 import { configsOf } from '../../src/app/lab/lessons/schema.ts'
-import { ensureDataset } from '../../src/cli/datasets/index.ts'
+import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { type RunSummary, simulate } from '../../src/cluster/index.ts'
 import { chooseBackend, meanOf, openBackend, parseRunConfig, type RunConfig } from '../../src/engine/index.ts'
 import { beginTable } from '../harness.mts'
@@ -14,7 +14,8 @@ async function cellOf(config: RunConfig): Promise<string> {
   const runs: RunSummary[] = []
   for (const seed of [1, 2, 3])
     runs.push(
-      (await simulate({ run: 'table', backend, openDataset: ensureDataset, config: { ...config, seed, evaluateEvery: 0 } })).summary,
+      (await simulate({ run: 'table', backend, place: { openDataset: ensureDataset }, config: { ...config, seed, evaluateEvery: 0 } }))
+        .summary,
     )
   const own = runs.map(({ personalizedAccuracy }) => 100 * Number(personalizedAccuracy?.mean))
   const global = meanOf(runs.map(({ accuracy }) => 100 * Number(accuracy?.mean)))

@@ -2,7 +2,7 @@
 
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { ensureDataset } from '../../src/cli/datasets/index.ts'
+import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
 import { buildModel, initialParameters, loadEvaluationSet, loadShard, partitionOf, type RunConfig } from '../../src/engine/index.ts'
 
 export const openDataset = (name: string) => ensureDataset(name, { onProgress() {} })

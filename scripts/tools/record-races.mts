@@ -18,7 +18,6 @@ async function record(config: RunConfig): Promise<Moment[]> {
     run: 'race',
     config,
     backend,
-    openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
     onEvent: (event) => {
       if (event.type === 'evaluation') at(event.step).accuracies[event.rank] = event.accuracy
     },

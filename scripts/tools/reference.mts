@@ -3,5 +3,6 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { referencePages } from '../../src/cli/help/reference-pages.ts'
 import { projectFolder } from '../../src/cli/system/paths.ts'
+import { commandExtras } from '../../src/extras/commands.ts'
 
-for (const [file, text] of Object.entries(referencePages())) await writeFile(path.join(projectFolder, file), text)
+for (const [file, text] of Object.entries(referencePages(commandExtras))) await writeFile(path.join(projectFolder, file), text)

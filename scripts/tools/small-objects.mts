@@ -3,13 +3,12 @@
  * placed in enlarged images of ships. Three workers learn as in “Teach it together”, but longer and from more pictures.
  * npx tsx scripts/tools/small-objects.mts [SHARE of the width that the thing takes] [SEED ...]
  */
-import { teachingRun } from '../../src/app/own-data/teach/teaching-run.ts'
-import { ensureDataset } from '../../src/cli/datasets/index.ts'
-import { createSimulation, trainedIn } from '../../src/cluster/index.ts'
+
+import { ensureDataset } from '../../src/cli/datasets/prepare-dataset.ts'
+import { trainedIn } from '../../src/cluster/index.ts'
+import { createSimulation } from '../../src/cluster/simulation/simulation.ts'
 import {
-  atSize,
   chooseBackend,
-  classify,
   type Examples,
   openBackend,
   parseRunConfig,
@@ -17,6 +16,10 @@ import {
   type RunConfig,
   randomStream,
 } from '../../src/engine/index.ts'
+import { atSize } from '../../src/extras/own-data/images/own-images.ts'
+import { classify } from '../../src/extras/own-data/inference/classify.ts'
+import { ownDataSource } from '../../src/extras/own-data/loader/index.ts'
+import { teachingRun } from '../../src/extras/own-data/page/images/teaching-run.ts'
 
 const SCENE = 64
 const IMAGE = 32
@@ -38,7 +41,6 @@ if (wrong !== undefined) throw new Error(`SEED: got ${wrong}; allowed: 0 to 7, o
 const dataset = await ensureDataset('cifar10', { onProgress() {} })
 const backend = await openBackend(await chooseBackend('simd'))
 const { classNames, trainClassCounts } = dataset.manifest
-const openDataset = () => Promise.reject(new Error('the run has pictures of its own'))
 
 for (const seed of seeds.length > 0 ? seeds.map(Number) : [1, 2, 3]) {
   const pictures = await scenes(seed)
@@ -111,9 +113,9 @@ async function accuracyOf(config: RunConfig, pictures: Uint8Array[][]): Promise<
   const simulation = await createSimulation({
     run: 'small-objects',
     config,
-    openDataset,
     backend,
-    userExamples: Array.from({ length: WORKERS }, (_, worker) => picked(worker * TAUGHT, (worker + 1) * TAUGHT)),
+    place: { sources: [ownDataSource] },
+    brought: Array.from({ length: WORKERS }, (_, worker) => picked(worker * TAUGHT, (worker + 1) * TAUGHT)),
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged
     },

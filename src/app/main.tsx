@@ -2,9 +2,13 @@ import './base/styles/mantine.css'
 import './base/styles/styles.css'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
+import { pageExtras } from '../extras/page.ts'
+import { roomExtras } from '../extras/room.ts'
 import { isEmbedded } from './base/embedded.ts'
 import { pageTexts } from './base/texts/page.ts'
 import { Failed, Part } from './base/widgets/Part.tsx'
+import type { Session } from './lab/extras.ts'
+import { addExtras } from './lab/store.ts'
 import { automationOf } from './session/automation.ts'
 import { tellStrayErrors } from './session/narrator.ts'
 import { startEmbeddedSession, startSession } from './session/session.ts'
@@ -18,10 +22,14 @@ if (!element) throw new Error('index.html has no element #app')
 const root = createRoot(element)
 
 tellStrayErrors()
-const session = await (isEmbedded ? Promise.resolve().then(startEmbeddedSession) : startSession()).catch((error: unknown) => {
-  root.render(<Failed name={pageTexts.failedPart.page} error={error} resetErrorBoundary={() => location.reload()} />)
-  throw error
-})
+addExtras(pageExtras, roomExtras)
+const session = await Promise.resolve(roomExtras)
+  .then<Session>(isEmbedded ? startEmbeddedSession : startSession)
+  .catch((error: unknown) => {
+    root.render(<Failed name={pageTexts.failedPart.page} error={error} resetErrorBoundary={() => location.reload()} />)
+    throw error
+  })
+for (const extra of pageExtras) extra.start?.(session)
 window.lab = automationOf(session)
 
 // A tab in the background trains without being drawn, until the user first looks at it.

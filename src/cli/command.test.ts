@@ -15,7 +15,7 @@ import {
   type PastRun,
   repetitionOf,
   runFields,
-} from '../form/index.ts'
+} from '../library/index.ts'
 import { addConfigFlags, resolveFlags } from './flags/config-flags.ts'
 
 /** The words that PowerShell makes of a command: each kind of quotes ends at the next one of its kind. */
@@ -120,9 +120,8 @@ it('leaves out only what the model does not depend on', async () => {
   const config = parseRunConfig({ ...small, partition: 'iid', alpha: 0.1, evaluateEvery: 3, evaluateAveraged: 'always', links: 'direct' })
   const command = copied(config)
   expect(command).toBe('lab simulate --train-images 60 --test-images 10 --partition iid --workers 3 --steps 10 --batch-size 4')
-  const openDataset = () => Promise.reject(new Error('not asked for'))
   const resultOf = async (config: RunConfig) =>
-    (await simulate({ run: 'repeated', config, backend: await openBackend(await chooseBackend(config.backend)), openDataset })).summary
+    (await simulate({ run: 'repeated', config, backend: await openBackend(await chooseBackend(config.backend)) })).summary
   const [first, again] = [await resultOf(config), await resultOf(await configOf(command.split(' ')))]
   expect(first.parametersSha256).toMatch(/^[0-9a-f]{64}$/)
   expect(again.parametersSha256).toBe(first.parametersSha256)

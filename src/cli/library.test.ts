@@ -4,9 +4,9 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { z } from 'zod'
 import { simulate as simulateHere } from '../cluster/index.ts'
 import { chooseBackend, openBackend, parseRunConfig, randomStream } from '../engine/index.ts'
-import type { Data, Input, Room, RunEvent } from '../library/index.ts'
+import type { Data, Input, Room, RunEvent } from '../library/tabswarm.d.ts'
 import * as library from './library.ts'
-import { startServer } from './server/index.ts'
+import { startServer } from './server/server.ts'
 
 const { simulate, join, loadModel, ConfigError } = library
 
@@ -104,7 +104,6 @@ describe('simulate', () => {
       run: 'here',
       config: parseRunConfig({ ...settings, algorithm: { id: 'choco-sgd' }, compressor: { id: 'top-k' } }),
       backend: await openBackend(await chooseBackend('simd')),
-      openDataset: () => Promise.reject(new Error('not asked for')),
     })
     expect(events[0].type).toBe('preparing')
     expect(events.filter(({ type }) => type === 'step')).toHaveLength(18)

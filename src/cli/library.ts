@@ -1,7 +1,7 @@
 /* The library in Node. Data sets are files of this computer, and WebRTC is loaded only for a room. */
 
 import { availableParallelism } from 'node:os'
-import { libraryIn } from '../library/index.ts'
+import { libraryIn } from '../library/api/library.ts'
 import { ensureBackbone } from './datasets/backbone.ts'
 import { startTrainingThread } from './worker/start-training-thread.ts'
 

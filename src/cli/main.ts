@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
+import { commandExtras } from '../extras/commands.ts'
 import { shortLines } from './help/help-style.ts'
 import { labProgram, refuseCopiedSigns } from './program.ts'
 import { Interrupted } from './system/interrupt.ts'
@@ -24,7 +25,7 @@ process.chdir(userFolder)
 try {
   widenVectors()
   refuseCopiedSigns(process.argv.slice(2))
-  await labProgram().parseAsync()
+  await labProgram(commandExtras).parseAsync()
 } catch (error) {
   if (error instanceof Interrupted) {
     process.stderr.write(`${error.message}\n`)

@@ -1,15 +1,48 @@
-export { withRows } from './backbone/embeddings.ts'
-export * from './backbone/index.ts'
-export { packWorker, unpackWorker } from './checkpoint/checkpoint.ts'
+export {
+  type Checkpoint,
+  CheckpointError,
+  checkpointPieces,
+  type OpenedRun,
+  openCheckpoint,
+  packWorker,
+  readCheckpoint,
+  unpackWorker,
+  writeCheckpoint,
+} from './checkpoint/checkpoint.ts'
 export { type OnSave, withLast } from './checkpoint/checkpointing.ts'
-export * from './checkpoint/index.ts'
-export * from './coordinator/index.ts'
+export { ZipWriter } from './checkpoint/zip.ts'
+export { type CoordinatorState, RunCoordinator } from './coordinator/coordinator.ts'
+export {
+  type About,
+  type ExtraAbout,
+  type ExtraPlan,
+  isActive,
+  keepsOut,
+  planOf,
+  type RunStatus,
+  type ShownLesson,
+  shownLesson,
+} from './coordinator/plan.ts'
+export { type HostRequest, perTab, type RoomExtra } from './coordinator/room-extras.ts'
 export { type Run, type RunPhase, RunRefused, type RunState, type SimulationState, type WorkerOfRun } from './coordinator/run.ts'
-export * from './limits/index.ts'
-export * from './model-files/index.ts'
-export { modelOfRun, parentOf } from './model-files/models-of-runs.ts'
-export * from './quadratic/index.ts'
-export * from './reference/index.ts'
+export { type Assignment, asTheyCame, byPlace, lineUp } from './coordinator/workers.ts'
+export { computingSeconds, exchangeSecondsPerStep, imagesLearned, secondsLeft, wantsCompression, wireCost } from './limits/duration.ts'
+export { findLimit, limitText, type RunPace } from './limits/limits.ts'
+export { type MachineMemory, MemoryRefusal } from './limits/memory.ts'
+export { PaceMeter } from './limits/pace-meter.ts'
+export { countOfWeights, hashOfWeights, importedIn, modelOfRun, parentOf, trainedIn, workersFrom } from './model-files/models-of-runs.ts'
+export { base64Of, readSafetensors, safetensorsOf, writeSafetensors } from './model-files/safetensors.ts'
+export { meanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
+export {
+  type CaseResult,
+  type HandedCase,
+  type Measure,
+  relativeError,
+  relativeMaximum,
+  resultOf,
+  type VerifyPort,
+} from './reference/result.ts'
+export { verifyTrajectory } from './reference/trajectory.ts'
 export {
   type MetricHeader,
   MetricsFileError,
@@ -19,19 +52,39 @@ export {
   readMetricHeader,
   readMetricLine,
 } from './results/metric-lines.ts'
-export * from './results/result.ts'
-export { testedOn } from './results/result.ts'
+export {
+  averagedCurve,
+  classNotes,
+  type Evaluation,
+  evaluationSchema,
+  evaluationsByStep,
+  MAX_POINTS,
+  type RunResult,
+  runResult,
+  type Scores,
+  scoresSchema,
+  sentByClients,
+  serverBytesOf,
+  testedOn,
+  type WorkerEvaluation,
+} from './results/result.ts'
 export { RunningSummary, type RunSummary, summarize } from './results/summary.ts'
-export { FOLLOWED_SWEEP, readSweepSummary, type SweepSummary, SweepSummaryError } from './results/sweep-summary.ts'
 export { watchForWarnings } from './results/warnings.ts'
-export * from './simulation/alone-and-together.ts'
 export { type Cores, placeSimulation } from './simulation/placement.ts'
-export { createSimulation, type SavedWorkers, type SimulatedWorkerState, savedWorker, simulate } from './simulation/simulation.ts'
+export { type SavedWorkers, type SimulatedWorkerState, savedWorker, simulate } from './simulation/simulation.ts'
 export type { SimulationResult } from './simulation/whole-run.ts'
-export type { AutomationLink, AutomationState, LabAutomation } from './tab/automation.ts'
-export * from './tab/fault-injection.ts'
-export * from './tab/index.ts'
+export type { AutomationState, LabAutomation } from './tab/automation.ts'
+export { type Faults, noFaults } from './tab/fault-injection.ts'
+export type { Platform } from './tab/platform.ts'
+export type { WorkerAlive, WorkerCommand, WorkerEvent } from './tab/protocol.ts'
 export { settingsIn } from './tab/settings-file.ts'
-export * from './threads/index.ts'
+export { bytesIn, type CheckpointStore } from './tab/stored-simulation.ts'
+export { Tab, type TabLink } from './tab/tab.ts'
+export { TrainingWorker } from './tab/training-worker.ts'
+export type { KeptState, StateStore } from './tab/worker-states.ts'
+export { serveThread } from './threads/serve-thread.ts'
+export { type SimulationThread, type StartThread, ThreadLink } from './threads/thread-link.ts'
+export type { DataLoader, DataPlace, DataRequest, DataRun, DataSource, RunData, WorkerData } from './worker/data-loader.ts'
+export { fetchBackbone, filesAt, NOT_YET } from './worker/fetch-backbone.ts'
 export { mixingOf, spectralGapOf } from './worker/partners.ts'
-export { runModelOf } from './worker/run-model.ts'
+export { checksumOf, datasetLoader, withFeatureSkew } from './worker/worker-data.ts'

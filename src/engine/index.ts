@@ -1,25 +1,165 @@
-export * from './algorithms/index.ts'
-export * from './backbone/index.ts'
-export * from './backends/index.ts'
-export { adviceIn, asSentence, LabError, messageOf, shortened, shown, WRONG_VALUE } from './base/errors.ts'
-export { randomStream, secretStream, shuffle } from './base/random.ts'
+export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './algorithms/box.ts'
+export { withCompression } from './algorithms/compressed/updates.ts'
+export { tryRule } from './algorithms/from-rule/trial.ts'
+export { type AlgorithmConfig, algorithms, findAlgorithm, optimizerOf, partnersOf, stepsPerRound } from './algorithms/index.ts'
+export { pullOf } from './algorithms/pull.ts'
+export type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './algorithms/types.ts'
+export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
+export { hasHalves } from './backends/gpu.ts'
+export { helpWithBatches, loadEstimate, loadNeeds, openBackend, openGpuBeside, profileStep } from './backends/index.ts'
+export { plainVectors } from './backends/plain/vector.ts'
+export type { KernelTime, StepProfile } from './backends/step-profile.ts'
+export {
+  type Backend,
+  type BackendChoice,
+  type BackendName,
+  backendNames,
+  type CompiledName,
+  compiledNames,
+  type ModelRunner,
+  type SelfTest,
+  type ThreadPort,
+  type WgslName,
+} from './backends/types.ts'
+export type { DispatchWork } from './backends/wgsl/estimate.ts'
+export { adviceIn, asSentence, LabError, messageOf, named, shortened, shown, WRONG_VALUE } from './base/errors.ts'
+export { LARGE_MODEL_SIZE, Memory } from './base/memory.ts'
+export {
+  type Averaging,
+  eachValue,
+  type FewerBits,
+  type Message,
+  type PayloadKind,
+  payloadKinds,
+  scalarCount,
+  type VectorKind,
+} from './base/message.ts'
+export { mixBits, normal, type RandomSource, randomStream, secretStream, shuffle } from './base/random.ts'
 export { inBrowser } from './base/runtime.ts'
 export { meanOf, medianOf, productOf, sum } from './base/sums.ts'
 export type { Vector } from './base/vector.ts'
 export { sleep, yieldToMessages } from './base/yield.ts'
-export * from './compression/index.ts'
-export { type Averaging, decode, eachValue, type FewerBits, type Message, type MessageKind, scalarCount } from './compression/message.ts'
-export { withCompression } from './compression/updates.ts'
+export { blockFrom } from './compression/block.ts'
+export { compressorSchema, compressors, compressorsOf, createCompressor, resetCompressorOf } from './compression/index.ts'
+export { exactTopK } from './compression/top-k.ts'
+export type { Compressor } from './compression/types.ts'
+export { backbone } from './data/backbone.ts'
+export { BatchStream } from './data/batches.ts'
+export { ClientBatches, type ClientShards, clientsInMemory, openClients, sampleOfClients } from './data/clients.ts'
+export {
+  type Dataset,
+  type DatasetManifest,
+  type ImageShape,
+  imageBytes,
+  type OfficialFiles,
+  type OpenDataset,
+  type PublishedFile,
+  type PublishedSet,
+  type PythonVersion,
+  pictureSizes,
+} from './data/dataset.ts'
+export { browserDatasets } from './data/fetch-dataset.ts'
 export { fingerprintOf } from './data/fingerprint.ts'
-export * from './data/index.ts'
-export * from './modalities/index.ts'
+export { formatOfLayout, type ImageSize, type ImagesChoice, imagesOf, ownFormatOf, shownImagesOf } from './data/images-of-run.ts'
+export {
+  binsOf,
+  isWorthValidating,
+  type LaidOutColumn,
+  MAX_COLUMNS,
+  MAX_INPUTS,
+  numberSteps,
+  placesOf,
+  predictsNumber,
+  readLayout,
+  type TableLayout,
+  widthOf,
+} from './data/layout.ts'
+export { imagesSchema, PART_BYTES, parseManifest, storedFiles } from './data/manifest.ts'
+export { MAX_NPY_HEADER_BYTES, NPY_MAGIC, type NpyHeader, readNpyHeader } from './data/npy.ts'
+export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './data/opfs-dataset.ts'
+export { MAX_INDICES_FILE_LENGTH, ownIndicesOf, readIndices } from './data/own-indices.ts'
+export { partitionByOwner } from './data/owners.ts'
+export { type Partition, partition } from './data/partition.ts'
+export { nextTokenBatch, PASSAGE_BYTES, passagesIn, passageWriter } from './data/passages.ts'
+export { type PreparedDataset, preparedFileNames, prepareImages } from './data/prepare.ts'
+export { preparedDataset } from './data/prepared-dataset.ts'
+export { type Provenance, readProvenance, splitOf } from './data/provenance.ts'
+export { resized } from './data/resized.ts'
+export { rowByte, rowFormat, rowValue } from './data/rows.ts'
+export { cifarFilesAmong, cifarFormats } from './data/sets/cifar-formats.ts'
+export {
+  datasetFormats,
+  type FormatName,
+  fileFormatOf,
+  formatNames,
+  idxFileName,
+  idxFormatOfFile,
+  isFormatName,
+  missingIdxFiles,
+  publishedFilesOf,
+} from './data/sets/index.ts'
+export { matVariables } from './data/sets/mat.ts'
+export { shapes10 } from './data/shapes10.ts'
+export {
+  classCountsOf,
+  type Examples,
+  examplesAt,
+  indicesOfPartition,
+  loadEvaluationSet,
+  loadShard,
+  loadShardSample,
+  partitionOf,
+} from './data/shard.ts'
+export { shifted } from './data/shift.ts'
+export { speeches } from './data/speeches.ts'
+export { type Batch, byteTable, normalize, type StoredImages } from './data/stored-images.ts'
+export { textOf, tokenReader, tokensOf } from './data/vocabulary.ts'
+export { type PieceReader, unpackZip, type ZippedFile } from './data/zip.ts'
+export { missingClass } from './modalities/images.ts'
+export {
+  dealtImages,
+  hasUnevenShards,
+  type Modality,
+  modalities,
+  modalityOf,
+  modalityOfModel,
+  nounsOf,
+  scores,
+  taskOf,
+  userDataOf,
+  usesBackbone,
+  WHY_NO_CLIENTS,
+  WHY_NO_QUEUE,
+} from './modalities/index.ts'
+export { type DataChoice, MIN_EXAMPLES, type Nouns, type Task, type UserData } from './modalities/modality.ts'
 export { bitsPerCharacter, isText } from './modalities/text-runs.ts'
 export { activate, arithmeticOf } from './models/activations.ts'
-export * from './models/index.ts'
-export * from './optimizers/index.ts'
-export { testExamplesOf } from './pipeline/deal.ts'
-export * from './pipeline/index.ts'
-export { budgetOf, caveatsOf, DELTA, hasPublicNoise, type PrivacyBudget } from './protection/accountant.ts'
+export { packBackbone } from './models/backbone-file.ts'
+export { ModelBuilder } from './models/builder.ts'
+export { embeddingModel, hasAdapters, isPretrained, loraOf, withBackbone } from './models/dinov2.ts'
+export { isTextModel } from './models/gpt.ts'
+export { hasGroups, relaid, sharedPart, withGroups } from './models/groups.ts'
+export {
+  addStep,
+  headOfGraph,
+  IMPORT_LIMITS,
+  isImported,
+  isOnnxFile,
+  type LayerGraph,
+  normalizations,
+  type OriginalTensor,
+  readLayerGraph,
+  type Step,
+  withoutSteps,
+} from './models/imported.ts'
+export { buildModel, type ModelName, modelNames } from './models/index.ts'
+export { commonParameters, initialParameters, initialState } from './models/initialize.ts'
+export { type DataShape, type Layer, type Lora, type Model, type Parameter, WHITENED } from './models/types.ts'
+export { productsOf } from './models/whitening.ts'
+export { ADAM_BOX } from './optimizers/adam.ts'
+export { decayOfGradients, type OptimizerConfig, optimizerSchema, optimizers, tensorsFor } from './optimizers/index.ts'
+export { MUON_BOX, MUON_SGD_BOX } from './optimizers/muon.ts'
+export { DELTA } from './protection/accountant.ts'
 export {
   attackNames,
   DIVERGED,
@@ -30,8 +170,7 @@ export {
   taughtExamples,
   weakenedAggregation,
 } from './protection/attacks.ts'
-export { type Canary, canaryOf, withCanary } from './protection/canary.ts'
-export { type Guess, INVERSION_STEPS, invertGradient } from './protection/inversion.ts'
+export { type Canary, canaryOf, type Exposure, withCanary } from './protection/canary.ts'
 export {
   differentialPrivacyOf,
   dpSgdOf,
@@ -40,30 +179,82 @@ export {
   mayDifferInSize,
   privacyUnitOf,
 } from './protection/privacy.ts'
+export { participantsOf } from './protection/sampling.ts'
 export {
   apart as ruleApart,
   inOneLine as ruleInOneLine,
   labelAmong as ruleLabel,
   nameIn as nameOfRule,
   numbersIn as numbersInRule,
-  ruleOf,
-  type Trial,
-  type TrialState,
-  tryRule,
   withName as withRuleName,
   withNumber,
-} from './rules/index.ts'
-export * from './selection/index.ts'
-export * from './settings/index.ts'
-export * from './tables/index.ts'
+} from './rules/lines.ts'
+export { ruleOf } from './rules/read.ts'
+export type { Equation } from './rules/typeset.ts'
+export { measureRunSpeed, type RunSpeed, speedKeyOf } from './selection/run-speed.ts'
+export { BackendSelector, type SelectedBackend, type SelectorOptions } from './selection/selector.ts'
+export { type LabLoop, LEARNING_RATE, labLoop, MOMENTUM, SEED, stepMsOf, type TrainingLoop } from './selection/training-loop.ts'
+export { TURN_PATIENCE_MS, type TuningStore } from './selection/tuning-store.ts'
+export { workloadOf } from './selection/workload.ts'
+export { choicesFor, differences, isSameConfig } from './settings/choices.ts'
+export { camelName, choosableNames, chosenOf, isChoosable, pathOfName, type Values, valuesWhere, writtenName } from './settings/chosen.ts'
+export { ConfigError, type ConfigIssue, schemaIssue } from './settings/errors.ts'
+export { countedIn, hasClients, imagesPerStep, maxPlayers, roundsPerEpoch, type StepOrRound } from './settings/fields/clients.ts'
+export { MAX_WORKERS } from './settings/fields/communication.ts'
+export { isPersonalized, loraSettings } from './settings/fields/fine-tuning.ts'
+export { configFields, type RunConfig, type RunConfigInput, settings } from './settings/fields/index.ts'
+export { canLearn, modelsFor, plainModelOf } from './settings/fields/model.ts'
+export { groupNames } from './settings/fields/setting.ts'
+export { calibratedByEach, imagesPerWorker } from './settings/fields/training.ts'
+export { type DataFacts, type Origin, scriptDefaults } from './settings/layers.ts'
+export { UNMASKED } from './settings/recipes/data.ts'
+export { epochOf, SET_ASIDE } from './settings/recipes/epoch.ts'
+export { forSlowNetworks, namedRecipes, type RecipeName, recipeNames } from './settings/recipes/named.ts'
+export { DEFAULT_EPSILON, tableRecipe } from './settings/recipes/tables.ts'
+export { isKept, parseRunConfig, type Resolved, type ResolveOptions, resolve, textsOf, tryResolve } from './settings/resolve.ts'
+export { evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './settings/rounds.ts'
+export {
+  aliases,
+  isPrivacySwitch,
+  privacySwitches,
+  standardName,
+  standardValue,
+  storedValue,
+  switchedPrivacy,
+} from './settings/versions/aliases.ts'
+export {
+  assumedVersion,
+  type CorrectedDefault,
+  correctedDefaults,
+  identityOf,
+  readPastConfig,
+  resolveScripted,
+  resolveStored,
+  type StoredConfig,
+  storedConfig,
+  versionOfChoices,
+  versionOfNew,
+  withVersion,
+} from './settings/versions/stored.ts'
+export { CONFIG_VERSION, isComplete, isVersion, readsAsIn5 } from './settings/versions/versions.ts'
 export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_TAUGHT, splitNames } from './text/class-names.ts'
 export { allowedNames, didYouMean } from './text/near-names.ts'
-export { decodeText, parseJsonText, TextError, textStream } from './text/text-bytes.ts'
-export { describeRange, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './text/typed-number.ts'
-export * from './topology/index.ts'
-export * from './trained/index.ts'
-export { type Provenance, readProvenance, splitOf } from './trained/provenance.ts'
-export type { AsGiven } from './trained/trained-model.ts'
+export { olderEncoding } from './text/older-encodings.ts'
+export { decodeAs, decodeText, parseJsonText, TextError, textStream } from './text/text-bytes.ts'
+export { describeRange, inLatin, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './text/typed-number.ts'
+export {
+  everyLink,
+  type GossipRound,
+  graphOf,
+  isChanging,
+  type MixingMatrix,
+  mixingMatrix,
+  type Topology,
+  type TopologyName,
+  topologyNames,
+} from './topology/graphs.ts'
+export { MAX_GRAPH_FILE_LENGTH, readGraph, topologyOf } from './topology/own-graph.ts'
+export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 export { type CalibrationParts, calibrate } from './trainer/calibration.ts'
 export { STEPS_IN_TURN } from './trainer/client-rounds.ts'
 export {
@@ -92,13 +283,10 @@ export {
   measured,
   metricEvent,
   type PayloadByKind,
-  type PayloadKind,
-  payloadKinds,
   type RefusedEvent,
   readMetricEvent,
   type StepEvent,
   stepEvent,
-  type VectorKind,
   type ViewEvent,
   type WaitedFor,
 } from './trainer/events.ts'
@@ -116,10 +304,19 @@ export {
 export { wilsonInterval } from './trainer/metrics.ts'
 export { keepsOwnState } from './trainer/model-state.ts'
 export { OwnTensors } from './trainer/own-tensors.ts'
-export { learningAtOnce, ownStepsPerRound, type Participation, participantsOf, participationAt } from './trainer/participation.ts'
-export { evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './trainer/rounds.ts'
+export { learningAtOnce, ownStepsPerRound, type Participation, participationAt } from './trainer/participation.ts'
+export { budgetOf, caveatsOf, hasPublicNoise } from './trainer/privacy-budget.ts'
 export { learningRateAt } from './trainer/schedule.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
-export type { Standing } from './trainer/trainer.ts'
-export { Trainer, type TrainerParts } from './trainer/trainer.ts'
+export {
+  type AsGiven,
+  joinedWeights,
+  modelOf,
+  pictureShapeOf,
+  startingFrom,
+  type Tensor,
+  type TrainedModel,
+  tensorsOf,
+} from './trainer/trained-model.ts'
+export { type Standing, Trainer, type TrainerParts } from './trainer/trainer.ts'
 export type { OnDevice, Snapshot, WorkerState } from './trainer/worker-state.ts'

@@ -1,4 +1,4 @@
-import { Tab, type TrainingPort, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
+import { type RoomExtra, Tab, type WorkerCommand, type WorkerEvent } from '../cluster/index.ts'
 import type { Insight, LearningClients } from '../engine/index.ts'
 import { ANNOUNCE_EVERY_MS, announce, peerjsSignaling, type TabStorage } from '../p2p/index.ts'
 import type { JoinedRoom } from './room-link.ts'
@@ -6,7 +6,8 @@ import type { JoinedRoom } from './room-link.ts'
 /** How long this worker stays host before it hands the role to a page. The previous host may only be reloading its page. */
 const HOST_FOR_MS = 15_000
 
-export interface HeadlessWorkerOptions extends Pick<TrainingPort, 'userExamples' | 'onModel'> {
+export interface HeadlessWorkerOptions {
+  extras: readonly RoomExtra[]
   invitation: JoinedRoom
   name: string
   storage?: TabStorage
@@ -29,13 +30,13 @@ export class HeadlessWorker {
   private announcedAtMs = Number.NEGATIVE_INFINITY
   private readonly invitation: JoinedRoom
 
-  constructor({ invitation, name, storage, maxDialing, ...port }: HeadlessWorkerOptions) {
+  constructor({ invitation, name, storage, maxDialing, extras, post }: HeadlessWorkerOptions) {
     this.invitation = invitation
     const { room, secret, server, iceServers, datasetsUrl } = invitation
     // Only browsers limit how many connections a page can open in its life, so elsewhere signaling never wears out.
     const peerjs = peerjsSignaling(server, iceServers)
     const signaling = typeof document === 'undefined' ? { ...peerjs, isWorn: false } : peerjs
-    this.tab = new Tab({ room, secret, name, signaling, storage, maxDialing }, { ...port, datasetsUrl })
+    this.tab = new Tab({ room, secret, name, signaling, storage, maxDialing }, { post, datasetsUrl }, extras)
     this.tab.coordinator.say({ headless: true })
   }
 

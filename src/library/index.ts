@@ -1,24 +1,57 @@
-/* The library: `import { simulate, join } from 'tabswarm'`. tabswarm.d.ts says what it promises; `cli/library.ts` and `app/pages/library` are its entries. */
+/* What the page and the command line share. `api` builds `import { simulate, join } from 'tabswarm'` on it. */
 
-import type { Environment } from './environment.ts'
-import { joinIn } from './join.ts'
-import { modelFrom, readModelFile } from './model.ts'
-import { simulateIn } from './simulate.ts'
-import type * as tabswarm from './tabswarm.d.ts'
-
-export const libraryIn = (environment: Environment): Omit<typeof tabswarm, 'ConfigError'> => ({
-  simulate: (settings, options) => simulateIn(environment, settings, options),
-  join: (room, options) => joinIn(environment, room, options),
-  loadModel: (file) => modelFrom(readModelFile(file), environment),
-})
-
-export { auditOf, bring } from './bring.ts'
-export { examplesFor, type OwnData } from './data.ts'
-export type { Environment } from './environment.ts'
+export {
+  csvOf,
+  eventTable,
+  forPasting,
+  forSpreadsheets,
+  type SheetForm,
+  sheetForms,
+  toCsv,
+  usualSheetForm,
+  workerTable,
+} from './export/csv.ts'
+export { markdownTable } from './export/markdown.ts'
+export { EVENT_FILE, eventFolders, eventRecords } from './export/tensorboard.ts'
+export { type AxisTicks, niceTicks, placeOn } from './export/ticks.ts'
+export { traceOf } from './export/trace.ts'
+export { commandOf, datasetFlagOf, IN_CHECKOUT, type PastRun, repetitionOf, sweepOf, sweepText } from './form/command.ts'
+export type { DatasetStatus, DatasetStatuses } from './form/dataset-status.ts'
+export {
+  activeFields,
+  askedFields,
+  type CheckedDraft,
+  changed,
+  checkDraft,
+  chosenIn,
+  type Draft,
+  draftFor,
+  draftOf,
+  fieldValue,
+  isAsked,
+  plannedIn,
+  resolvedDraft,
+  without,
+} from './form/draft.ts'
+export {
+  algorithmFields,
+  allFields,
+  asFlag,
+  type FieldSpec,
+  fieldAt,
+  fieldsOf,
+  flagOf,
+  isHyperparameter,
+  nameOf,
+  recipeField,
+  runFields,
+  scriptDefault,
+  usageOf,
+} from './form/fields.ts'
+export { fileSettings, isFileContent, isTooLongToQuote } from './form/file-settings.ts'
+export { fieldAdvice, fieldNote, issueText, numberIn, numberNote, withNumbers } from './form/issue-text.ts'
+export { lengthIn, lengthsOf, type RunLength, withLength } from './form/length.ts'
 export { HeadlessWorker } from './headless-worker.ts'
 export { type JoinedRoom, LINK_EXPECTED, labAddress, roomAt } from './room-link.ts'
 export { runOf, unlessAborted } from './run.ts'
-export { warnAbout, withNotes, withSettings } from './settings.ts'
-export { simulateIn } from './simulate.ts'
-export type * from './tabswarm.d.ts'
 export { wrong } from './wrong.ts'

@@ -3,17 +3,35 @@ export { type DirectLink, DirectLinks, type SwitchboardHello, type SwitchboardLi
 export { ICE_EXPECTED, parseIceServer, renewIceServers } from './connection/ice.ts'
 export { type LabSettings, readSettings, SETTINGS_FILE } from './connection/lab-settings.ts'
 export { mendedLink, withoutTail } from './connection/mended-link.ts'
-export * from './connection/visitors.ts'
+export {
+  ANNOUNCE_EVERY_MS,
+  announce,
+  type Company,
+  codeLetters,
+  codeSyllables,
+  isCode,
+  isSomebodysHome,
+  type Presence,
+  presenceSchema,
+  VISITORS_PATH,
+} from './connection/visitors.ts'
 export { Exchange, type ExchangeOptions } from './exchange/exchange.ts'
 export { gatherPartners, gatherSteps } from './exchange/gather.ts'
 export type { Stall } from './exchange/patience.ts'
 export { createMemoryNetwork, type MemoryNetwork } from './memory/memory-network.ts'
 export type { ClockState, LinkModel, SimulatedClock } from './memory/simulated-time.ts'
-export * from './room/index.ts'
-export { framingBytes } from './wire/chunks.ts'
+export { legible, MAX_TABS } from './room/document.ts'
+export type { TabStorage } from './room/identity.ts'
+export { inParts, isNewTo } from './room/messages.ts'
+export type { Schema } from './room/named-channels.ts'
+export { peerjsSignaling } from './room/peerjs.ts'
+export { reasons, type Way } from './room/reach.ts'
+export { isAnybodyIn } from './room/rendezvous.ts'
+export { Room, type RoomLink, type RoomOptions } from './room/room.ts'
+export type { RoomState, TabInRoom } from './room/room-state.ts'
+export { aloneSignaling, type Measurement, type SignalingServer } from './room/signaling.ts'
 export { crc32 } from './wire/crc32.ts'
 export { fromFloat16, toFloat16 } from './wire/float16.ts'
-export { decodeFrame, encodeFrame, type FrameArray } from './wire/frame.ts'
 export { DEFAULT_FRAME_BYTES, MAX_MESSAGE_BYTES } from './wire/frame-layout.ts'
 export {
   addBytes,
@@ -25,5 +43,4 @@ export {
   totalBytes,
   zeroPayload,
 } from './wire/ledger.ts'
-export { Link, type LinkChannel } from './wire/link.ts'
 export type { PeerId, Roster, Transport } from './wire/types.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { type ImagesChoice, imagesOf, userDataOf } from '../../engine/index.ts'
-import type { DatasetStatuses } from '../../form/index.ts'
+import type { DatasetStatuses } from '../../library/index.ts'
 
 const POLL_MS = 1_000
 

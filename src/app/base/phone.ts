@@ -13,3 +13,6 @@ export function trainsHere({ run, room }: { run: ShownRun | null; room: ShownRoo
 
 /** Whether the screen of this phone may go dark while its tab trains. `until tapped`: the browser only keeps it on after a tap on the page. */
 export const useDarkScreen = create<{ mayGoDark: 'no' | 'until tapped' | 'yes' }>()(() => ({ mayGoDark: 'no' }))
+
+/** Whether the screen is as narrow as a phone's, which shows one area of the dashboard at a time. */
+export const isOneArea = (): boolean => globalThis.matchMedia?.('(max-width: 767px)').matches ?? false

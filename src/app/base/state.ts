@@ -1,4 +1,4 @@
-import type { About, PictureCounts, RunPhase, RunState, ShownLesson, TaughtClass } from '../../cluster/index.ts'
+import type { ExtraAbout, ExtraPlan, RunPhase, RunState, ShownLesson } from '../../cluster/index.ts'
 import type { BackendChoice } from '../../engine/index.ts'
 import type { ByteCount, PeerId, TabInRoom } from '../../p2p/index.ts'
 import type { DeviceFacts, PeerFacts } from './reach.ts'
@@ -7,7 +7,7 @@ import type { DeviceFacts, PeerFacts } from './reach.ts'
 export type RoomPhase = 'connecting' | 'open' | 'offline' | 'failed' | 'removed'
 
 /** A tab in the room, as this page knows it. */
-export interface ShownTab extends Omit<TabInRoom, 'about'> {
+export interface ShownTab extends Omit<TabInRoom, 'about'>, ExtraAbout {
   /** its training worker is busy with simulated workers, so runs of the room start without it */
   busy: boolean
   /** its position in the host's order for the next run, counting the tabs that sit out */
@@ -17,18 +17,8 @@ export interface ShownTab extends Omit<TabInRoom, 'about'> {
   backend: BackendChoice | null
   /** what the tab is doing before training: loading data, compiling, ready */
   preparing: { stage: string; fraction: number } | null
-  /** how many pictures of its own it has of each class that the room teaches */
-  pictures: PictureCounts
-  /** how many passages there are in the texts that it brings; null if it does not want to bring any */
-  passages: number | null
-  /** how long it would take to learn from pictures of 64 x 64 pixels; null until that is measured */
-  largePicturesSeconds: number | null
-  /** whether it has the backbone, and rows of all its pictures; absent for tabs of older releases */
-  photos?: About['photos']
   /** it runs in Node, without a browser */
   headless: boolean
-  /** which run of that assignment it simulates now */
-  row: number | null
   /** whether it is in this browser or in another one; null if it has none, or has not said so yet */
   browser: 'this' | 'other' | null
   /** its user is doing something else, so runs that others start leave it out */
@@ -58,7 +48,7 @@ export interface ReachView {
 }
 
 /** The room as this page knows it. */
-export interface ShownRoom {
+export interface ShownRoom extends ExtraPlan {
   phase: RoomPhase
   name: string
   secret: string
@@ -69,12 +59,8 @@ export interface ShownRoom {
   locked: boolean
   /** tabs that enter during a run join it */
   latecomers: boolean
-  /** classes of the model that the room teaches with its own pictures; empty if it teaches none */
-  classes: readonly TaughtClass[]
   /** where the host is in a lesson that it shows in every tab */
   lesson: ShownLesson | null
-  /** the assignment whose runs the tabs share; null for none */
-  sharedRows: Pick<ShownLesson, 'id' | 'code'> | null
   tabs: ShownTab[]
 }
 
@@ -120,3 +106,8 @@ export const isHost = ({ tabs }: Pick<ShownRoom, 'tabs'>): boolean => tabs.some(
 /** Whether this tab is in a room that another one has locked. Then only the other one can change what all tabs see and train. */
 export const isSteered = ({ locked, tabs }: Pick<ShownRoom, 'locked' | 'tabs'>): boolean =>
   locked && tabs.some(({ self, host }) => self && !host)
+
+/** The views in the middle of the dashboard, in the order of their tabs. Lessons store these names; some of the views come from extras. */
+export const viewNames = ['assignment', 'charts', 'compare', 'predictions', 'workers', 'class', 'runs', 'method'] as const
+
+export type ViewName = (typeof viewNames)[number]

@@ -1,26 +1,27 @@
 import { Box, Button, Slider } from '@mantine/core'
-import { BookOpenIcon, ChartSplineIcon, PlayIcon, PresentationIcon, SquareIcon, UsersRoundIcon } from 'lucide-react'
+import { BookOpenIcon, ChartSplineIcon, PlayIcon, SquareIcon } from 'lucide-react'
 import { isEmbedded } from '../base/embedded.ts'
+import { headerTexts } from '../base/texts/header.ts'
+import { pageTexts } from '../base/texts/page.ts'
+import { Door } from '../base/widgets/Door.tsx'
+import { Logo } from '../base/widgets/Logo.tsx'
+import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { editionOf, storyLesson } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { leaveFront, showScreen } from '../lab/page-actions.ts'
-import { ClassDoor, CodeButton } from '../lessons/class/ClassDoor.tsx'
-import { LessonChoice } from '../lessons/LessonMenu.tsx'
-import { MainJob } from './MainJob.tsx'
-import './front.css'
-import { type ReactNode, useEffect, useState } from 'react'
-import { headerTexts } from '../base/texts/header.ts'
-import { pageTexts } from '../base/texts/page.ts'
-import { Logo } from '../base/widgets/Logo.tsx'
-import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
+import { leaveFront } from '../lab/page-actions.ts'
 import { ALPHAS, positionOf, raceConfig } from '../lab/run/race.ts'
+import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
+import { LessonChoice } from '../lessons/LessonMenu.tsx'
 import { Curves } from './Curves.tsx'
 import { type Asked, askedPictures, useDealt, voiceOf } from './dealt.ts'
 import { useLiveRace, useRecording } from './live-race.ts'
+import { MainJob } from './MainJob.tsx'
 import { Swarm } from './Swarm.tsx'
 import { front as words } from './texts.ts'
+import './front.css'
+import { useEffect, useState } from 'react'
 
 const { steps } = raceConfig(1, true)
 
@@ -30,11 +31,10 @@ function positionAtFirst(): number {
   return (run && !replay ? positionOf(run.config) : null) ?? 3
 }
 
-/** What those see first who open the address without settings: what the lab is, a race to watch and to start, the main job, and four other ways on. */
+/** What those see first who open the address without settings: what the lab is, a race to watch and to start, the main job, and other ways on. */
 export default function Front() {
   const [position, setPosition] = useState(positionAtFirst)
   const alpha = ALPHAS[position]
-  const [asksForClass, setAsksForClass] = useState(false)
   const dealt = useDealt(alpha)
   const asked = useAsked()
   const live = useLiveRace(alpha)
@@ -47,7 +47,7 @@ export default function Front() {
         <header>
           <Logo />
           <span>{headerTexts.brand}</span>
-          <CodeButton />
+          <Slot name="frontButtons" />
           <SchemeButton />
         </header>
       )}
@@ -103,14 +103,14 @@ export default function Front() {
       {!isEmbedded && <MainJob />}
       {!isEmbedded && (
         <nav className="front-doors">
-          <Door icon={<UsersRoundIcon />} text={words.teach} go={() => showScreen('teach')} />
+          <Slot name="firstDoors" />
           <LessonChoice onOpen={openLesson}>
             <button type="button">
               <BookOpenIcon />
               {words.learn}
             </button>
           </LessonChoice>
-          <Door icon={<PresentationIcon />} text={words.lead} go={() => setAsksForClass(true)} />
+          <Slot name="lastDoors" />
           <Door icon={<ChartSplineIcon />} text={words.experiment} go={leaveFront} />
         </nav>
       )}
@@ -122,17 +122,7 @@ export default function Front() {
           </a>
         </Box>
       )}
-      <ClassDoor opened={asksForClass} onClose={() => setAsksForClass(false)} />
     </main>
-  )
-}
-
-function Door({ icon, text, go }: { icon: ReactNode; text: string; go(): void }) {
-  return (
-    <button type="button" onClick={go}>
-      {icon}
-      {text}
-    </button>
   )
 }
 

@@ -17,7 +17,6 @@ describe('the recorded races', () => {
       run: 'race',
       config: { ...raceConfig(alpha, true), steps: first.step },
       backend: await openBackend(await chooseBackend('simd')),
-      openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
       onInsight(insight) {
         if (insight.type === 'predictions') takes[insight.rank] = insight.strip.classes.join('')
       },

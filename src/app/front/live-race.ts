@@ -1,13 +1,12 @@
 import { useEffect, useMemo, useState } from 'react'
-import { readMetricEvent } from '../../engine/index.ts'
-import { simulateIn } from '../../library/index.ts'
+import type { WorkerEvent } from '../../cluster/index.ts'
 import { isActive } from '../base/state.ts'
 import { useActions } from '../lab/actions.ts'
 import { useInsight } from '../lab/predictions/insight-store.ts'
 import { useLiveMetrics } from '../lab/run/live-metrics.ts'
 import { ALPHAS, type Moment, positionOf, type Race, raceConfig } from '../lab/run/race.ts'
 import { useLab } from '../lab/store.ts'
-import { inThisPage } from '../lab/threads/page-worker.ts'
+import { PageWorker } from '../lab/threads/page-worker.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { RecordedInsight } from '../record/predictions/recorded-insight.ts'
 import recorded from './recorded-races.json'
@@ -61,16 +60,22 @@ export function useLiveRace(alpha: number): LiveRace {
 function raceAlone(alpha: number, onMoments: (moments: Moment[]) => void): AbortController {
   const ending = new AbortController()
   const metrics = new MetricsStore()
-  const follow = async () => {
-    for await (const told of simulateIn(inThisPage, raceConfig(alpha, false), { signal: ending.signal })) {
-      const event = told.type === 'evaluation' && readMetricEvent(told)
-      if (!event) continue
-      metrics.add(event)
-      onMoments(momentsOf(metrics))
-    }
+  const config = raceConfig(alpha, false)
+  let finished = 0
+  const onEvent = (event: WorkerEvent) => {
+    if (event.type === 'ready') worker.post({ type: 'go' })
+    if (event.type === 'failed') ending.abort()
+    if (event.type !== 'metrics') return
+    const evaluations = event.events.filter(({ type }) => type === 'evaluation')
+    for (const evaluation of evaluations) metrics.add(evaluation)
+    if (evaluations.length > 0) onMoments(momentsOf(metrics))
+    finished += event.events.filter(({ type }) => type === 'finished').length
+    if (finished === config.workers) ending.abort()
   }
-  // The curve ends where the run has.
-  follow().catch(() => {})
+  // It takes one core, and leaves the others to the run on the dashboard. If it fails, the curve ends where the run has.
+  const worker = new PageWorker({ onEvent, onDeath: () => ending.abort() })
+  ending.signal.addEventListener('abort', () => worker.close())
+  worker.post({ type: 'simulate', run: 'race-alone', config, datasetsUrl: '' })
   return ending
 }
 

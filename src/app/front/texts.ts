@@ -18,11 +18,9 @@ export const front = {
   swarm: (workers: number) => `${workers} workers that learn together, each with pictures of its own`,
   worker: (number: number, things: string) => `Worker ${number} has ${things}`,
   result: (together: string, alone: string) => `Pictures named right: together ${together}, alone ${alone}`,
-  teach: 'Teach it your pictures',
   again: 'Move the slider and race again.',
   story: 'Next: the cure for uneven pictures',
   learn: 'Take a lesson',
-  lead: 'Lead a class',
   experiment: 'Run experiments',
 }
 

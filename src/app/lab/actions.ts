@@ -1,19 +1,16 @@
 import { createContext, useContext } from 'react'
-import { type Faults, importedIn, parentOf, type Run, RunRefused, type Tab, workersFrom } from '../../cluster/index.ts'
-import { type ColumnChoice, nounsOf, parseRunConfig, type RunConfigInput, sum, type TrainedModel, userDataOf } from '../../engine/index.ts'
+import { type Faults, type Run, RunRefused, type Tab } from '../../cluster/index.ts'
+import { parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import { takeRun } from '../base/locks.ts'
 import { isActive } from '../base/state.ts'
 import { tabStorage } from '../base/storage.ts'
 import { headerTexts } from '../base/texts/header.ts'
-import { atStep } from '../base/texts/index.ts'
-import type { ArchivedRun } from '../record/past-runs/archive.ts'
+import { atStep } from '../base/texts/labels.ts'
 import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import { noInsight } from '../record/predictions/recorded-insight.ts'
-import { type IsAnybodyIn, joinClass, lockFor, rememberLock } from './class/leading.ts'
+import type { Launch } from './extras.ts'
 import { enterStep } from './lessons/visit.ts'
-import { simulatedExamplesFor } from './own-data/own-images.ts'
-import { configureTables, layoutFor, useNextTables } from './own-data/room-tables.ts'
 import { leaveFront, offerUndo, setSimulated } from './page-actions.ts'
 import { type InterruptedRun, upTo, useInterrupted } from './past-runs/interrupted.ts'
 import { recordingOf } from './past-runs/kept-runs.ts'
@@ -21,10 +18,10 @@ import { leaveReplay, openReplay } from './past-runs/replay.ts'
 import { downloadRun, readRunFile } from './past-runs/run-files.ts'
 import { pastRunTexts } from './past-runs/texts.ts'
 import { insightOf, useInsight } from './predictions/insight-store.ts'
+import { lockFor, rememberLock } from './room/lock.ts'
 import { checkRun, tabWorkers } from './run/check-run.ts'
 import { prepareFiles } from './run/data-sets.ts'
 import { restoreDefaults } from './run/first-settings.ts'
-import { importedStart } from './run/imported-model.ts'
 import { freeOwnTabs } from './run/own-tabs.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
 import { addToLog, useLab } from './store.ts'
@@ -39,22 +36,29 @@ const MAX_NAME_LENGTH = 30
  */
 export class Actions {
   constructor(
-    private readonly tab: Tab,
+    readonly tab: Tab,
     private readonly simulation: SimulatedRun,
     private readonly worker: Pick<PageWorker, 'post'>,
-    private readonly isAnybodyIn: IsAnybodyIn,
+    /** Whether anybody is in a room; null if that cannot be found out. Without a secret, the room is one of this server. */
+    readonly isAnybodyIn: (room: string, secret: string) => Promise<boolean | null>,
   ) {}
-
-  /** Enters the class that somebody means with a code or a pasted link. Resolves with what is wrong with it. */
-  joinClass = (typed: string): Promise<string> => joinClass(typed, this.isAnybodyIn)
 
   /** Asks the host to start a run in the tabs of the room, or starts `config.workers` simulated workers in this tab. */
   start = (config: RunConfigInput, simulated = false): Promise<void> =>
-    tellingRefusal(async () => {
-      if (config.dataset !== 'own-table' || (!simulated && this.tab.haveShards)) return this.begin(config, simulated)
-      const layout = await layoutFor(this.tab, simulated ? parseRunConfig(config).workers : null)
-      return this.begin({ ...config, table: JSON.stringify(layout) }, simulated)
-    })
+    tellingRefusal(() => this.launch({ config, simulated, kind: 'new' }))
+
+  /** Starts any run, after the extras have added what it needs. @throws RunRefused */
+  launch = async (wanted: Launch): Promise<void> => {
+    const { config, simulated, saved, brought, startInRoom } = await this.completed(wanted)
+    if (simulated) return this.simulation.start(parseRunConfig(config), saved, brought)
+    return startInRoom?.() ?? this.tab.coordinator.start(config, saved)
+  }
+
+  private async completed(wanted: Launch): Promise<Launch> {
+    let launch = wanted
+    for (const extra of useLab.getState().extras) launch = (await extra.beforeRun?.(launch, this.tab)) ?? launch
+    return launch
+  }
 
   /** Stops the simulated runs of this browser's tabs, and starts the form's run in the tabs of the room, or with simulated workers. */
   trainTogether = async (simulated = false): Promise<void> => {
@@ -65,32 +69,6 @@ export class Actions {
     // The form says what is wrong with it.
     if (config) await this.start(config, simulated)
   }
-
-  /** Starts a run with the usual settings for tables. */
-  learnFromTables = (wishes: { model?: RunConfigInput['model']; isPrivate: boolean }): Promise<void> =>
-    tellingRefusal(async () => {
-      const { isSimulated } = useNextTables.getState()
-      return this.begin(await configureTables(this.tab, wishes), isSimulated)
-    })
-
-  private begin(config: RunConfigInput, simulated: boolean): Promise<void> | void {
-    const start = importedStart(config, this.tab.coordinator.weights.held)
-    if (start && !simulated) return this.tab.coordinator.startImported(start.config, start.weights)
-    if (start) return this.simulation.start(start.config, workersFrom(importedIn(start.config, start.weights.values), start.config))
-    return simulated ? this.simulation.start(parseRunConfig(config)) : this.tab.coordinator.start(config)
-  }
-
-  /** Decides for the room what is predicted from its tables, and from which columns. */
-  chooseColumns = (choice: ColumnChoice): void => quietly(() => this.tab.coordinator.chooseColumns(choice))
-
-  /** For the host: continues from a trained model in a run with `config.workers` tabs. */
-  startFrom = (trained: TrainedModel, input: RunConfigInput): Promise<void> =>
-    tellingRefusal(() => {
-      const config = parseRunConfig({ ...input, parent: parentOf(trained) })
-      if (userDataOf(config))
-        addToLog('info', 'If the model has learned from some of these examples before, its test results are too good: they are split anew.')
-      return this.tab.coordinator.start(config, workersFrom(trained, config))
-    })
 
   pause = (): void => quietly(() => this.run.pause())
   resume = (): void => quietly(() => this.run.resume())
@@ -104,8 +82,8 @@ export class Actions {
   openRun = (file: File): Promise<void> =>
     tellingRefusal(async () => {
       const { saved, metrics } = await readRunFile(file)
-      const run: Run = saved.simulated || useLab.getState().simulated ? this.simulation : this.tab.coordinator
-      await run.start(saved.config, saved.workers)
+      const simulated = saved.simulated || useLab.getState().simulated
+      await this.launch({ config: saved.config, simulated, kind: 'continued', saved: saved.workers })
       leaveFront()
       // The new run has cleared the charts, so the saved metrics are put back.
       useLab.setState(({ metricsVersion }) => ({ metrics, metricsVersion: metricsVersion + 1, view: 'charts' }))
@@ -117,14 +95,14 @@ export class Actions {
     tellingRefusal(async () => {
       const { run, step } = interrupted
       const { metrics, insight } = await recordingOf(run)
-      refuseOtherImages(run)
+      const { brought } = await this.completed({ config: run.config, simulated: true, kind: 'continued', earlierShards: run.shards })
       const release = await takeRun(run.id)
       if (!release) {
         useInterrupted.setState({ interrupted: null })
         throw new RunRefused(pastRunTexts.interrupted.elsewhere)
       }
       try {
-        this.simulation.continue(interrupted, release)
+        this.simulation.continue(interrupted, release, brought)
       } catch (error) {
         release()
         throw error
@@ -189,13 +167,6 @@ export class Actions {
     useLab.setState({ faults })
   }
 
-  /** Adds a class to those that the room's model learns, or renames the one with this key. */
-  nameClass = (key: string, name: string): Promise<void> => tellingRefusal(() => this.tab.coordinator.nameClass(key, name))
-
-  removeClass = (key: string): void => {
-    quietly(() => this.tab.coordinator.removeClass(key))
-  }
-
   /** For the host: removes a tab from the room for good. */
   removeTab = (id: PeerId): void => {
     quietly(() => this.tab.room.dismiss(id))
@@ -216,14 +187,6 @@ export class Actions {
   private get run(): Run {
     return this.simulation.active ? this.simulation : this.tab.coordinator
   }
-}
-
-/** @throws RunRefused if this page has other own data than those from which the workers of an interrupted run learned */
-function refuseOtherImages({ config, shards }: ArchivedRun): void {
-  if (!userDataOf(config) || !shards) return
-  const before = sum(shards.flat())
-  const length = sum(simulatedExamplesFor(config).map(({ labels }) => labels.length))
-  if (length !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(nounsOf(config.dataset).examples, before, length))
 }
 
 /** Returns a function that brings back the settings and the results that are on screen now. A run of this page returns as a recording. */
@@ -252,7 +215,7 @@ export function useActions(): LabActions {
 }
 
 /** Does the task. A refusal appears in the log, and the caller gets it too. */
-async function tellingRefusal(task: () => Promise<void> | void): Promise<void> {
+export async function tellingRefusal(task: () => Promise<void> | void): Promise<void> {
   try {
     await task()
   } catch (error) {
@@ -261,4 +224,4 @@ async function tellingRefusal(task: () => Promise<void> | void): Promise<void> {
   }
 }
 
-const quietly = (task: () => Promise<void> | void): void => void tellingRefusal(task).catch(() => {})
+export const quietly = (task: () => Promise<void> | void): void => void tellingRefusal(task).catch(() => {})

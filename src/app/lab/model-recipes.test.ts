@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfig, recipeNames, resolve, resolveStored } from '../../engine/index.ts'
-import { changed, checkDraft, type Draft, draftFor, draftOf, lengthIn, plannedIn, withLength } from '../../form/index.ts'
+import { changed, checkDraft, type Draft, draftFor, draftOf, lengthIn, plannedIn, withLength } from '../../library/index.ts'
 import { parseUrl, writeUrl } from './url-state.ts'
 
 // A model's recipe in the form and in links.

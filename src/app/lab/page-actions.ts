@@ -5,20 +5,24 @@
 
 import type { StoreApi } from 'zustand'
 import type { AlgorithmConfig } from '../../engine/index.ts'
-import { changed, type Draft, draftFor, without } from '../../form/index.ts'
+import { changed, type Draft, draftFor, without } from '../../library/index.ts'
+import { isOneArea } from '../base/phone.ts'
+import type { ViewName } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { KeptRun } from '../record/past-runs/kept-run.ts'
-import { addToLog, hasOwnData, type ScreenName, useLab, type ViewName } from './store.ts'
+import { addToLog, hasOwnData, type ScreenName, useLab } from './store.ts'
 
 const set = useLab.setState
 
 export const showScreen = (screen: ScreenName): void => set({ screen })
-/** Shows the dashboard in place of a screen on which nothing has begun yet. Whoever is teaching goes on with that. */
+/** Shows the dashboard in place of a screen on which nothing has begun yet. Whoever works with own data goes on with that. */
 export const leaveFront = (): void => set(({ screen }) => (hasOwnData(screen) ? {} : { screen: 'dashboard' }))
 export const showView = (view: ViewName): void => set({ view })
-export const showComposer = (composing: boolean): void => set({ composing })
+export const showArea = (area: 'run' | 'views'): void => set({ area })
+/** On a phone, which shows one area at a time, brings the views to the screen. */
+export const revealViews = (): void => set(isOneArea() ? { area: 'views' } : {})
 export const showAllControls = (allControls: boolean): void => set({ allControls })
 export const showWhy = (asksWhy: boolean): void => set({ asksWhy })
 export const dismissNotice = (): void => set({ notice: null })

@@ -2,8 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { metricHeader } from '../../cluster/index.ts'
 import { parseRunConfig, type RunConfig } from '../../engine/index.ts'
-import { toCsv } from '../../export/index.ts'
-import { checkDraft, draftOf, plannedIn } from '../../form/index.ts'
+import { checkDraft, draftOf, plannedIn, toCsv } from '../../library/index.ts'
 import { readRun } from '../record/past-runs/archive.ts'
 import { importedRun, replayedRun } from '../record/past-runs/kept-run.ts'
 import { readMetrics } from '../record/past-runs/metrics-file.ts'
@@ -12,8 +11,8 @@ import { draftsAt } from './lessons/place.ts'
 import { readRunFile } from './past-runs/run-files.ts'
 import { parseUrl } from './url-state.ts'
 
-/** Reads a file that a release has stored, from src/released. */
-const stored = (name: string) => readFileSync(new URL(`../../released/${name}`, import.meta.url))
+/** Reads a file that a release has stored, from src/cluster/results/released. */
+const stored = (name: string) => readFileSync(new URL(`../../cluster/results/released/${name}`, import.meta.url))
 
 describe('the page opens what releases have stored', () => {
   it.each([

@@ -1,29 +1,36 @@
 import { create, type StateCreator } from 'zustand'
-import { type Faults, noFaults } from '../../cluster/index.ts'
+import { type Faults, noFaults, type RoomExtra } from '../../cluster/index.ts'
 import type { AlgorithmConfig, ConfigIssue } from '../../engine/index.ts'
-import type { DatasetStatuses, Draft } from '../../form/index.ts'
+import type { DatasetStatuses, Draft } from '../../library/index.ts'
 import type { Company } from '../../p2p/index.ts'
-import type { LinkBytes, LogEntry, Meeting, Notice, ReachView, ShownRoom, ShownRun } from '../base/state.ts'
+import type { LinkBytes, LogEntry, Meeting, Notice, ReachView, ShownRoom, ShownRun, ShownTab, ViewName } from '../base/state.ts'
 import type { XAxis } from '../record/charts/rows.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { Smoothing } from '../record/metrics/smoothing.ts'
 import type { EarlierRun } from '../record/past-runs/earlier-runs.ts'
 import type { Replay } from '../record/past-runs/recording.ts'
+import type { ExtraScreen, PageExtra } from './extras.ts'
 import type { LessonPlace } from './lessons/place.ts'
 
-/** What fills the page: the first screen, the dashboard, “Teach it together”, “Learn from a table”, or the place where a class gathers. */
-export type ScreenName = 'front' | 'dashboard' | 'teach' | 'table' | 'class'
+/** What can fill the page. Extras add their screens by declaration merging, and their fields of `LabState` too. */
+export interface Screens {
+  front: true
+  dashboard: true
+}
+
+export type ScreenName = keyof Screens
+
+export const screensOf = ({ extras }: LabState = useLab.getState()): ExtraScreen[] => extras.flatMap(({ screens = [] }) => screens)
 
 /** Whether people work with their own data on this screen, which nothing else may take away. */
-export const hasOwnData = (screen: ScreenName): boolean => screen === 'teach' || screen === 'table'
+export const hasOwnData = (screen: ScreenName): boolean => screensOf().some(({ name, keepsTo }) => name === screen && keepsTo)
 
-/** The views in the middle of the dashboard, in the order of their tabs. That of an assignment is there while one is open. */
-export const viewNames = ['assignment', 'charts', 'compare', 'predictions', 'workers', 'class', 'runs', 'method'] as const
-
-export type ViewName = (typeof viewNames)[number]
+/** Whether the room has begun something of an extra. */
+export const hasExtraBegun = (state: LabState): boolean => state.extras.some((extra) => extra.hasBegun?.(state))
 
 /** Everything that the screen shows. Components read it, and change it only through actions: `page-actions.ts` and `actions.ts`. */
 export interface LabState {
+  extras: readonly PageExtra[]
   room: ShownRoom
   /** bytes over this tab's own links, refreshed once a second */
   links: LinkBytes[]
@@ -59,8 +66,6 @@ export interface LabState {
   lesson: LessonPlace | null
   /** the form shows all settings, not only the first few or those of the lesson */
   allControls: boolean
-  /** a lesson is being written here */
-  composing: boolean
   /** problems with the page's address */
   urlProblems: ConfigIssue[]
   /** what the resolver has said about the link, file or script from which the form has its settings */
@@ -73,6 +78,12 @@ export interface LabState {
   screen: ScreenName
   /** what the middle of the dashboard shows */
   view: ViewName
+  /** which half of the dashboard a narrow screen shows; null until anything has chosen one */
+  area: 'run' | 'views' | null
+  /** runs follow each other by themselves, so that their start does not change the area */
+  isQueueRunning: boolean
+  /** the training worker has a run that the dashboard does not show */
+  trainsAside: boolean
   xAxis: XAxis
   /** how much the noisy lines in the charts are smoothed */
   smoothing: Smoothing
@@ -106,6 +117,8 @@ const withSeparateListeners =
   }
 
 const initialState = (): LabState => ({
+  extras: [],
+  // The extras' fields come with `addExtras`.
   room: {
     phase: 'connecting',
     name: '',
@@ -114,11 +127,9 @@ const initialState = (): LabState => ({
     message: '',
     locked: false,
     latecomers: true,
-    classes: [],
     lesson: null,
-    sharedRows: null,
-    tabs: [],
-  },
+    tabs: [] as ShownTab[],
+  } as ShownRoom,
   links: [],
   reach: {
     device: {
@@ -149,7 +160,6 @@ const initialState = (): LabState => ({
   faults: noFaults,
   lesson: null,
   allControls: false,
-  composing: false,
   urlProblems: [],
   settingsNotes: [],
   datasets: {},
@@ -157,6 +167,9 @@ const initialState = (): LabState => ({
   notice: null,
   screen: 'dashboard',
   view: 'charts',
+  area: null,
+  isQueueRunning: false,
+  trainsAside: false,
   xAxis: 'steps',
   smoothing: 'off',
   metrics: new MetricsStore(),
@@ -170,6 +183,11 @@ export const useLab = create<LabState>()(withSeparateListeners(initialState))
 useLab.subscribe(({ draft, run }, before) => {
   if (draft !== before.draft && run?.id === before.run?.id) useLab.setState({ changedDuring: run?.id ?? null })
 })
+
+/** Called once, before the page starts. The room shows the initial values of the extras' fields until it is open. */
+export function addExtras(extras: readonly PageExtra[], inRoom: readonly RoomExtra[]): void {
+  useLab.setState(({ room }) => ({ extras, room: Object.assign({}, ...inRoom.map(({ plan }) => plan?.initial), room) }))
+}
 
 /** @param way what the user can do about it with a button. With one, plain news appears as a notice too */
 export function addToLog(level: LogEntry['level'], text: string, way?: Notice['way']): void {

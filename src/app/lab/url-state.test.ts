@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { algorithms, datasetNames, topologyNames } from '../../engine/index.ts'
-import { checkDraft } from '../../form/index.ts'
+import { algorithms, topologyNames } from '../../engine/index.ts'
+import { datasetNames } from '../../engine/settings/fields/data.ts'
+import { checkDraft } from '../../library/index.ts'
 import { parseUrl, separateBadFields, writeUrl } from './url-state.ts'
 
 const base = new URL('http://localhost:8080/')

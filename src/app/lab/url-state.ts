@@ -33,7 +33,7 @@ import {
   recipeField,
   resolvedDraft,
   without,
-} from '../../form/index.ts'
+} from '../../library/index.ts'
 import { connectionParameters, DEFAULT_ROOM, mendedLink, readRoomPlace, withoutTail } from '../../p2p/index.ts'
 import { parsePlace, writePlace } from './lessons/address.ts'
 import { draftsAt, type LessonPlace } from './lessons/place.ts'

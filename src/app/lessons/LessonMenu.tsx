@@ -1,17 +1,13 @@
 import { Button, Menu } from '@mantine/core'
 import { BookOpenIcon } from 'lucide-react'
 import type { ReactElement } from 'react'
-import { pageTexts } from '../base/texts/page.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
 import { type Lesson, minutesOf } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { teachTexts } from '../lab/own-data/teach-texts.ts'
-import { showComposer, showScreen } from '../lab/page-actions.ts'
+import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
-import { openCheck } from './hand-in/handed-in.ts'
-import { handInTexts } from './hand-in/texts.ts'
 
 /** Class name of the button that gets the focus when the user leaves a lesson. */
 export const LESSONS_BUTTON = 'lessons-button'
@@ -28,15 +24,7 @@ export function LessonMenu() {
       <Menu.Dropdown className="lesson-menu">
         <Lessons onOpen={openLesson} />
         <Menu.Divider />
-        <Menu.Item onClick={() => showScreen('teach')}>
-          <strong>{teachTexts.title}</strong>
-          <span className="dim small">{teachTexts.summary}</span>
-        </Menu.Item>
-        <Menu.Item component="a" href="quadratic.html" target="_blank">
-          {pageTexts.quadratic}
-        </Menu.Item>
-        <Menu.Item onClick={() => showComposer(true)}>{lessonTexts.composer.menu}</Menu.Item>
-        <Menu.Item onClick={openCheck}>{handInTexts.check.menu}</Menu.Item>
+        <Slot name="lessonMenu" />
       </Menu.Dropdown>
     </Menu>
   )

@@ -1,26 +1,24 @@
 import trackingRound from '../../../docs/figures/tracking-round.svg?no-inline'
 import { isEmbedded } from '../base/embedded.ts'
 import { isActive, isSteered } from '../base/state.ts'
-import { useActions } from '../lab/actions.ts'
-import { configsOf, isAssignment, minutesOf } from '../lab/lessons/schema.ts'
-import './lessons.css'
-import { Button, Group, Progress, Stack } from '@mantine/core'
-import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
-import { type RefObject, useEffect, useMemo, useRef } from 'react'
 import { useStart } from '../dashboard/run/Controls.tsx'
+import { useActions } from '../lab/actions.ts'
 import { followsLesson, isForAll, type LessonPlace, mayLead, shownLessonOf, stepAt } from '../lab/lessons/place.ts'
+import { configsOf, minutesOf } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { type Progress as LessonProgress, progressAt, type Variant } from '../lab/lessons/variants.ts'
 import { chooseTrial, chosenTrial, enterStep, isSimulated, leaveLesson } from '../lab/lessons/visit.ts'
 import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
+import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
 import { writeUrl } from '../lab/url-state.ts'
 import { goToShown } from './follow-class.ts'
-import { openHandIn } from './hand-in/handed-in.ts'
-import { Questions } from './hand-in/Questions.tsx'
-import { handInTexts } from './hand-in/texts.ts'
 import { LESSONS_BUTTON } from './LessonMenu.tsx'
+import './lessons.css'
+import { Button, Group, Progress, Stack } from '@mantine/core'
+import { CheckIcon, FolderPlusIcon, PlayIcon } from 'lucide-react'
+import { type RefObject, useEffect, useMemo, useRef } from 'react'
 
 /** The lesson beside the charts: what to read, what to try, and what to watch. Whoever has left the class's lesson sees a way back. */
 export function LessonPanel() {
@@ -100,7 +98,7 @@ function OpenLesson({ place, heading }: { place: LessonPlace; heading: RefObject
           <p>{step.seen}</p>
         </details>
       )}
-      <Questions place={place} />
+      <Slot name="lessonStep" given={{ place }} />
       {index === count - 1 && lesson.conclusion && <LessonConclusion text={lesson.conclusion} progress={progress} />}
       {!follows && <StepNavigation place={place} isDone={isDone} />}
     </section>
@@ -182,17 +180,14 @@ function StepNavigation({ place, isDone }: { place: LessonPlace; isDone: boolean
         <Button variant={variant} onClick={() => enterStep({ ...place, step: index + 1 })}>
           {lessonTexts.lessons.next}
         </Button>
-      ) : isAssignment(place.lesson) ? (
-        // Leaving the lesson would also close what is to be handed in.
-        <Button variant={variant} onClick={openHandIn}>
-          {handInTexts.save.title}
-        </Button>
       ) : (
-        !isEmbedded && (
-          <Button variant={variant} onClick={leaveLesson}>
-            {lessonTexts.lessons.finish}
-          </Button>
-        )
+        <Slot name="lessonEnd" given={{ place, variant }}>
+          {!isEmbedded && (
+            <Button variant={variant} onClick={leaveLesson}>
+              {lessonTexts.lessons.finish}
+            </Button>
+          )}
+        </Slot>
       )}
     </Group>
   )

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { stepEvent } from '../../cluster/results/events.fixture.ts'
 import { parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
-import { plannedIn } from '../../form/index.ts'
+import { plannedIn } from '../../library/index.ts'
 import { memberOf, roomWith, runWith, without } from '../base/state.fixture.ts'
 import type { ShownRun } from '../base/state.ts'
 import { edgesOf, isNextRunDifferent, participants, simulatedWorkers, waitingFor, workersOf } from './cluster-view.ts'

@@ -9,7 +9,7 @@ import {
   type RunConfig,
   stepsPerRound,
 } from '../../engine/index.ts'
-import type { Draft } from '../../form/index.ts'
+import type { Draft } from '../../library/index.ts'
 import { isolated } from '../base/format.ts'
 import { isActive, type ShownRoom, type ShownRun, type ShownTab } from '../base/state.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'

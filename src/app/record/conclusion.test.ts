@@ -197,8 +197,7 @@ it('speaks of clients, and not of the workers who play them', () => {
 
 it('names the setting with which training diverged', async () => {
   const config = parseRunConfig({ workers: 2, trainImages: 40, testImages: 10, steps: 60, batchSize: 2, learningRate: 100, weightDecay: 1 })
-  const openDataset = () => Promise.reject(new Error('Shapes-10 is built in'))
-  const done = simulate({ run: 'diverges', config, backend: await openBackend(await chooseBackend('simd')), openDataset })
+  const done = simulate({ run: 'diverges', config, backend: await openBackend(await chooseBackend('simd')) })
   const message = await done.then(
     () => '',
     (error: Error) => error.message,

@@ -1,5 +1,4 @@
-import type { RunResult, WorkerOfRun } from '../../cluster/index.ts'
-import { classNotes } from '../../cluster/index.ts'
+import { classNotes, type RunResult, type WorkerOfRun } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   budgetOf,
@@ -20,7 +19,7 @@ import {
 } from '../../engine/index.ts'
 import { classNamesOf } from '../base/datasets.ts'
 import { formatBits, formatBytes, formatCount, formatNumber, isolated } from '../base/format.ts'
-import { atStep, stepsText } from '../base/texts/index.ts'
+import { atStep, stepsText } from '../base/texts/labels.ts'
 import { fewNames } from './cluster-view.ts'
 import { isAgreement, latestByClass, latestResult } from './metrics/latest.ts'
 import type { MetricsStore } from './metrics/metrics-store.ts'

@@ -1,4 +1,4 @@
-import type { Draft } from '../../form/index.ts'
+import type { Draft } from '../../library/index.ts'
 import { mendedLink } from '../../p2p/index.ts'
 import type { LessonPlace } from '../lab/lessons/place.ts'
 import { enterStep } from '../lab/lessons/visit.ts'

@@ -10,13 +10,13 @@ import {
 } from '../../cluster/index.ts'
 import { type BackendChoice, resolveScripted, sleep, textsOf } from '../../engine/index.ts'
 import type { ShownRun } from '../base/state.ts'
+import type { Session } from '../lab/extras.ts'
 import { leaveFront } from '../lab/page-actions.ts'
 import { modelOnScreen, useInsight } from '../lab/predictions/insight-store.ts'
 import { checkRun, tabWorkers } from '../lab/run/check-run.ts'
 import { useLab } from '../lab/store.ts'
 import { endOf } from '../record/past-runs/kept-run.ts'
 import { simulatesForScripts } from './first-visit.ts'
-import type { Session } from './session.ts'
 
 declare global {
   interface Window {

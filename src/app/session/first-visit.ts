@@ -6,7 +6,7 @@ import { keptRuns, recordingOf, useKeptRuns } from '../lab/past-runs/kept-runs.t
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
 import { areUnchosen, greetWith, isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { isRace } from '../lab/run/race.ts'
-import { addToLog, hasOwnData, type LabState, useLab } from '../lab/store.ts'
+import { addToLog, hasExtraBegun, hasOwnData, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
 
 /** Set once this browser has trained. */
@@ -104,8 +104,9 @@ function showAgain(last: ArchivedRun, alone: boolean): void {
   afterEntering(() =>
     recordingOf(last).then(
       ({ metrics, insight }) => {
-        const { run, room, screen, lesson, view } = useLab.getState()
-        if (run || hasOwnData(screen) || lesson || room.classes.length > 0 || (alone && room.tabs.length > 1)) return
+        const state = useLab.getState()
+        const { run, room, screen, lesson, view } = state
+        if (run || hasOwnData(screen) || lesson || hasExtraBegun(state) || (alone && room.tabs.length > 1)) return
         openReplay(last, metrics, insight, 'own run')
         // Whoever is typing a rule, or came with a link to one, still sees it.
         useLab.setState({ view, changedDuring: last.id })

@@ -1,6 +1,5 @@
 import { isPhone, trainsHere, useDarkScreen } from '../base/phone.ts'
 import { useLab } from '../lab/store.ts'
-import { useTaught } from '../own-data/teach/taught-models.ts'
 
 /**
  * Keeps the screen of a phone on while its tab trains, because a phone with a dark screen stops its pages. Browsers end this when the page is hidden,
@@ -23,19 +22,18 @@ export function keepScreenOn(): () => void {
     )
   }
   const follow = () => {
-    const trains = trainsHere(useLab.getState()) || useTaught.getState().aloneProgress !== null
+    const trains = trainsHere(useLab.getState()) || useLab.getState().trainsAside
     const wanted = trains && !document.hidden
     if (wanted === (lock !== null)) return
     if (wanted) return ask('until tapped')
     void lock?.then((sentinel) => sentinel?.release())
     lock = null
   }
-  const stops = [
-    useLab.subscribe(({ run, room }, before) => (run !== before.run || room !== before.room) && follow()),
-    useTaught.subscribe(follow),
-  ]
+  const stop = useLab.subscribe(({ run, room, trainsAside }, before) => {
+    if (run !== before.run || room !== before.room || trainsAside !== before.trainsAside) follow()
+  })
   document.addEventListener('visibilitychange', follow)
   // Safari sends no click for a tap beside buttons.
   document.addEventListener('touchend', () => lock && useDarkScreen.getState().mayGoDark === 'until tapped' && ask('yes'))
-  return () => stops.forEach((stop) => stop())
+  return stop
 }

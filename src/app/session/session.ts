@@ -1,5 +1,4 @@
-import { Tab, type WorkerEvent } from '../../cluster/index.ts'
-import { modalityOfModel, type TableModel, type TrainedModel } from '../../engine/index.ts'
+import { noFaults, type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
 import {
   aloneSignaling,
   connectionOf,
@@ -12,16 +11,13 @@ import {
   renewIceServers,
 } from '../../p2p/index.ts'
 import { endTransactionsWithPage } from '../base/database.ts'
-import { isActive } from '../base/state.ts'
+import { isActive, isSteered } from '../base/state.ts'
 import { keepsData, storageProblem, tabStorage, watchFullStorage } from '../base/storage.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { Actions, NAME_KEY } from '../lab/actions.ts'
-import { keepClass } from '../lab/class/leading.ts'
-import { useComparison, watchComparison } from '../lab/comparison/store.ts'
+import type { Session } from '../lab/extras.ts'
 import { chooseEdition } from '../lab/lessons/edition.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
-import { ownExamplesFor } from '../lab/own-data/own-images.ts'
-import { keepOwnTexts } from '../lab/own-data/share-own-texts.ts'
 import { setCores } from '../lab/page-actions.ts'
 import { watchInterrupted } from '../lab/past-runs/interrupted.ts'
 import { keepRuns } from '../lab/past-runs/keep-runs.ts'
@@ -37,11 +33,6 @@ import { addToLog, useLab } from '../lab/store.ts'
 import { PageWorker } from '../lab/threads/page-worker.ts'
 import { parseUrl } from '../lab/url-state.ts'
 import { keepClassLesson } from '../lessons/follow-class.ts'
-import { keepSharedRows } from '../lessons/hand-in/share-rows.ts'
-import { keepTables, takeTableModel } from '../own-data/table/learning.ts'
-import { keepTeaching, takeShared } from '../own-data/teach/teaching.ts'
-import { keepTextSamples } from '../own-data/write/text-samples.ts'
-import { takeWriter } from '../own-data/write/writing-store.ts'
 import { keepAddress, typedBefore, writeRoom } from './address.ts'
 import { greet } from './first-visit.ts'
 import { narrate } from './narrator.ts'
@@ -49,13 +40,8 @@ import { keepTitle } from './page-title.ts'
 import { keepScreenOn } from './screen-lock.ts'
 import { loadSettings } from './settings.ts'
 
-export interface Session {
-  actions: Actions
-  tab: Tab
-}
-
 /** Joins the room, starts the training worker, and connects both with the store. Must be called only once per page. */
-export async function startSession(): Promise<Session> {
+export async function startSession(inRoom: readonly RoomExtra[]): Promise<Session> {
   const address = mendedLink(new URL(location.href))
   // So that a copy of the address is whole again.
   if (address.href !== location.href) history.replaceState(history.state, '', address)
@@ -65,10 +51,8 @@ export async function startSession(): Promise<Session> {
   if (!keepsData()) addToLog('warning', pageTexts.keepsNothing)
   tellFullStorage()
   keepRuns()
-  watchComparison()
   watchInterrupted()
   keepScreenOn()
-  keepTextSamples()
   keepAddress(inAddress)
   chooseEdition(address)
   watchDatasets(address)
@@ -76,7 +60,7 @@ export async function startSession(): Promise<Session> {
 
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
-  const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard, userExamples: ownExamplesFor, onModel: takeModel })
+  const tab = new Tab(options, { post: worker.post, datasetsUrl, openSwitchboard }, inRoom)
   const { room, coordinator } = tab
   const simulation = new SimulatedRun({ worker, datasetsUrl, setBusy: (busy) => coordinator.setBusy(busy) })
   keepApart(tab)
@@ -88,21 +72,16 @@ export async function startSession(): Promise<Session> {
   if (canReachOthers) keepConnections(room, iceServers)
   else useLab.setState(({ reach }) => ({ reach: { ...reach, device: { ...reach.device, server: 'no WebRTC' } } }))
   renewIceServers(async () => connectionOf(address, await loadSettings(address)).iceServers, room, iceServers)
-  void keepTeaching(tab, new SimulatedRun({ worker, datasetsUrl }))
-  keepOwnTexts(tab)
-  keepTables(tab)
   followPage(room)
   const actions = new Actions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signaling, room, secret || ofServer))
   keepClassLesson((lesson) => actions.decide({ lesson }))
-  keepClass(actions)
-  keepSharedRows(tab, actions)
-  if (useComparison.getState().comparison?.isRunning)
-    void import('../lab/comparison/queue.ts').then(({ runComparison }) => runComparison(actions, { afterReload: true }))
-  return { actions, tab }
+  // Whoever leads the room decides about faults too.
+  useLab.subscribe(({ room, faults }) => faults !== noFaults && isSteered(room) && actions.misbehave(noFaults))
+  return { actions, tab, runAside: () => new SimulatedRun({ worker, datasetsUrl }) }
 }
 
 /** Starts the training worker of an embedded page, which simulates all its workers. Must be called only once per page, in place of `startSession`. */
-export function startEmbeddedSession(): Session {
+export function startEmbeddedSession(inRoom: readonly RoomExtra[]): Session {
   const address = new URL(location.href)
   address.searchParams.set('simulated', 'true')
   const { draft, lesson, problems, notes } = parseUrl(address)
@@ -111,14 +90,17 @@ export function startEmbeddedSession(): Session {
   narrate()
   // Lessons compare their runs.
   keepRuns()
-  keepTextSamples()
   const worker = startWorker(() => tab)
   const datasetsUrl = new URL('datasets/', address).href
   const alone = { room: DEFAULT_ROOM, secret: '', name: '', signaling: aloneSignaling, storage: tabStorage }
-  const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null, userExamples: ownExamplesFor })
+  const tab = new Tab(alone, { post: worker.post, datasetsUrl, openSwitchboard: () => null }, inRoom)
   const simulation = new SimulatedRun({ worker, datasetsUrl })
   keepRunOnScreen(tab.coordinator, simulation, () => {})
-  return { actions: new Actions(tab, simulation, worker, async () => false), tab }
+  return {
+    actions: new Actions(tab, simulation, worker, async () => false),
+    tab,
+    runAside: () => new SimulatedRun({ worker, datasetsUrl }),
+  }
 }
 
 /** Puts the settings from the address and the server into the store, and returns which room to join and how. */
@@ -185,11 +167,6 @@ function tellFullStorage(): void {
     addToLog('warning', pageTexts.notStored(pageTexts.small, await storageProblem(error)))
   })
 }
-
-const takeModel = (trained: TrainedModel) =>
-  ({ images: takeShared, embeddings: takeShared, text: takeWriter, tabular: takeTableModel })[modalityOfModel(trained).id](
-    trained as TableModel,
-  )
 
 function takeEvent(event: WorkerEvent, tab: Tab): void {
   if (event.type === 'insight') return takeInsight(event.run, event.insight)

@@ -1,14 +1,4 @@
-import { ActionsProvider, type LabActions } from '../lab/actions.ts'
-import { tableTexts } from '../lab/own-data/table-texts.ts'
-import { leaveFront, showScreen } from '../lab/page-actions.ts'
-import { useRecord } from '../lab/records/shown-record.ts'
-import { addToLog, hasOwnData, useLab } from '../lab/store.ts'
-import { ClassStart, CodeBar } from '../lessons/class/ClassStart.tsx'
-import { openFiles } from './open-files.ts'
-import './columns.css'
-import { Button } from '@mantine/core'
-import { fromEvent } from 'file-selector'
-import { lazy, Suspense, useEffect, useState } from 'react'
+import { isOneArea } from '../base/phone.ts'
 import { isActive } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { pageTexts } from '../base/texts/page.ts'
@@ -16,23 +6,24 @@ import { Look } from '../base/widgets/Look.tsx'
 import { ReachDialog } from '../dashboard/room/ReachDialog.tsx'
 import { RemovedDialog } from '../dashboard/room/RemovedDialog.tsx'
 import { RunForm } from '../dashboard/run/RunForm.tsx'
+import { ActionsProvider, type LabActions } from '../lab/actions.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
-import { teachTexts } from '../lab/own-data/teach-texts.ts'
-import { NameDialog } from '../lessons/class/NameDialog.tsx'
-import { useHandedIn } from '../lessons/hand-in/handed-in.ts'
-import { useRowsUnderWay } from '../lessons/hand-in/run-rows.ts'
-import { LessonComposer } from '../lessons/LessonComposer.tsx'
+import { leaveFront, revealViews, showArea, showScreen } from '../lab/page-actions.ts'
+import { Slot } from '../lab/Slot.tsx'
+import { addToLog, hasOwnData, screensOf, useLab } from '../lab/store.ts'
 import { LessonPanel } from '../lessons/LessonPanel.tsx'
-import { OwnDataButtons } from '../own-data/OwnDataButtons.tsx'
 import { DashboardPart } from './DashboardPart.tsx'
 import { Footer } from './Footer.tsx'
 import { Header } from './Header.tsx'
 import { Notices } from './Notices.tsx'
+import { openFiles } from './open-files.ts'
 import { Views } from './Views.tsx'
+import './columns.css'
+import { Button } from '@mantine/core'
+import { fromEvent } from 'file-selector'
+import { lazy, Suspense, useEffect, useState } from 'react'
 
 const Front = lazy(() => import('../front/Front.tsx'))
-const TableScreen = lazy(() => import('../own-data/table/TableScreen.tsx'))
-const Teach = lazy(() => import('../own-data/teach/Teach.tsx'))
 
 const areas = ['run', 'views'] as const
 type Area = (typeof areas)[number]
@@ -50,13 +41,14 @@ export function App({ actions }: { actions: LabActions }) {
 
 /** The first screen; or the header, then another screen, then the footer. */
 function Screen({ actions }: { actions: LabActions }) {
-  const [area, setArea] = useArea()
+  const area = useArea()
   const dropping = useFileDrop(actions)
   const screen = useLab((state) => state.screen)
+  const ofExtra = useLab((state) => screensOf(state).find(({ name }) => name === screen))
   const isDashboard = screen === 'dashboard'
   if (screen === 'front')
     return (
-      <DashboardPart name={headerTexts.brand} way={{ label: teachTexts.close, go: leaveFront }}>
+      <DashboardPart name={headerTexts.brand} way={{ label: headerTexts.toDashboard, go: leaveFront }}>
         <Suspense>
           <Front />
         </Suspense>
@@ -68,25 +60,20 @@ function Screen({ actions }: { actions: LabActions }) {
       {isDashboard && <SkipButton />}
       <DashboardPart name={pageTexts.failedPart.header}>
         <Header />
-        <CodeBar />
+        <Slot name="belowHeader" />
       </DashboardPart>
-      {hasOwnData(screen) && (
-        <DashboardPart key={screen} name={(screen === 'teach' ? teachTexts : tableTexts).title} way={toDashboard}>
+      {ofExtra && (
+        <DashboardPart key={screen} name={ofExtra.title} way={toDashboard}>
           <Suspense fallback={<main className="empty">{pageTexts.views.loading}</main>}>
-            {screen === 'teach' ? <Teach /> : <TableScreen />}
+            <ofExtra.Content />
           </Suspense>
         </DashboardPart>
       )}
-      {screen === 'class' && (
-        <DashboardPart name={pageTexts.views.class} way={toDashboard}>
-          <ClassStart />
-        </DashboardPart>
-      )}
-      {isDashboard && <Dashboard area={area} onArea={setArea} />}
+      {isDashboard && <Dashboard area={area} onArea={showArea} />}
       <DashboardPart name={pageTexts.failedPart.dialogs}>
         <Notices />
         <RemovedDialog />
-        <NameDialog />
+        <Slot name="dialogs" />
         <ReachDialog />
       </DashboardPart>
       {isDashboard && (
@@ -108,7 +95,7 @@ function SkipButton() {
   )
 }
 
-const toDashboard = { label: teachTexts.close, go: () => showScreen('dashboard') }
+const toDashboard = { label: headerTexts.toDashboard, go: () => showScreen('dashboard') }
 
 /** The form and the views. On a phone, buttons choose one of them. */
 function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
@@ -124,12 +111,12 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
       <main>
         <div className="column run-column">
           <DashboardPart name={lessonTexts.lessons.lesson}>
-            <LessonComposer />
+            <Slot name="aboveForm" />
             <LessonPanel />
           </DashboardPart>
           <DashboardPart name={pageTexts.regions.form}>
             <RunForm />
-            <OwnDataButtons />
+            <Slot name="belowForm" />
           </DashboardPart>
         </div>
         <div className="column views-column">
@@ -140,42 +127,22 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
   )
 }
 
-/** Matches phones, which show one area at a time. */
-const oneArea = window.matchMedia('(max-width: 767px)')
-
 /** The chosen area of a narrow screen. On a phone, the views open first, and when a run or the example starts, unless somebody is typing. */
-function useArea() {
-  const [area, setArea] = useState<Area>(oneArea.matches ? 'views' : 'run')
+function useArea(): Area {
   const run = useLab(({ run, replay }) => (isActive(run) || replay?.example ? run?.id : null))
   useEffect(() => {
-    // Somebody may also read on while the runs of an assignment follow each other.
-    const isTyping = document.activeElement?.matches('input, textarea')
-    if (run && oneArea.matches && !isTyping && useRowsUnderWay.getState().of === null) setArea('views')
+    if (run && !document.activeElement?.matches('input, textarea') && !useLab.getState().isQueueRunning) revealViews()
   }, [run])
-  // The views have the place for people's own texts.
-  const collects = useLab(({ draft }) => draft.dataset === 'own-texts')
-  useEffect(() => {
-    if (collects && oneArea.matches) setArea('views')
-  }, [collects])
-  const asked = useHandedIn((state) => state.asked)
-  useEffect(() => {
-    if (asked > 0 && oneArea.matches) setArea('views')
-  }, [asked])
-  const record = useRecord((state) => state.shown)
-  useEffect(() => {
-    if (record && oneArea.matches) setArea('views')
-  }, [record])
   const place = useLab((state) => state.lesson)
-  const composing = useLab((state) => state.composing)
   useEffect(() => {
-    if (place || composing) setArea('run')
-  }, [place, composing])
-  return [area, setArea] as const
+    if (place) showArea('run')
+  }, [place])
+  const [first] = useState<Area>(isOneArea() ? 'views' : 'run')
+  return useLab(({ area }) => area) ?? first
 }
 
 /**
- * Accepts files that are dropped anywhere on the dashboard: a checkpoint, the metrics of a run, what students have handed in, a lesson, people's own texts or tables, or the files of a data set. Returns whether a file
- * is being dragged over the page.
+ * Accepts files that are dropped anywhere on the dashboard. Returns whether a file is being dragged over the page.
  */
 function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
   const [dragging, setDragging] = useState(false)
@@ -194,8 +161,6 @@ function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
       if (!hasFiles(event)) return
       event.preventDefault()
       setDragging(false)
-      // “Teach it together” accepts pictures on a class only. Dropped elsewhere, they are ignored.
-      if (useLab.getState().screen === 'teach') return
       take(event).catch(() => addToLog('error', pageTexts.notDropped))
     }
     const take = async (event: DragEvent) => {

@@ -1,26 +1,28 @@
 import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
-import { isPersonalized, modalityOf, type TrainedModel, usesBackbone } from '../../engine/index.ts'
-import { isActive, isHost, type ShownRun } from '../base/state.ts'
-import { useActions } from '../lab/actions.ts'
-import './footer.css'
-import { useDisclosure } from '@mantine/hooks'
-import { CircleHelpIcon, DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
-import { useEffect, useState } from 'react'
-import { hasAdapters, peftZip, writeSafetensors } from '../../cluster/index.ts'
+import { writeSafetensors } from '../../cluster/index.ts'
+import { isPersonalized } from '../../engine/index.ts'
 import { download } from '../base/download.ts'
+import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { type Exportable, ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
+import { ExportItems, ModelItem } from '../dashboard/past-runs/ExportItems.tsx'
+import { exportTexts } from '../dashboard/past-runs/texts.ts'
+import { useActions } from '../lab/actions.ts'
+import type { Exportable } from '../lab/extras.ts'
 import { useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { pastRunTexts } from '../lab/past-runs/texts.ts'
-import { saveOnnx, savePage, useTrained } from '../lab/predictions/insight-store.ts'
+import { useTrained } from '../lab/predictions/insight-store.ts'
 import { isKeptApart, ownTabs } from '../lab/run/own-tabs.ts'
 import { runTexts } from '../lab/run/texts.ts'
+import { Slot } from '../lab/Slot.tsx'
 import { sentence } from '../lab/sentence.ts'
 import { useLab } from '../lab/store.ts'
 import { chartTexts } from '../record/charts/texts.ts'
 import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { keptRunOf } from '../record/past-runs/kept-run.ts'
-import { reportTexts } from '../record/past-runs/report/texts.ts'
+import './footer.css'
+import { useDisclosure } from '@mantine/hooks'
+import { CircleHelpIcon, DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
+import { useEffect, useState } from 'react'
 
 /** What is happening and what to try next, with buttons for the manual, the log and the export. */
 export function Footer() {
@@ -123,7 +125,7 @@ function ExportButton() {
     <Menu position="top-end">
       <Menu.Target>
         <Button variant="subtle" color="gray" leftSection={<DownloadIcon />} disabled={!run || nothing}>
-          {reportTexts.export}
+          {exportTexts.export}
         </Button>
       </Menu.Target>
       <Menu.Dropdown mah="calc(100dvh - 60px)" style={{ overflowY: 'auto' }}>
@@ -152,34 +154,18 @@ function runOnScreen(): Exportable {
   return { run: kept ?? keptRunOf(run, metrics, room, Date.now()), metrics }
 }
 
-const { exports: words } = reportTexts
-
 /** Menu items that save what a run has taught: everyone's model of the last evaluation. */
 function ModelItems({ run }: { run: ShownRun }) {
   const model = useTrained(run)
-  const { id, whyNot } = modalityOf(run.config)
-  const common = { disabled: !model, title: model ? undefined : words.noModel }
-  const save = (ending: string, write: (trained: TrainedModel) => BlobPart) =>
-    model && download(`${model.name}.${ending}`, new Blob([write(model.trained)]))
   return (
     <>
-      <Menu.Label>{isPersonalized(run.config) && model ? words.ownModel(run.workers[model.rank].name) : words.model}</Menu.Label>
-      <Menu.Item {...common} onClick={() => model && void savePage(model.name, model.trained)}>
-        {{ images: words.namingPage, embeddings: words.namingPage, text: words.writingPage, tabular: words.formPage }[id]}
-      </Menu.Item>
-      {hasAdapters(run.config) && (
-        <Menu.Item {...common} onClick={() => save('zip', (trained) => new Blob(peftZip(trained)))}>
-          {words.peft}
-        </Menu.Item>
-      )}
-      {!whyNot.onnx && !usesBackbone(run.config) && (
-        <Menu.Item {...common} onClick={() => model && void saveOnnx(model.name, model.trained)}>
-          {words.onnx}
-        </Menu.Item>
-      )}
-      <Menu.Item {...common} onClick={() => save('safetensors', writeSafetensors)}>
-        {words.safetensors}
-      </Menu.Item>
+      <Menu.Label>
+        {isPersonalized(run.config) && model ? exportTexts.ownModel(run.workers[model.rank].name) : exportTexts.model}
+      </Menu.Label>
+      <Slot name="modelExports" given={{ config: run.config, model }} />
+      <ModelItem model={model} save={(name, trained) => download(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))}>
+        {exportTexts.safetensors}
+      </ModelItem>
     </>
   )
 }

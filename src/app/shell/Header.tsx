@@ -1,22 +1,20 @@
 import { isSteered } from '../base/state.ts'
-import { showScreen } from '../lab/page-actions.ts'
-import { enterRoom } from '../lab/room/home.ts'
-import { swarmTexts } from '../lab/room/texts.ts'
-import { hasOwnData, useLab } from '../lab/store.ts'
-import { HeaderCode } from '../lessons/class/ClassStart.tsx'
-import './header.css'
-import { Button, UnstyledButton } from '@mantine/core'
-import { useEffect, useRef } from 'react'
 import { headerTexts } from '../base/texts/header.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
 import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
 import { WhyButton } from '../dashboard/room/WhyButton.tsx'
 import { Controls } from '../dashboard/run/Controls.tsx'
 import { RunProgress } from '../dashboard/run/RunProgress.tsx'
-import { classTexts } from '../lab/class/texts.ts'
-import { teachTexts } from '../lab/own-data/teach-texts.ts'
+import { showScreen } from '../lab/page-actions.ts'
+import { enterRoom } from '../lab/room/home.ts'
 import { canReachOthers } from '../lab/room/room-on-screen.ts'
+import { swarmTexts } from '../lab/room/texts.ts'
+import { Slot } from '../lab/Slot.tsx'
+import { hasOwnData, useLab } from '../lab/store.ts'
 import { LessonMenu } from '../lessons/LessonMenu.tsx'
+import './header.css'
+import { Button, UnstyledButton } from '@mantine/core'
+import { useEffect, useRef } from 'react'
 
 export function Header() {
   const screen = useLab((state) => state.screen)
@@ -38,7 +36,7 @@ export function Header() {
           <RoomLine />
         </div>
       </div>
-      {/* “Teach it together” has its own start button. */}
+      {/* Other screens have a start button of their own. */}
       {screen === 'dashboard' && (
         <div className="steering">
           <RunProgress />
@@ -46,7 +44,7 @@ export function Header() {
         </div>
       )}
       <div className="top-buttons">
-        <HeaderCode />
+        <Slot name="headerButtons" />
         {hasOwnData(screen) && <BackButton />}
         {screen === 'dashboard' && <LessonMenu />}
         <SchemeButton />
@@ -70,7 +68,7 @@ function HomeButton() {
 function BackButton() {
   return (
     <Button variant="subtle" color="gray" onClick={() => showScreen('dashboard')}>
-      {teachTexts.close}
+      {headerTexts.toDashboard}
     </Button>
   )
 }
@@ -93,7 +91,7 @@ function RoomLine() {
             headerTexts.inRoom(room.name),
             headerTexts.tabCount(count),
             ...(self ? [headerTexts.youAre(self.name)] : []),
-            ...(isSteered(room) ? [classTexts.teacherSteers] : []),
+            ...(isSteered(room) ? [headerTexts.teacherSteers] : []),
             ...(room.isHome ? [] : ['']),
           ].join(' · ')
         : `${headerTexts.inRoom(room.name)} · ${headerTexts.roomPhase[room.phase]}`}{' '}

@@ -9,8 +9,7 @@ import {
   MUON_BOX,
   MUON_SGD_BOX,
 } from '../../engine/index.ts'
-import { type FieldSpec, fieldsOf } from '../../form/index.ts'
-import { markdownTable } from '../../sweep/index.ts'
+import { type FieldSpec, fieldsOf, markdownTable } from '../../library/index.ts'
 import { computedBytes, measuredBytes, setting } from './bytes.ts'
 
 const definitions = algorithms as readonly AlgorithmDefinition[]

@@ -1,17 +1,11 @@
 import path from 'node:path'
 import { Argument, Command } from 'commander'
 import { backbone, datasetFormats, type FormatName, fileFormatOf, formatNames, LabError, speeches } from '../../engine/index.ts'
-import {
-  BACKBONE,
-  ensureBackbone,
-  findFileDataset,
-  findLocalSource,
-  findUsualSource,
-  openFileDataset,
-  prepareBackbone,
-  prepareDataset,
-} from '../datasets/index.ts'
-import type { DatasetProgress } from '../datasets/prepare-dataset.ts'
+import { BACKBONE, ensureBackbone, prepareBackbone } from '../datasets/backbone.ts'
+import { findFileDataset, openFileDataset } from '../datasets/file-dataset.ts'
+import { findLocalSource } from '../datasets/local-source.ts'
+import { type DatasetProgress, prepareDataset } from '../datasets/prepare-dataset.ts'
+import { findUsualSource } from '../datasets/usual-source.ts'
 import { withValueAliases } from '../flags/aliased-option.ts'
 import { parseOneOf } from '../flags/flag-values.ts'
 import { Interrupted, interruptSignal } from '../system/interrupt.ts'

@@ -2,13 +2,13 @@ import { availableParallelism } from 'node:os'
 import { Command, Option } from 'commander'
 import { exchangeSecondsPerStep, PaceMeter, wantsCompression, wireCost } from '../../cluster/index.ts'
 import { usesBackbone } from '../../engine/index.ts'
-import { ensureDataset } from '../datasets/index.ts'
+import { loadBackbone } from '../datasets/backbone.ts'
+import { ensureDataset } from '../datasets/prepare-dataset.ts'
+import type { Extras } from '../extras.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
-import { loadBackbone } from '../pictures/index.ts'
 import { addRunFlags, carryOut, plannedRun, printResult, type RunFlags } from '../runs/planned-run.ts'
 import { limitLine } from '../runs/run-progress.ts'
 import { printDryRun } from '../runs/run-settings.ts'
-import { addUserDataFlags } from '../runs/user-data.ts'
 import { checkDisplay, SOFTWARE_GPU_HELP } from '../system/chromium.ts'
 import { makeReady } from '../system/set-up.ts'
 
@@ -19,14 +19,14 @@ interface TabFlags extends RunFlags {
 }
 
 /** `lab run`: trains in real tabs of headless Chromium. */
-export function runCommand(): Command {
-  const command = addRunFlags(new Command('run'))
+export function runCommand(extras: Extras): Command {
+  const command = addRunFlags(new Command('run'), extras)
     .description('Train in real browser tabs: headless Chromium, one tab per worker, connected over WebRTC')
     .option('--headless-workers', 'use workers without a browser instead of tabs: much less memory and time')
     .addOption(new Option('--headed', 'show the browser, to watch the tabs train').conflicts('headlessWorkers'))
     .addOption(new Option('--software-gpu', SOFTWARE_GPU_HELP).conflicts('headlessWorkers'))
-  return addConfigFlags(addUserDataFlags(command)).action(async (flags: TabFlags) => {
-    const run = await plannedRun(flags, command, false)
+  return addConfigFlags(command).action(async (flags: TabFlags) => {
+    const run = await plannedRun(extras, flags, command, false)
     const { config, user } = run
     const cost =
       !flags.headlessWorkers && !run.resumed && wantsCompression(config) && wireCost(config, await exchangeSecondsPerStep(config))
@@ -35,7 +35,7 @@ export function runCommand(): Command {
     if (flags.dryRun) return printDryRun(run, flags.json)
     if (flags.headed) checkDisplay('--headed')
     let paces = new PaceMeter()
-    const ended = await carryOut(run, async (toTrain) => {
+    const ended = await carryOut(extras, run, async (toTrain) => {
       const {
         progress,
         recorder: { signal },

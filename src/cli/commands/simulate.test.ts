@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { machineMemory } from './simulate.ts'
+import { machineMemory } from '../system/memory.ts'
 
 const GB = 1e9
 /** What Node 20 returns where there is no limit. */

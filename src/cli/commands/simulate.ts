@@ -1,20 +1,21 @@
 import { randomUUID } from 'node:crypto'
-import { availableParallelism, freemem, totalmem } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { Command } from 'commander'
-import { imagesToEmbed, type MachineMemory, placeSimulation, type SimulationResult } from '../../cluster/index.ts'
+import { placeSimulation, type SimulationResult } from '../../cluster/index.ts'
 import { BackendSelector, ConfigError, hasClients, isOnGpu, maxPlayers } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
-import { ensureDataset } from '../datasets/index.ts'
+import { ensureDataset } from '../datasets/prepare-dataset.ts'
+import type { Extras } from '../extras.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
 import { parseNumber, parseWholeFrom1 } from '../flags/flag-values.ts'
-import { loadBackbone, looksFor } from '../pictures/index.ts'
 import type { InterruptedRun } from '../runs/interrupted-run.ts'
 import { addRunFlags, carryOut, plannedRun, printResult, type RunFlags, type RunToTrain } from '../runs/planned-run.ts'
 import { limitLine } from '../runs/run-progress.ts'
 import { printDryRun } from '../runs/run-settings.ts'
-import { addUserDataFlags } from '../runs/user-data.ts'
+import { machineMemory } from '../system/memory.ts'
 import { inNode } from '../system/tunings.ts'
-import { startThread } from '../threads/index.ts'
+import { dataHere } from '../threads/data-place.ts'
+import { startThread } from '../threads/start-thread.ts'
 
 interface SimulateFlags extends RunFlags {
   threads?: number
@@ -24,8 +25,8 @@ interface SimulateFlags extends RunFlags {
 }
 
 /** `lab simulate`: trains all workers in this process, on all cores. */
-export function simulateCommand(): Command {
-  const command = addRunFlags(new Command('simulate'))
+export function simulateCommand(extras: Extras): Command {
+  const command = addRunFlags(new Command('simulate'), extras)
     .description('Train simulated workers without a browser; gives bitwise the same results as real tabs')
     .option(
       '--threads <number>',
@@ -43,8 +44,8 @@ export function simulateCommand(): Command {
       'simulated chance of a message to be lost and sent again, which takes time; --drop-rate loses messages for good',
       parseNumber('--loss-rate', { min: 0, max: 0.99 }),
     )
-  return addConfigFlags(addUserDataFlags(command)).action(async (flags: SimulateFlags) => {
-    const run = await plannedRun(flags, command, true)
+  return addConfigFlags(command).action(async (flags: SimulateFlags) => {
+    const run = await plannedRun(extras, flags, command, true)
     // Clients are played by a worker for each thread, unless a flag or a file says how many workers there are.
     if (hasClients(run.config) && run.origins.workers === 'schema' && flags.config === undefined) {
       run.config.workers = Math.min(maxPlayers(run.config), flags.threads ?? availableParallelism())
@@ -52,7 +53,7 @@ export function simulateCommand(): Command {
     }
     const links = run.resumed ? savedLinks(run.resumed, flags) : linksOf(flags)
     if (flags.dryRun) return printDryRun(run, flags.json)
-    const ended = await carryOut({ ...run, links }, (toTrain) => simulateHere(toTrain, { ...flags, links }))
+    const ended = await carryOut(extras, { ...run, links }, (toTrain) => simulateHere(toTrain, { ...flags, links }))
     await printResult(ended, flags, () => timeLines(ended.summary, links))
   })
 }
@@ -75,7 +76,7 @@ function savedLinks({ saved: { links } }: InterruptedRun, flags: SimulateFlags):
 
 /** Trains all workers in this process. */
 export async function simulateHere(
-  { config, shards, saved, progress, recorder }: RunToTrain,
+  { extras, config, shards, saved, progress, recorder }: RunToTrain,
   { links, ...flags }: { threads?: number; links?: LinkModel },
 ): Promise<SimulationResult> {
   const { signal } = recorder
@@ -84,8 +85,6 @@ export async function simulateHere(
       signal,
       onProgress: ({ stage, fraction, detail }) => progress.prepare(`${stage} of ${name}`, fraction, detail),
     })
-  const looking = { threads: flags.threads, signal, tell: (line: string) => progress.tell(line) }
-  const openEmbedders = looksFor(imagesToEmbed(config), looking)
   const { choice, memoryNote, simulate } = await placeSimulation(
     { config, links, onProgress: (stage, fraction) => progress.prepare(`the GPU: ${stage}`, fraction) },
     {
@@ -94,7 +93,7 @@ export async function simulateHere(
       memory: machineMemory(),
       startThread,
       prepareDataset: openDataset,
-      here: { openDataset, openEmbedders, loadBackbone: () => loadBackbone(signal) },
+      here: dataHere({ openDataset, sources: extras.data, threads: flags.threads, signal, tell: (line) => progress.tell(line) }),
     },
   )
   progress.tell(memoryNote ?? `backend: ${choice.reason}`)
@@ -103,7 +102,7 @@ export async function simulateHere(
   return simulate({
     ...recorder,
     run: randomUUID(),
-    userExamples: shards,
+    brought: shards,
     saved,
     onProgress: (_, fraction) => progress.prepare('workers', fraction),
   })
@@ -125,16 +124,4 @@ async function timeLines({ config, steps, simulatedTime }: SimulationResult['sum
   const workers = Array.from({ length: config.workers }, (_, rank) => ({ rank, busyMs, exchangeMs, waitedFor: [] }))
   return `on the simulated network: ${totalSeconds.toFixed(1)} s, of these ${computingSeconds.toFixed(1)} s computing (as measured here) and ${communicatingSeconds.toFixed(1)} s communicating
 ${steps > 0 ? await limitLine({ config, workers, links }) : ''}`
-}
-
-/** What Node says about the memory of this machine. `limit` is that of a container; without one, it is 0 or larger than `total`. */
-const readings = () => ({ platform: process.platform, total: totalmem(), free: freemem(), limit: process.constrainedMemory() })
-
-/**
- * The memory of this machine. On Macs and in Linux containers, Node counts memory as used that only caches files (libuv#3897), and which programs get
- * whenever they need it. There, all memory counts as free.
- */
-export function machineMemory({ platform, total, free, limit } = readings()): MachineMemory {
-  if (limit > 0 && limit < total) return { total: limit, free: limit }
-  return { total, free: platform === 'darwin' ? total : free }
 }

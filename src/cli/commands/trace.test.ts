@@ -26,7 +26,7 @@ it('has the phases of a round in their order, and none that overlap', () => {
 }, 120_000)
 
 it('reads the metrics of the first release, and leaves nothing behind if a line is broken', () => {
-  const first = path.join(projectFolder, 'src/released/c548bf4/metrics.jsonl')
+  const first = path.join(projectFolder, 'src/cluster/results/released/c548bf4/metrics.jsonl')
   lab('trace', first, '--out', 'first.json')
   expect(firstWorkerIn('first.json')).toContainEqual(expect.objectContaining({ name: 'compute', dur: 64_355, args: { step: 1 } }))
   writeFileSync(path.join(folder, 'broken.jsonl'), `${readFileSync(first, 'utf8')}{"type":`)

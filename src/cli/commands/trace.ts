@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { Command } from 'commander'
 import { ConfigError, messageOf } from '../../engine/index.ts'
-import { traceOf } from '../../export/index.ts'
+import { traceOf } from '../../library/index.ts'
 import { eventsIn, metricsFileOf } from '../runs/read-metrics.ts'
 import { ResultsError, writeWhole } from '../runs/results.ts'
 

@@ -4,11 +4,12 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { algorithms, formatNames, modelNames } from '../../engine/index.ts'
+import { commandExtras } from '../../extras/commands.ts'
 import { labProgram } from '../program.ts'
 import { completionScript, shells } from './index.ts'
 import { completionWords } from './words.ts'
 
-const program = labProgram()
+const program = labProgram(commandExtras)
 const isThere = (shell: string) => spawnSync(shell, ['--version']).status === 0
 
 let folder: string

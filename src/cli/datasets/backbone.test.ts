@@ -3,8 +3,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { fetchBackbone } from '../../cluster/index.ts'
-import { backbone, type Embed, messageOf, openBackbone, rowValue } from '../../engine/index.ts'
-import { startServer } from '../server/index.ts'
+import { backbone, messageOf, rowValue } from '../../engine/index.ts'
+import { type Embed, openBackbone } from '../../extras/own-data/embeddings/embed.ts'
+import { startServer } from '../server/server.ts'
 import { ensureBackbone, hasBackbone, prepareBackbone } from './backbone.ts'
 
 const root = await mkdtemp(path.join(tmpdir(), 'photo-network-'))

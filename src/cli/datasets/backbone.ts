@@ -5,6 +5,7 @@ import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { backbone, LabError, messageOf, packBackbone } from '../../engine/index.ts'
 import { datasetsFolder, downloadsFolder, shownCommand } from '../system/paths.ts'
+import { progressLine } from '../system/progress.ts'
 import { download } from './download.ts'
 import { type DownloadProgress, describeDownload } from './download-progress.ts'
 import type { EnsureDatasetOptions } from './prepare-dataset.ts'
@@ -63,4 +64,13 @@ async function downloaded({ onProgress, signal }: EnsureDatasetOptions): Promise
     })
   })
   return file
+}
+
+/** Resolves with the packed backbone, and shows the progress if it has to be downloaded. @throws LabError `model` */
+export async function loadBackbone(signal?: AbortSignal): Promise<Uint8Array> {
+  if (await hasBackbone()) return ensureBackbone({ signal })
+  const line = progressLine(backbone.title)
+  const packed = await ensureBackbone({ signal, onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail) })
+  line.done(`ready (${backbone.credit})`)
+  return packed
 }

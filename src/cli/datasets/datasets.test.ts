@@ -10,22 +10,25 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
 import { IMAGE_BYTES, officialArchive, officialFiles, pickled } from '../../engine/data/sets/cifar.fixture.ts'
 import { gzipped, idxFiles } from '../../engine/data/sets/idx.fixture.ts'
+import type { IdxFormat } from '../../engine/data/sets/idx.ts'
+import { idxFormats } from '../../engine/data/sets/index.ts'
 import { matFile } from '../../engine/data/sets/mat.fixture.ts'
 import {
   chooseBackend,
   cifarFormats,
-  type IdxFormat,
-  idxFormats,
   openBackend,
   type PublishedSet,
   parseRunConfig,
   partitionOf,
   prepareImages,
 } from '../../engine/index.ts'
-import { claims } from '../paper/index.ts'
+import { claims } from '../../extras/experiments/commands/paper/index.ts'
 import { projectFolder } from '../system/paths.ts'
-import { findLocalSource, findUsualSource, openFileDataset, prepareDataset } from './index.ts'
+import { openFileDataset } from './file-dataset.ts'
+import { findLocalSource } from './local-source.ts'
+import { prepareDataset } from './prepare-dataset.ts'
 import { storePrepared } from './store.ts'
+import { findUsualSource } from './usual-source.ts'
 
 const { cifar10, cifar100 } = cifarFormats
 const { mnist, 'fashion-mnist': fashion } = idxFormats
@@ -410,7 +413,7 @@ it('repeats the benchmark with the characters of 3,400 people on made-up ones of
   const sizes = pieces.map((own) => own.reduce((sum, { count }) => sum + count, 0))
   expect(sizes.sort((a, b) => a - b)).toEqual(Array.from({ length: 25 }, (_, writer) => 2 * writer + 1))
   const backend = await openBackend(await chooseBackend('simd'))
-  const { summary } = await simulate({ run: 'characters', config, openDataset: async () => dataset, backend })
+  const { summary } = await simulate({ run: 'characters', config, place: { openDataset: async () => dataset }, backend })
   expect(summary).toMatchObject({ status: 'finished', steps: 1 })
 })
 

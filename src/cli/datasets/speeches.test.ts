@@ -3,7 +3,7 @@ import path from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { type Dataset, loadShard, PASSAGE_BYTES, partitionOf, speeches, textOf } from '../../engine/index.ts'
 import { datasetsFolder } from '../system/paths.ts'
-import { openFileDataset } from './index.ts'
+import { openFileDataset } from './file-dataset.ts'
 
 let dataset: Dataset
 /** Set-up gets them from npm's registry, if it can. */

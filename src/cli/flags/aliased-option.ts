@@ -2,7 +2,7 @@
 
 import { type Argument, type Command, Option } from 'commander'
 import { standardName, standardValue, storedValue } from '../../engine/index.ts'
-import { asFlag, nameOf } from '../../form/index.ts'
+import { asFlag, nameOf } from '../../library/index.ts'
 
 /** An option that also answers to its stored name, if that is another one. */
 export class AliasedOption extends Option {

@@ -4,9 +4,12 @@ import path from 'node:path'
 import { Command } from 'commander'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { aliases, CONFIG_VERSION, parseRunConfig, pathOfName, type RunConfig, resolveStored } from '../../engine/index.ts'
-import { allFields, asFlag, nameOf, repetitionOf, runFields } from '../../form/index.ts'
-import { type StrictSettings, withNotes, withSettings } from '../../library/index.ts'
-import { planOfSweep, readSweep } from '../../sweep/index.ts'
+import { commandExtras } from '../../extras/commands.ts'
+import { planOfSweep } from '../../extras/experiments/sweep/plan.ts'
+import { readSweep } from '../../extras/experiments/sweep/read-sweep.ts'
+import { withNotes, withSettings } from '../../library/api/settings.ts'
+import { allFields, asFlag, nameOf, repetitionOf, runFields } from '../../library/index.ts'
+import type { StrictSettings } from '../../library/tabswarm.d.ts'
 import { labProgram } from '../program.ts'
 import { addConfigFlags, resolveFlags } from './config-flags.ts'
 
@@ -105,7 +108,7 @@ it.each([
   ['datasets backbone', 'datasets photo-network', { 0: 'photo-network' }],
 ])('lab %s is lab %s', (standard, older, meant) => {
   for (const line of [standard, older]) {
-    const [program, action] = [labProgram(), vi.fn()]
+    const [program, action] = [labProgram(commandExtras), vi.fn()]
     for (const command of program.commands) command.exitOverride().action(() => action({ ...command.processedArgs, ...command.opts() }))
     program.parse(line.split(' '), { from: 'user' })
     expect(action).toHaveBeenCalledWith(expect.objectContaining(meant))

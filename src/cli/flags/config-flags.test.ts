@@ -4,9 +4,9 @@ import path from 'node:path'
 import { Command } from 'commander'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { CONFIG_VERSION, parseRunConfig, type RunConfig } from '../../engine/index.ts'
-import { checkDraft } from '../../form/index.ts'
+import { readRecordFile } from '../../extras/experiments/commands/records.ts'
+import { checkDraft } from '../../library/index.ts'
 import { styled } from '../help/help-style.ts'
-import { readRecordFile } from '../runs/records.ts'
 import { addConfigFlags, refuseChanges, resolveFlags } from './config-flags.ts'
 
 async function parse(...args: string[]): Promise<RunConfig> {

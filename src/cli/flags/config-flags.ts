@@ -44,7 +44,7 @@ import {
   runFields,
   usageOf,
   withNumbers,
-} from '../../form/index.ts'
+} from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { AliasedOption, withValueAliases } from './aliased-option.ts'
 import { defaultOf, groupOf, helpOf } from './flag-help.ts'

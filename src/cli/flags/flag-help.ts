@@ -1,5 +1,5 @@
 import { describeRange, settings } from '../../engine/index.ts'
-import { algorithmFields, type FieldSpec, isHyperparameter, recipeField, runFields, scriptDefault, usageOf } from '../../form/index.ts'
+import { algorithmFields, type FieldSpec, isHyperparameter, recipeField, runFields, scriptDefault, usageOf } from '../../library/index.ts'
 
 /** If more algorithms than this share a hyperparameter, its help does not list them. */
 const MAX_NAMED = 8

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { ConfigError, shown, TextError } from '../../engine/index.ts'
-import { type Draft, fieldAt, fileSettings } from '../../form/index.ts'
+import { type Draft, fieldAt, fileSettings } from '../../library/index.ts'
 import { readTextFile } from '../system/read-files.ts'
 import { meantInput } from '../system/user-paths.ts'
 

@@ -1,21 +1,22 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { commandExtras } from '../../extras/commands.ts'
 import { labProgram } from '../program.ts'
 import { projectFolder } from '../system/paths.ts'
 import { commandsBelow, examplesOf, namesOf } from './examples.ts'
 import { referencePages } from './reference-pages.ts'
 
-it.each(Object.entries(referencePages()))('%s is what scripts/tools/reference.mts writes', async (file, text) => {
+it.each(Object.entries(referencePages(commandExtras)))('%s is what scripts/tools/reference.mts writes', async (file, text) => {
   expect(await readFile(path.join(projectFolder, file), 'utf8')).toBe(text)
 })
 
-it.each(commandsBelow(labProgram()).map(namesOf))('lab %s has examples, which the command line accepts', (names) => {
-  const command = commandsBelow(labProgram()).find((one) => namesOf(one) === names)
-  const examples = command ? examplesOf(command) : []
+it.each(commandsBelow(labProgram(commandExtras)).map(namesOf))('lab %s has examples, which the command line accepts', (names) => {
+  const command = commandsBelow(labProgram(commandExtras)).find((one) => namesOf(one) === names)
+  const examples = command ? examplesOf(command, commandExtras) : []
   expect(examples).not.toEqual([])
   for (const [line] of examples) {
-    const program = labProgram()
+    const program = labProgram(commandExtras)
     const called: string[] = []
     for (const one of commandsBelow(program)) one.exitOverride().action(() => void called.push(namesOf(one)))
     program.parse(line.split(' '), { from: 'user' })

@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { Command, type Option } from 'commander'
 import { slug } from 'github-slugger'
 import { aliases, groupNames } from '../../engine/index.ts'
-import { IN_CHECKOUT } from '../../form/index.ts'
-import { markdownTable } from '../../sweep/index.ts'
+import { IN_CHECKOUT, markdownTable } from '../../library/index.ts'
+import type { Extras } from '../extras.ts'
 import { addConfigFlags } from '../flags/config-flags.ts'
 import { labProgram } from '../program.ts'
 import { commandsBelow, examplesOf, namesOf } from './examples.ts'
@@ -35,15 +35,15 @@ const runOptions = addConfigFlags(new Command()).options
 const isOfRun = ({ flags, description }: Option) => runOptions.some((one) => one.flags === flags && one.description === description)
 
 /** The generated pages and the library's types of settings, by their path in the project. */
-export const referencePages = (): Record<string, string> => ({
-  'docs/reference/commands.md': commandsPage(),
+export const referencePages = (extras: Extras): Record<string, string> => ({
+  'docs/reference/commands.md': commandsPage(extras),
   'docs/reference/settings.md': settingsPage(),
   'docs/reference/support.md': supportPage(GENERATED),
   'src/library/schema-settings.d.ts': settingsTypes(),
 })
 
-function commandsPage(): string {
-  const commands = commandsBelow(labProgram())
+function commandsPage(extras: Extras): string {
+  const commands = commandsBelow(labProgram(extras))
   return `# Commands
 
 ${GENERATED}
@@ -58,7 +58,7 @@ In running text, the manual shortens that to \`lab COMMAND\`. [\`lab completion\
 
 The commands are ${commands.map(linkTo).join(', ')}.
 
-${commands.map((one, i) => commandSection(one, commands.slice(0, i))).join('\n\n')}
+${commands.map((one, i) => commandSection(one, commands.slice(0, i), extras)).join('\n\n')}
 `
 }
 
@@ -74,7 +74,7 @@ const flagsOf = (command: Command) =>
 /** From this many on, flags that an earlier command explains are only named. */
 const MIN_SHARED_FLAGS = 3
 
-function commandSection(command: Command, earlier: readonly Command[]): string {
+function commandSection(command: Command, earlier: readonly Command[], extras: Extras): string {
   const flags = flagsOf(command)
   const sharedWith = (other: Command) => flags.filter((row) => flagsOf(other).some((theirs) => isDeepStrictEqual(row, theirs)))
   const like = earlier.find((other) => sharedWith(other).length >= MIN_SHARED_FLAGS)
@@ -84,7 +84,7 @@ function commandSection(command: Command, earlier: readonly Command[]): string {
     ...flags.filter((row) => !shared.includes(row)),
     ...(like ? [[shared.map(([flag]) => flag).join(', '), `as for ${linkTo(like)}`, '']] : []),
   ]
-  const examples = examplesOf(command).map(([line, effect]) => `# ${effect}\n${LAB} ${line}`)
+  const examples = examplesOf(command, extras).map(([line, effect]) => `# ${effect}\n${LAB} ${line}`)
   return [
     `## \`lab ${namesOf(command)}\``,
     `${cell(command.description())}.${hasSettings(command) ? ' It also takes [all settings of a run](settings.md).' : ''}`,

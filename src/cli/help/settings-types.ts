@@ -1,7 +1,7 @@
 /* Writes the library's types of all settings from their schema. */
 
 import { privacySwitches, standardName, standardValue } from '../../engine/index.ts'
-import { allFields, type FieldSpec, nameOf, recipeField, runFields } from '../../form/index.ts'
+import { allFields, type FieldSpec, nameOf, recipeField, runFields } from '../../library/index.ts'
 import { helpOf } from '../flags/flag-help.ts'
 
 export function settingsTypes(): string {

@@ -13,7 +13,7 @@ import {
   WRONG_VALUE,
   writtenName,
 } from '../../engine/index.ts'
-import { markdownTable } from '../../sweep/index.ts'
+import { markdownTable } from '../../library/index.ts'
 
 const all: Modality[] = Object.values(modalities)
 

@@ -3,7 +3,9 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { announcement, LanError, lanAddresses, lanCertificate, openLan, ownNames } from './index.ts'
+import { announcement } from './announcement.ts'
+import { lanCertificate } from './certificate.ts'
+import { LanError, lanAddresses, openLan, ownNames } from './lan.ts'
 
 const DAY_MS = 86_400_000
 

@@ -1,5 +1,5 @@
-import { simulateInThreads } from '../../cluster/index.ts'
 import { evaluationEvent, finishedEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
+import { simulateInThreads } from '../../cluster/threads/threads.fixture.ts'
 import { parseRunConfig, yieldToMessages } from '../../engine/index.ts'
 import { recordRun } from './results.ts'
 

@@ -1,7 +1,7 @@
 /* `--resume` with more steps, epochs or rounds. */
 
 import { ConfigError, countedIn, learningRateAt, parseRunConfig, type RunConfig } from '../../engine/index.ts'
-import { numberIn } from '../../form/index.ts'
+import { numberIn } from '../../library/index.ts'
 
 export const lengthFlags = ['steps', 'epochs', 'rounds'] as const
 

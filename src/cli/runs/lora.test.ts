@@ -1,22 +1,25 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
-import { peftFiles, readSafetensors, runModelOf, trainedIn, workersFrom, writeOnnx, writeSafetensors } from '../../cluster/index.ts'
+import { readSafetensors, trainedIn, workersFrom, writeSafetensors } from '../../cluster/index.ts'
+import { runModelOf } from '../../cluster/worker/run-model.ts'
 import {
   type BackendName,
   byteTable,
   chooseBackend,
-  classify,
   imagesOf,
   type Lora,
   messageOf,
-  openBackbone,
   openBackend,
   parseRunConfig,
   plainModelOf,
   sum,
   tensorsOf,
 } from '../../engine/index.ts'
-import { ensureBackbone } from '../datasets/index.ts'
+import { writeOnnx } from '../../extras/models/export/onnx.ts'
+import { peftFiles } from '../../extras/models/export/peft.ts'
+import { openBackbone } from '../../extras/own-data/embeddings/embed.ts'
+import { classify } from '../../extras/own-data/inference/classify.ts'
+import { ensureBackbone } from '../datasets/backbone.ts'
 
 const packed = await ensureBackbone().catch((error) => void console.warn(`Tests of LoRA against PyTorch are skipped. ${messageOf(error)}`))
 const load = async () => packed as Uint8Array

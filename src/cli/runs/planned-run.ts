@@ -5,12 +5,8 @@ import type { Command } from 'commander'
 import { parentOf, type RunSummary, type SavedWorkers, trainedIn, workersFrom } from '../../cluster/index.ts'
 import {
   ConfigError,
-  canaryOf,
   type Examples,
-  exposedBits,
-  exposureOf,
   type Insight,
-  isOnnxFile,
   isPretrained,
   loraOf,
   modalityOfModel,
@@ -19,8 +15,9 @@ import {
   userDataOf,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
+import { type Extras, firstOf } from '../extras.ts'
 import { interruptSignal } from '../system/interrupt.ts'
-import { readModel, readOnnx } from '../system/read-files.ts'
+import { readModel } from '../system/read-files.ts'
 import { usualPlace } from '../system/user-paths.ts'
 import { flagsOfOwnData, type InterruptedRun, readInterrupted } from './interrupted-run.ts'
 import { resultTable } from './result-table.ts'
@@ -31,24 +28,22 @@ import { type RunSettings, settingsOfRun } from './run-settings.ts'
 export interface RunFlags extends Record<string, unknown> {
   from?: string
   json?: boolean
-  normalization?: string
   out: string
   resume?: string
 }
 
-export const addRunFlags = (command: Command): Command =>
+export function addRunFlags(command: Command, extras: Extras): Command {
   command
     .option('--json', 'print the summary as JSON on the last line')
     .option('--out <folder>', 'folder for the results', usualPlace('results'))
     .option('--from <file>', 'begin a new run from the model.safetensors of another; the last layer starts fresh if the classes differ')
     .option(
-      '--normalization <name>',
-      'with --model FILE.onnx: how its input is normalized: dataset (the default), imagenet, none, or MEAN/STD such as 0.5,0.5,0.5/0.2,0.2,0.2',
-    )
-    .option(
       '--resume <folder>',
       'continue a run: its folder, or a file saved by the dashboard. More --steps, --epochs or --rounds make it longer, in a new folder',
     )
+  for (const extra of extras.commands) extra.addRunFlags?.(command)
+  return command
+}
 
 export interface PlannedRun extends Partial<RunSettings> {
   config: RunConfig
@@ -65,15 +60,26 @@ export interface PlannedRun extends Partial<RunSettings> {
 }
 
 /** @throws ConfigError, LabError, ResultsError */
-export async function plannedRun(flags: RunFlags, command: Command, isSimulated: boolean): Promise<PlannedRun & RunSettings> {
+export async function plannedRun(
+  extras: Extras,
+  flags: RunFlags,
+  command: Command,
+  isSimulated: boolean,
+): Promise<PlannedRun & RunSettings> {
   if (flags.from !== undefined && flags.resume !== undefined)
     throw new ConfigError([{ field: '--from', message: `got ${flags.from}, but --resume goes on with the models of its run` }])
   const resumed = flags.resume === undefined ? undefined : await readInterrupted(flags.resume, flags)
   const earlier = flags.from === undefined ? undefined : await readModel(flags.from)
-  const imported = await importedBy(flags)
+  const imported = await firstOf(extras, (extra) => extra.findModel?.(flags))
   const found = earlier ? { parent: parentOf(earlier, path.basename(String(flags.from))) } : imported?.found
   const all = earlier ? flagsForModel(earlier, flags) : { ...flags, ...imported?.settings }
-  const run = await settingsOfRun(all, { isSimulated, found }, { run: resumed, trained: earlier }, resumed ? undefined : imported?.notesFor)
+  const run = await settingsOfRun(
+    extras,
+    all,
+    { isSimulated, found },
+    { run: resumed, trained: earlier },
+    resumed ? undefined : imported?.notesFor,
+  )
   const trained = earlier ?? (resumed ? undefined : imported?.startOf(run.config))
   const isLonger = run.config.steps !== resumed?.saved.config.steps
   const namesOut = command.getOptionValueSource('out') === 'cli'
@@ -81,19 +87,6 @@ export async function plannedRun(flags: RunFlags, command: Command, isSimulated:
     throw new ConfigError([{ field: '--out', message: `got ${flags.out}, but the run goes on in its own folder, ${resumed.folder}` }])
   const out = resumed?.folder && !namesOut ? path.dirname(path.resolve(resumed.folder)) : flags.out
   return { ...run, out, resumed: resumed && { ...resumed, isLonger }, trained, dataFlags: flagsOfOwnData(run.config, flags) }
-}
-
-/** The model that --model names, if that is an ONNX file. */
-async function importedBy({ model, normalization, from, layers }: RunFlags) {
-  const refusal = (field: string, message: string) => new ConfigError([{ field, message }])
-  if (!isOnnxFile(model)) {
-    if (normalization !== undefined) throw refusal('--normalization', `got ${normalization}; allowed only with --model FILE.onnx`)
-    return undefined
-  }
-  if (from !== undefined)
-    throw refusal('--model', `got ${model}, but the file of --from has its own layers and weights; leave one of them out`)
-  if (layers !== undefined) throw refusal('--layers', `not allowed with --model ${model}, which has its own`)
-  return readOnnx(model, normalization)
 }
 
 /** Adds the flags that follow from a trained model. Its data set is among them, unless something else may name one, or stored settings are meant. */
@@ -121,6 +114,7 @@ function loraFlags(trained: TrainedModel): Record<string, string> {
 
 /** What a place in which workers train gets. */
 export interface RunToTrain {
+  extras: Extras
   config: RunConfig
   shards?: Examples[]
   saved?: SavedWorkers
@@ -129,12 +123,14 @@ export interface RunToTrain {
 }
 
 /** Trains, and writes the results. `findings` are lines about the model. */
-export async function carryOut<Ended extends RecordedRun>(run: PlannedRun, train: (run: RunToTrain) => Promise<Ended>) {
+export async function carryOut<Ended extends RecordedRun>(extras: Extras, run: PlannedRun, train: (run: RunToTrain) => Promise<Ended>) {
   const { config, out, links, resumed, trained, user, notes, dataFlags } = run
   if (!resumed?.folder || resumed.isLonger) await makeResultsFolder(out)
   const progress = new RunProgress(config)
   const saved = resumed?.saved.worker ?? (trained && workersFrom(trained, config))
-  const place = { root: out, files: user?.filesOf?.(config), provenance: user?.prepared.provenance, notes }
+  const filesBeside = (name: string, model: TrainedModel) =>
+    Object.assign({}, ...extras.commands.map((extra) => extra.filesBeside?.(name, model)))
+  const place = { root: out, files: user?.files, provenance: user?.provenance, notes, filesBeside }
   let averaged: Float32Array | null = null
   const summary = await recordRun({ ...place, from: resumed, dataFlags, links, progress, signal: interruptSignal() }, async (recorder) => {
     const onInsight = (insight: Insight) => {
@@ -142,11 +138,11 @@ export async function carryOut<Ended extends RecordedRun>(run: PlannedRun, train
       if (insight.type === 'clients') progress.learning(insight)
       recorder.onInsight(insight)
     }
-    const ended = await train({ config, shards: user?.prepared.shards, saved, progress, recorder: { ...recorder, onInsight } })
-    if (averaged) tellSecret(config, averaged, (line) => progress.tell(line))
+    const ended = await train({ extras, config, shards: user?.shards, saved, progress, recorder: { ...recorder, onInsight } })
+    for (const extra of extras.commands) for (const line of (averaged && extra.notesOn?.(config, averaged)) ?? []) progress.tell(line)
     return ended
   })
-  const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged), user.prepared) : []
+  const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged)) : []
   return { summary, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
 }
 
@@ -159,15 +155,4 @@ export async function printResult(
   if (summary.status !== 'finished') process.exitCode = 130
   if (json) process.stderr.write(findings)
   process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `${resultTable(summary)}\n${findings}${await lastLines()}`)
-}
-
-/** Says how much the model gives away of the run's secret, if it has one. */
-function tellSecret(config: RunConfig, averaged: Float32Array, tell: (line: string) => void): void {
-  const secret = canaryOf(config.secret)
-  if (!secret) return
-  const exposure = exposureOf(trainedIn(config, averaged), secret)
-  const { rank, codes } = exposure
-  tell(
-    `secret: of all ${codes} possible codes, the averaged model finds ${rank - 1} likelier than ${secret.code} (exposure ${exposedBits(exposure).toFixed(1)} bits)`,
-  )
 }

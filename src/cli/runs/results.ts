@@ -27,12 +27,10 @@ import {
   type WorkerEvaluation,
   withLast,
   writeSafetensors,
-  writeStateDict,
 } from '../../cluster/index.ts'
 import {
   type EvaluationEvent,
   type Insight,
-  isImported,
   isPersonalized,
   type MetricEvent,
   messageOf,
@@ -41,7 +39,8 @@ import {
   readProvenance,
   storedConfig,
 } from '../../engine/index.ts'
-import { csvOf, workerTable } from '../../export/index.ts'
+import { csvOf, workerTable } from '../../library/index.ts'
+import type { CommandExtra } from '../extras.ts'
 import { shellWord, shownCommand } from '../system/paths.ts'
 import type { InterruptedRun } from './interrupted-run.ts'
 import type { RunProgress } from './run-progress.ts'
@@ -287,6 +286,7 @@ export type ResultsPlace = ({ root: string } | { folder: string }) & {
   files?: Record<string, string>
   provenance?: Provenance
   notes?: string[]
+  filesBeside?: CommandExtra['filesBeside']
 }
 
 /** The calls through which a run reports to `recordRun`. */
@@ -359,8 +359,7 @@ export async function recordRun<Ended extends RecordedRun>(
     broken.signal.throwIfAborted()
     const files = [...models].flatMap(([name, weights]) => {
       const trained = modelOfRun(summary.config, weights, summary.privacy, place.provenance)
-      const forTorch = isImported(trained) ? [[name.replace('model', 'state_dict'), writeStateDict(trained)]] : []
-      return [[name, writeSafetensors(trained)], ...forTorch]
+      return [[name, writeSafetensors(trained)], ...Object.entries(place.filesBeside?.(name, trained) ?? {})]
     })
     await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
     progress.done(`results in ${results?.path}`)

@@ -3,8 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RunningSummary, type RunSummary, type SavedWorkers, type SimulatedWorkerState, savedWorker } from '../../cluster/index.ts'
 import { type BackendChoice, type MetricEvent, messageOf, type RunConfig } from '../../engine/index.ts'
-import type { RunRecorder } from './results.ts'
-import { CheckpointSkipped } from './results.ts'
+import { CheckpointSkipped, type RunRecorder } from './results.ts'
 
 const POLL_MS = 250
 /** A checkpoint stops all workers. The next one comes after 100 times as long as the last one took, within these limits. */

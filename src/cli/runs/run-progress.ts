@@ -9,7 +9,7 @@ import {
   scores,
   taskOf,
 } from '../../engine/index.ts'
-import { draftOf, flagOf } from '../../form/index.ts'
+import { draftOf, flagOf } from '../../library/index.ts'
 import { type ProgressLine, progressLine } from '../system/progress.ts'
 
 /** Shows the progress of a run on the terminal, from its metric events. */

@@ -1,18 +1,14 @@
 /* The settings of `lab run` and `lab simulate`, with the user's data if the flags name any, and `--dry-run`. */
 
 import type { OpenedRun } from '../../cluster/index.ts'
-import type { Origin } from '../../engine/index.ts'
 import {
   ConfigError,
   chosenOf,
-  deal,
   differentialPrivacyOf,
   imagesOf,
   isTextModel,
-  modalities,
   named,
-  type Prepared,
-  prepare,
+  type Origin,
   type ResolveOptions,
   type RunConfig,
   shortened,
@@ -22,13 +18,11 @@ import {
   textsOf,
   userDataOf,
 } from '../../engine/index.ts'
-import { draftOf, flagOf } from '../../form/index.ts'
-import { refuseChanges, resolveFlags, withFlags } from '../flags/config-flags.ts'
-import type { Earlier } from '../pictures/class-order.ts'
-import type { UserFiles } from '../pictures/run-of-folder.ts'
+import { draftOf, flagOf } from '../../library/index.ts'
+import { type DealtData, type Earlier, type Extras, type FoundData, firstOf } from '../extras.ts'
+import { refuseChanges, resolveFlags } from '../flags/config-flags.ts'
 import { progressLine } from '../system/progress.ts'
 import { continued, lengthFlags, withAskedLength } from './longer-run.ts'
-import { findUserFiles } from './user-data.ts'
 
 type Flags = Record<string, unknown>
 
@@ -36,28 +30,30 @@ export interface RunSettings {
   config: RunConfig
   origins: Record<string, Origin>
   notes: string[]
-  /** the images of --dataset folder:PATH, the texts of texts:PATH or the rows of table:PATH */
-  user?: UserFiles & { prepared: Prepared }
+  /** the user's data, if --dataset names a place */
+  user?: DealtData
 }
 
 /** Resolves the flags, and shows the notes. A run that continues keeps its settings. @throws ConfigError, LabError */
 export async function settingsOfRun(
+  extras: Extras,
   typed: Flags,
   options: ResolveOptions = {},
   earlier: Earlier = {},
   moreNotes?: (config: RunConfig) => string[],
 ): Promise<RunSettings> {
-  const files = await findUserFiles(typed, earlier)
-  const flags = files ? { ...typed, dataset: modalities[files.source.modality].user.dataset } : typed
+  const findData = (flags: Flags, earlier: Earlier) => firstOf(extras, (extra) => extra.findData?.(flags, earlier))
+  const files = await findData(typed, earlier)
+  const flags = files ? { ...typed, dataset: files.dataset } : typed
   const saved = earlier.run?.saved
   const { tell } = progressLine('run')
-  const run = await (saved ? resumed(flags, saved, files) : begun(flags, options, files)).catch((error) => {
+  const run = await (saved ? resumed(flags, saved, files) : (files?.begin ?? begun)(flags, options)).catch((error) => {
     // What was left out may be why too little remains.
-    if (!(error instanceof ConfigError)) for (const note of files?.source.notes ?? []) tell(note)
+    if (!(error instanceof ConfigError)) for (const note of files?.notes ?? []) tell(note)
     throw error
   })
   // Only --dataset can say where user data is. Each kind refuses its bare name, and says what it expects.
-  if (!files && userDataOf(run.config)) await findUserFiles({ dataset: run.config.dataset })
+  if (!files && userDataOf(run.config)) await findData({ dataset: run.config.dataset }, {})
   if (earlier.trained) run.notes.push(...aboutParent(earlier.trained, run.config))
   run.notes.push(...(moreNotes?.(run.config) ?? []))
   if (!flags.dryRun || flags.json) for (const note of run.notes) tell(note)
@@ -80,25 +76,18 @@ function aboutParent({ model, classNames, provenance }: TrainedModel, config: Ru
   return notes.filter((note) => note !== false)
 }
 
-async function begun(flags: Flags, options: ResolveOptions, files: UserFiles | null): Promise<RunSettings> {
-  if (!files) {
-    const { config, origins, notes } = await resolveFlags(flags, options)
-    return { config, origins, notes: textsOf(notes) }
-  }
-  const { source } = files
-  const found = { ...files.found, ...options.found }
-  const prepared = await withFlags(flags, { ...options, data: source, found }, (chosen, options) => prepare(source, chosen, options))
-  return { config: prepared.config, origins: prepared.resolved.origins, notes: prepared.notes, user: { ...files, prepared } }
+async function begun(flags: Flags, options: ResolveOptions): Promise<RunSettings> {
+  const { config, origins, notes } = await resolveFlags(flags, options)
+  return { config, origins, notes: textsOf(notes) }
 }
 
-async function resumed(flags: Flags, saved: OpenedRun, files: UserFiles | null): Promise<RunSettings> {
+async function resumed(flags: Flags, saved: OpenedRun, files?: FoundData): Promise<RunSettings> {
   await refuseChanges({ ...flags, ...Object.fromEntries(lengthFlags.map((name) => [name, undefined])) }, saved.config)
   const longer = withAskedLength(flags, saved.config)
   const { config, notes } = longer ? continued(saved.config, longer, saved.steps) : { config: saved.config, notes: [] }
   const origins = Object.fromEntries(Object.keys(chosenOf(config)).map((path) => [path, 'file' as const]))
-  if (!files) return { config, origins, notes }
-  const prepared = { ...deal(await files.source.load(config), config), config }
-  return { config, origins, notes: [...files.source.notes, ...prepared.notes, ...notes], user: { ...files, prepared } }
+  const dealt = await files?.resume(config)
+  return { config, origins, notes: [...(dealt?.notes ?? []), ...notes], user: dealt?.user }
 }
 
 export function printDryRun({ config, origins, notes }: RunSettings, asJson = false): void {

@@ -1,15 +1,9 @@
 import { backbone, datasetFormats, type FormatName, formatNames, messageOf, speeches } from '../../engine/index.ts'
-import type { DatasetStatus, DatasetStatuses } from '../../form/index.ts'
-import {
-  BACKBONE,
-  type DatasetProgress,
-  DownloadError,
-  findFileDataset,
-  findUsualSource,
-  hasBackbone,
-  prepareBackbone,
-  prepareDataset,
-} from '../datasets/index.ts'
+import type { DatasetStatus, DatasetStatuses } from '../../library/index.ts'
+import { BACKBONE, hasBackbone, prepareBackbone } from '../datasets/backbone.ts'
+import { findFileDataset } from '../datasets/file-dataset.ts'
+import { type DatasetProgress, DownloadError, prepareDataset } from '../datasets/prepare-dataset.ts'
+import { findUsualSource } from '../datasets/usual-source.ts'
 import { shownCommand } from '../system/paths.ts'
 
 const stageTexts: Record<DatasetProgress['stage'], string> = {

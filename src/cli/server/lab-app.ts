@@ -3,10 +3,11 @@ import { isIP } from 'node:net'
 import path from 'node:path'
 import express, { type ErrorRequestHandler, type Express, Router } from 'express'
 import compressedStatic from 'express-static-gzip'
-import { FOLLOWED_SWEEP, NOT_YET } from '../../cluster/index.ts'
+import { FORMER_ASSETS, placeFor } from '../../../scripts/places.mjs'
+import { NOT_YET } from '../../cluster/index.ts'
 import { backbone, speeches } from '../../engine/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
-import { BACKBONE } from '../datasets/index.ts'
+import { BACKBONE } from '../datasets/backbone.ts'
 import { ownDatasetsFolder } from '../system/paths.ts'
 import { DatasetBoard } from './dataset-board.ts'
 import { framedBy } from './headers.ts'
@@ -24,12 +25,12 @@ export interface LabAppOptions {
   datasets: string
   /** folder of the built lab; null where Vite serves the pages */
   built: string | null
+  /** folder with the assets of earlier builds */
+  formerAssets?: string
   /** Settings for the page that sends this request. */
   settings?: (request: IncomingMessage) => LabSettings
   /** host names besides localhost: of this lab, and of pages elsewhere that use its signaling */
   allow?: readonly string[]
-  /** folder of a sweep whose results `sweep.html` shows */
-  sweep?: string
   /** whether pages are offered the backbone, once it is in the folder of data sets; default: no */
   photos?: boolean
   /** what the program that has started the server answers itself */
@@ -39,7 +40,7 @@ export interface LabAppOptions {
 /** Everything that the lab serves on one HTTP server: signaling, data sets and their status, and the built pages. */
 export function createLabApp(
   server: Server,
-  { datasets, built, settings = () => ({}), allow = [], sweep, photos, routes }: LabAppOptions,
+  { datasets, built, formerAssets = placeFor(FORMER_ASSETS), settings = () => ({}), allow = [], photos, routes }: LabAppOptions,
 ): LabApp {
   const app = express()
   app.disable('x-powered-by')
@@ -69,15 +70,12 @@ export function createLabApp(
   app.use(visitorRoutes())
   if (routes) app.use(routes)
   app.use(datasetRoutes(datasets, board))
-  if (sweep !== undefined)
-    app.get(`/${FOLLOWED_SWEEP}`, (_request, response) =>
-      response.sendFile('summary.json', { root: path.resolve(sweep), cacheControl: false }),
-    )
   // Some programs encode the # of a link, so that browsers take the room for a page.
   app.get(/^\/%23/, (request, response) => response.redirect(request.originalUrl.replace(/^\/%23/, '/#')))
   if (built !== null) {
     // Assets have a hash of their content in their name, so browsers may keep them forever. Pages must be checked each time.
     app.use('/assets', builtFiles(path.join(built, 'assets'), { immutable: true, maxAge: '1y' }))
+    app.use('/assets', express.static(formerAssets, { immutable: true, maxAge: '1y', index: false }))
     app.use(builtFiles(built, { setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache') }))
     app.use((request, response) => void response.status(404).type('text').send(`${request.path} is not there\n`))
   }

@@ -9,13 +9,13 @@ import { text } from 'node:stream/consumers'
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
+import { openFetchDataset } from '../../engine/data/fetch-dataset.ts'
 import { officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
-import { cifarFormats, openFetchDataset, textOf } from '../../engine/index.ts'
-import type { DatasetStatuses } from '../../form/index.ts'
-import { lanCertificate } from '../lan/index.ts'
+import { cifarFormats, textOf } from '../../engine/index.ts'
+import type { DatasetStatuses } from '../../library/index.ts'
+import { lanCertificate } from '../lan/certificate.ts'
 import { ownDatasetsFolder } from '../system/paths.ts'
-import { type LabServer, startServer } from './index.ts'
-import { keptRoomSecret, whyRefused } from './server.ts'
+import { keptRoomSecret, type LabServer, startServer, whyRefused } from './server.ts'
 
 const { cifar10 } = cifarFormats
 const script = 'let a = 1\n'.repeat(100)

@@ -6,14 +6,14 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import path from 'node:path'
 import type { LabSettings } from '../../p2p/index.ts'
-import type { Relay } from '../relay/index.ts'
+import type { Relay } from '../relay/relay.ts'
 import { builtLabFolder, commandOnPages, datasetsFolder, isPackage, roomSecretFile } from '../system/paths.ts'
 import { acceptBoth } from './both-protocols.ts'
 import type { DatasetBoard } from './dataset-board.ts'
 import { createLabApp, type LabAppOptions } from './lab-app.ts'
 import { PEER_PATH } from './peer-server.ts'
 
-export interface ServerOptions extends Pick<LabAppOptions, 'allow' | 'sweep' | 'photos' | 'routes'> {
+export interface ServerOptions extends Pick<LabAppOptions, 'allow' | 'photos' | 'routes'> {
   /** 0 takes any free port */
   port?: number
   /** how many following ports to try when the first is taken; those that the system reserves do not count */
@@ -62,7 +62,7 @@ class ServerError extends Error {
  */
 export async function startServer(options: ServerOptions = {}): Promise<LabServer> {
   const { port = 0, extraPorts = 0, host = '127.0.0.1', datasets = datasetsFolder, built = builtLabFolder, certificate } = options
-  const { ice, publicHost, relay, allow, sweep, photos, routes, roomSecret = newRoomSecret() } = options
+  const { ice, publicHost, relay, allow, photos, routes, roomSecret = newRoomSecret() } = options
   const server = createServer()
   const both = certificate ? acceptBoth(server, certificate, relay?.port) : null
   const door = both?.door ?? server
@@ -74,7 +74,7 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
-  const lab = createLabApp(server, { datasets, built, settings, allow, sweep, photos, routes })
+  const lab = createLabApp(server, { datasets, built, settings, allow, photos, routes })
   server.on('request', lab.app)
   server.on('upgrade', (request, socket) => {
     if (!request.url?.startsWith(PEER_PATH)) socket.destroy()

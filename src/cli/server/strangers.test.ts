@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { staticHeaders } from './headers.ts'
-import { type LabServer, startServer } from './index.ts'
 import { MAX_CLIENTS } from './peer-server.ts'
+import { type LabServer, startServer } from './server.ts'
 
 let lab: LabServer
 beforeEach(async () => {

@@ -1,11 +1,8 @@
 /* Reads the files that people name: texts, pieces of large files, and trained models. */
 
-import { open, readFile, realpath, stat } from 'node:fs/promises'
-import path from 'node:path'
-import type { Imported } from '../../cluster/import/index.ts'
+import { open, readFile, stat } from 'node:fs/promises'
 import { readSafetensors } from '../../cluster/index.ts'
-import type { PieceReader } from '../../engine/index.ts'
-import { decodeText, LabError, messageOf, shown, TextError, type TrainedModel } from '../../engine/index.ts'
+import { decodeText, LabError, type PieceReader, TextError, type TrainedModel } from '../../engine/index.ts'
 
 /**
  * Reads the text of a file that may have been saved by any editor or spreadsheet.
@@ -61,27 +58,4 @@ export async function readModel(file: string): Promise<TrainedModel> {
   } catch (error) {
     throw error instanceof LabError ? new LabError('model', `${file} ${error.message}`) : error
   }
-}
-
-/** Imports a PyTorch model. @throws LabError `model` naming the file */
-export async function readOnnx(file: string, normalization?: string): Promise<Imported> {
-  const { importOnnx, MAX_ONNX_BYTES } = await import('../../cluster/import/index.ts')
-  const bytesOf = async (place: string) => {
-    const found = await stat(place)
-    if (!found.isFile() || found.size > MAX_ONNX_BYTES) throw new Error(`allowed: a file of up to ${MAX_ONNX_BYTES} bytes`)
-    return readFile(place)
-  }
-  const readBeside = async (name: string) => {
-    try {
-      const [own, other] = await Promise.all([realpath(file), realpath(path.join(path.dirname(file), name))])
-      if (path.dirname(own) !== path.dirname(other)) throw new Error('it is a link to another folder')
-      return await bytesOf(other)
-    } catch (error) {
-      throw new LabError('model', `has its weights in ${shown(name)}, which cannot be read (${messageOf(error)})`)
-    }
-  }
-  const bytes = await bytesOf(file).catch((error: unknown) => {
-    throw new LabError('model', `${file} cannot be read (${messageOf(error)})`)
-  })
-  return importOnnx(bytes, { name: path.basename(file), normalization, readBeside })
 }

@@ -3,8 +3,7 @@ import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import type { TuningStore } from '../../engine/index.ts'
-import { TURN_PATIENCE_MS } from '../../engine/index.ts'
+import { TURN_PATIENCE_MS, type TuningStore } from '../../engine/index.ts'
 import { tuningsFolder } from './paths.ts'
 
 const fileOf = (key: string) => path.join(tuningsFolder, `${createHash('sha256').update(key).digest('hex').slice(0, 16)}.json`)

@@ -4,18 +4,11 @@ import type { Browser } from 'playwright'
 import type * as promised from '../../../scripts/playwright.d.mts'
 import { setUp } from '../../../scripts/setup.mjs'
 import { MAX_WORKERS, type RunConfig, userDataOf, usesBackbone, type Values } from '../../engine/index.ts'
-import {
-  labAddress,
-  type RunEvent,
-  runOf,
-  type Settings,
-  unlessAborted,
-  warnAbout,
-  withNotes,
-  withSettings,
-  wrong,
-} from '../../library/index.ts'
-import { type DatasetProgress, ensureBackbone, ensureDataset } from '../datasets/index.ts'
+import { warnAbout, withNotes, withSettings } from '../../library/api/settings.ts'
+import { labAddress, runOf, unlessAborted, wrong } from '../../library/index.ts'
+import type { RunEvent, Settings } from '../../library/tabswarm.d.ts'
+import { ensureBackbone } from '../datasets/backbone.ts'
+import { type DatasetProgress, ensureDataset } from '../datasets/prepare-dataset.ts'
 import { loadModel } from '../library.ts'
 import { launchOptionsFor } from '../system/chromium.ts'
 import { isPackage } from '../system/paths.ts'

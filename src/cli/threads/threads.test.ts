@@ -1,6 +1,8 @@
 import { beforeAll, expect, it, vi } from 'vitest'
-import { type SimulationResult, simulate, simulateInThreads, startBatchHelpers } from '../../cluster/index.ts'
+import { type SimulationResult, simulate } from '../../cluster/index.ts'
 import { withEvents } from '../../cluster/results/events.fixture.ts'
+import { startBatchHelpers } from '../../cluster/threads/thread-link.ts'
+import { simulateInThreads } from '../../cluster/threads/threads.fixture.ts'
 import {
   type Backend,
   type BackendChoice,
@@ -50,7 +52,6 @@ it.each<[number, RunConfigInput]>([
   const alone = await withEvents(simulate, {
     run: 'test',
     config,
-    openDataset: () => Promise.reject(new Error('not asked for')),
     backend: await openBackend(choice),
   })
   expect(alone.summary.status).toBe('finished')
@@ -59,8 +60,7 @@ it.each<[number, RunConfigInput]>([
 
 it('threads that compute parts of the batches change no number, nor does their end', async () => {
   const config = parseRunConfig({ ...small, workers: 2, batchSize: 20, steps: 6 })
-  const run = (backend: Backend, onEvent?: (event: MetricEvent) => void) =>
-    withEvents(simulate, { run: 'test', config, openDataset: () => Promise.reject(new Error('not asked for')), backend, onEvent })
+  const run = (backend: Backend, onEvent?: (event: MetricEvent) => void) => withEvents(simulate, { run: 'test', config, backend, onEvent })
   const alone = await run(await openBackend(choice))
   const helped = await openBackend(choice)
   const shareBatches = vi.spyOn(helped, 'shareBatches')

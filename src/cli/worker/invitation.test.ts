@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { lanCertificate } from '../lan/index.ts'
-import { type LabServer, startServer } from '../server/index.ts'
+import { lanCertificate } from '../lan/certificate.ts'
+import { type LabServer, startServer } from '../server/server.ts'
 import { readInvitation } from './invitation.ts'
 
 let folder: string

@@ -6,7 +6,7 @@ import type { RunToTrain } from '../runs/planned-run.ts'
 import type { RecordedRun } from '../runs/results.ts'
 import { type OwnRoom, runInRoom } from '../runs/room-run.ts'
 import type { RunProgress } from '../runs/run-progress.ts'
-import { startServer } from '../server/index.ts'
+import { startServer } from '../server/server.ts'
 import { readInvitation } from './invitation.ts'
 import { leave, startWorkers } from './start-workers.ts'
 
@@ -22,12 +22,13 @@ class HeadlessRunError extends Error {
  * Trains `config.workers` workers without a browser, in a new room, over WebRTC.
  * @throws HeadlessRunError; the signal's reason if it fires before training
  */
-export async function runHeadless({ config, shards, saved, progress, recorder }: RunToTrain): Promise<RecordedRun> {
+export async function runHeadless({ extras, config, shards, saved, progress, recorder }: RunToTrain): Promise<RecordedRun> {
   const server = await startServer({ photos: usesBackbone(config) })
   const broken = new AbortController()
   const invitation = await readInvitation(server.url, () => {}, recorder.signal)
   const workers = startWorkers({
     invitation,
+    extras: extras.room,
     count: config.workers,
     nameOf: () => 'Worker',
     cores: availableParallelism(),

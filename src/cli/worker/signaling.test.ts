@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { peerjsSignaling } from '../../p2p/index.ts'
-import { type LabServer, startServer } from '../server/index.ts'
+import { type LabServer, startServer } from '../server/server.ts'
 import { providePageGlobals } from './page-globals.ts'
 
 /** A room calls `tick` every second. Here it is called more often, to save time. */

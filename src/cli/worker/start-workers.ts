@@ -2,8 +2,8 @@
 
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { WorkerEvent } from '../../cluster/index.ts'
-import { examplesFor, HeadlessWorker, type JoinedRoom, type OwnData } from '../../library/index.ts'
+import type { RoomExtra, WorkerEvent } from '../../cluster/index.ts'
+import { HeadlessWorker, type JoinedRoom } from '../../library/index.ts'
 import { hasGpu } from './gpu.ts'
 import { folderStorage } from './kept.ts'
 import { providePageGlobals } from './page-globals.ts'
@@ -24,8 +24,7 @@ export interface WorkersOptions {
   backend: TrainingThreadStart['backend']
   /** folder for the workers' states, from which they continue after a crash */
   state?: string
-  /** what a single worker brings to runs with user data */
-  data?: OwnData
+  extras: readonly RoomExtra[]
   /** The first worker keeps the averaged model of the last evaluation. */
   keepsModel?: boolean
   /** Called if a thread stops unexpectedly, and its workers with it. */
@@ -40,7 +39,7 @@ export function startWorkers({
   cores,
   backend,
   state,
-  data,
+  extras,
   keepsModel = false,
   onBroken,
 }: WorkersOptions): HeadlessWorker[] {
@@ -57,7 +56,7 @@ export function startWorkers({
       name: nameOf(i),
       storage: folder === null ? undefined : folderStorage(folder),
       maxDialing: count > MANY ? 1 : undefined,
-      userExamples: (config) => data && examplesFor(data, config),
+      extras,
       post: (command, transfer = []) => port1.postMessage(command, transfer),
     })
     port1.onmessage = ({ data }: MessageEvent<WorkerEvent>) => worker.take(data)

@@ -2,10 +2,11 @@ import { availableParallelism } from 'node:os'
 import { workerData } from 'node:worker_threads'
 import { type Platform, TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
 import { chooseBackend } from '../../engine/index.ts'
+import { dataSources } from '../../extras/data.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
 import { inNode } from '../system/tunings.ts'
-import { startThread } from '../threads/index.ts'
+import { startThread } from '../threads/start-thread.ts'
 import { hasGpu } from './gpu.ts'
 import { folderStateStore } from './kept.ts'
 import type { TrainingThreadStart } from './start-training-thread.ts'
@@ -23,6 +24,7 @@ for (const { port, folder, keepsModel, hasOwnFiles } of workers) {
   const platform: Platform = {
     ...inNode,
     chooseBackend: choose,
+    sources: dataSources,
     keepsSimd,
     hasThreads: true,
     cores: availableParallelism(),

@@ -176,15 +176,21 @@ export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
 
   await checked(RUN)
   const short = readNpy(await checked(SHORT))
-  const withArrays = async (value: unknown): Promise<unknown> => {
+  /** Bytes of each worker's arrays. Nothing is compressed, so only a file that names an array several times yields more than it has. */
+  const bytesOfWorkers: number[] = []
+  let takenBytes = 0
+  const withArrays = async (value: unknown, rank: number): Promise<unknown> => {
     if (typeof value !== 'object' || value === null) return value
-    if (Array.isArray(value)) return Promise.all(value.map(withArrays))
+    if (Array.isArray(value)) return Promise.all(value.map((item) => withArrays(item, rank)))
     const { data: place } = placeholder.safeParse(value)
     if (!place)
-      return Object.fromEntries(await Promise.all(Object.entries(value).map(async ([key, item]) => [key, await withArrays(item)])))
+      return Object.fromEntries(await Promise.all(Object.entries(value).map(async ([key, item]) => [key, await withArrays(item, rank)])))
+    const bytes = 'npy' in place ? (entries.get(place.npy)?.size ?? 0) : place.length * shortTypes[place.short].BYTES_PER_ELEMENT
+    bytesOfWorkers[rank] += bytes
+    takenBytes += bytes
+    if (takenBytes > file.size) throw new CheckpointError(`${DAMAGED} (its arrays have more bytes than the file)`)
     if ('npy' in place) return readNpy(await checked(place.npy))
-    const Values = shortTypes[place.short]
-    return new Values(bytesOf(short as SavedArray).slice(place.at, place.at + place.length * Values.BYTES_PER_ELEMENT).buffer)
+    return new shortTypes[place.short](bytesOf(short as SavedArray).slice(place.at, place.at + bytes).buffer)
   }
   try {
     const { config, metricsBytes, workers, ...rest } = checkpointSchema.parse(description)
@@ -197,8 +203,11 @@ export async function openCheckpoint(file: PieceReader): Promise<OpenedRun> {
       metrics: metricsBytes ?? (await checked(METRICS)),
       steps: workers[0].steps,
       worker: async (rank) => {
+        // A worker that is read again counts once.
+        takenBytes -= bytesOfWorkers[rank] ?? 0
+        bytesOfWorkers[rank] = 0
         try {
-          return worker.parse(await withArrays(workers[rank]))
+          return worker.parse(await withArrays(workers[rank], rank))
         } catch (error) {
           throw refusalOf(error)
         }

@@ -11,7 +11,7 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { allSaved, createSimulation } from '../simulation/simulation.ts'
-import { readCheckpoint, writeCheckpoint } from './index.ts'
+import { readCheckpoint, writeCheckpoint } from './checkpoint.ts'
 
 let backend: Backend
 beforeAll(async () => {
@@ -32,7 +32,6 @@ async function train(
     config: parseRunConfig({ ...small, ...input }),
     saved,
     backend,
-    openDataset: () => Promise.reject(new Error('not asked for')),
     onEvent: (event) => events.push(event),
     onPaused: () => pause?.meanwhile(() => allSaved(simulation)).then(() => simulation.runUntil(null)),
   })

@@ -5,14 +5,13 @@
 
 import { type RunConfigInput, sum } from '../../engine/index.ts'
 import { MAX_MESSAGE_BYTES, type PeerId, type Room } from '../../p2p/index.ts'
-import { joinedBytes, packWorker } from '../checkpoint/checkpoint.ts'
-import { readCheckpoint } from '../checkpoint/index.ts'
+import { joinedBytes, packWorker, readCheckpoint } from '../checkpoint/checkpoint.ts'
 import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import type { RunCoordinator } from './coordinator.ts'
 import { planOf } from './plan.ts'
 import { type Run, RunRefused } from './run.ts'
 
-/** Long enough for the slowest round and for a large model over a slow link. */
+/** Time without any progress. It is long enough for the slowest round. */
 const TIMEOUT_MS = 180_000
 
 /** @throws RunRefused if a packed worker does not fit into a message */
@@ -27,17 +26,20 @@ function checkedSize(pieces: Uint8Array[]): number {
 export class CheckpointRelay {
   /** On the host: workers that have arrived for the current save. */
   private readonly arrived = new Map<PeerId, SimulatedWorkerState>()
-  /** Called when a worker arrives; null while the host waits for none. */
-  private onArrival: (() => void) | null = null
+  /** Null while the host waits for nothing. */
+  private waiting: { check(): void; onProgress(): void; refuse(why: string): void } | null = null
   private readonly waitingHere: ((worker: SimulatedWorkerState | null) => void)[] = []
 
   constructor(
     private readonly room: Room,
     private readonly coordinator: RunCoordinator,
-    /** Passes a state to this page's own worker, which waits for it. */
-    private readonly restore: (worker: SimulatedWorkerState) => void,
   ) {
-    room.onData('worker', (from, message) => this.receive(from, message))
+    room.receive('worker', {
+      allowedBytes: (from) => (this.isAwaited(from) ? MAX_MESSAGE_BYTES : 0),
+      onArrival: (from, message) => void this.read(from, message),
+      onProgress: (from, fraction) => (room.isHost ? this.waiting?.onProgress() : coordinator.onArriving(from, 'checkpoint', fraction)),
+      onRefused: (_, reason) => this.waiting?.refuse(`The run was not saved: ${reason}. Simulated runs and lab run have no such limit.`),
+    })
   }
 
   /** On the host, as in Run. */
@@ -77,13 +79,18 @@ export class CheckpointRelay {
     this.coordinator.restore(config, workers.length)
     const { roster } = this.coordinator.getState()
     for (const [rank, id] of roster?.members.entries() ?? [])
-      if (id === this.room.selfId) this.restore(workers[rank])
+      if (id === this.room.selfId) this.coordinator.restoreOwn(workers[rank])
       else await this.send(id, workers[rank])
   }
 
-  private receive(from: PeerId, message: ArrayBuffer): void {
-    const fromHost = from === this.room.getState().hostId && this.coordinator.getState().run?.phase === 'preparing'
-    if (this.room.isHost ? planOf(this.room.getState()).run?.saving : fromHost) void this.read(from, message)
+  /** The host takes one state from each worker of a run that it saves. A worker takes one from the host, to continue from. */
+  private isAwaited(from: PeerId): boolean {
+    const state = this.room.getState()
+    const { run } = planOf(state)
+    if (!run) return false
+    const { members } = run.roster
+    if (this.room.isHost) return run.saving && members.includes(from) && !this.arrived.has(from)
+    return from === state.hostId && run.phase === 'preparing' && run.restored && members.includes(state.selfId)
   }
 
   private async read(from: PeerId, message: ArrayBuffer): Promise<void> {
@@ -91,7 +98,7 @@ export class CheckpointRelay {
       const { run, workers } = await readCheckpoint(new Blob([message]))
       if (run !== this.coordinator.getState().run?.id) return
       if (this.room.isHost) this.take(from, workers[0])
-      else this.restore(workers[0])
+      else this.coordinator.restoreOwn(workers[0])
     } catch {
       this.room.accuse(from, 'it sent a worker that makes no sense')
     }
@@ -114,7 +121,7 @@ export class CheckpointRelay {
 
   private take(from: PeerId, worker: SimulatedWorkerState): void {
     this.arrived.set(from, worker)
-    this.onArrival?.()
+    this.waiting?.check()
   }
 
   private async send(to: PeerId, worker: SimulatedWorkerState): Promise<void> {
@@ -130,7 +137,7 @@ export class CheckpointRelay {
       const end = (settle: () => void) => {
         clearTimeout(timer)
         unsubscribe()
-        this.onArrival = null
+        this.waiting = null
         settle()
       }
       const refuse = (why: string) => end(() => reject(new RunRefused(why)))
@@ -141,9 +148,14 @@ export class CheckpointRelay {
           refuse('The run has changed while it was being saved. Save it again.')
         else if (condition(now.phase)) end(resolve)
       }
-      const timer = setTimeout(() => refuse('Not all tabs have sent their worker in time: the run was not saved.'), TIMEOUT_MS)
+      let timer: ReturnType<typeof setTimeout> | undefined
+      const onProgress = () => {
+        clearTimeout(timer)
+        timer = setTimeout(() => refuse('Not all tabs have sent their worker in time: the run was not saved.'), TIMEOUT_MS)
+      }
       const unsubscribe = this.coordinator.subscribe(check)
-      this.onArrival = check
+      this.waiting = { check, onProgress, refuse }
+      onProgress()
       check()
     })
   }

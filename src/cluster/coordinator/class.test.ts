@@ -1,7 +1,7 @@
 /* A whole class on a slow network. Its workers compute nothing, but exchange real frames, so a run only goes on while the class is together. */
 
 import { expect, it } from 'vitest'
-import { Exchange, type PeerId } from '../../p2p/index.ts'
+import { Exchange, MAX_MESSAGE_BYTES, type PeerId } from '../../p2p/index.ts'
 import { InterruptedRound, ringMatrix } from '../../p2p/memory/swarm.fixture.ts'
 import { config, freshWorld, type Page } from './coordinator-world.fixture.ts'
 
@@ -17,7 +17,10 @@ function withWorker(page: Page): Page {
   const { room, coordinator } = page
   let exchange: Exchange | null = null
   let receive = (_from: PeerId, _message: ArrayBuffer) => {}
-  room.onData('frame', (from, message) => coordinator.isWorker(from) && receive(from, message))
+  room.receive('frame', {
+    allowedBytes: (from) => (coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
+    onArrival: (from, message) => receive(from, message),
+  })
   const train = async (own: Exchange) => {
     while (exchange === own && page.step < STEPS)
       try {

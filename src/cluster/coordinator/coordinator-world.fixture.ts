@@ -8,6 +8,7 @@ import { type FakeNetwork, slowNetwork } from '../../p2p/room/signaling.fixture.
 import { finishedEvent, stepEvent } from '../results/events.fixture.ts'
 import { RunCoordinator } from './coordinator.ts'
 import type { WorkerOrder } from './own-worker.ts'
+import type { RoomExtra } from './room-extras.ts'
 
 export const backend = { name: 'wasm' as const, reason: 'test', adapter: null, hardware: false, selfTest: null }
 export const facts = { parameters: 66_730, shards: [[1, 2]], shardSize: 3, checksums: { shards: 1, weights: 2 } }
@@ -31,6 +32,7 @@ export class Page {
   constructor(
     readonly rooms: Rooms,
     readonly storage = new Map<string, string>(),
+    extras: readonly RoomExtra[] = [],
   ) {
     const kept = {
       getItem: (key: string) => storage.get(key) ?? null,
@@ -41,7 +43,7 @@ export class Page {
       this.orders.push(structuredClone(order))
       this.onOrder(order)
     }
-    this.coordinator = new RunCoordinator(this.room, post, kept)
+    this.coordinator = new RunCoordinator(this.room, post, kept, extras)
     this.coordinator.onMetrics((events) => events.forEach((event) => this.heard.push(`${event.type} ${event.rank}`)))
     this.coordinator.onHistory((events) => this.earlier.push(...events))
     this.flushing = setInterval(() => this.coordinator.flush(), FLUSH_EVERY_MS)
@@ -105,6 +107,8 @@ class CoordinatorWorld {
   rooms = new Rooms()
   pages: Page[] = []
 
+  constructor(private readonly extras: readonly RoomExtra[]) {}
+
   begin(network?: FakeNetwork): void {
     this.rooms = new Rooms(network)
     this.pages = []
@@ -124,7 +128,7 @@ class CoordinatorWorld {
   async join(count: number): Promise<Page[]> {
     const joined: Page[] = []
     for (let i = 0; i < count; i++) {
-      joined.push(new Page(this.rooms))
+      joined.push(new Page(this.rooms, undefined, this.extras))
       await run(300)
     }
     this.pages.push(...joined)
@@ -144,7 +148,7 @@ class CoordinatorWorld {
 
   /** Adds a page whose worker has reported its backend, so that it may train in a run under way. */
   enter(storage?: Map<string, string>): Page {
-    const page = new Page(this.rooms, storage)
+    const page = new Page(this.rooms, storage, this.extras)
     this.pages.push(page)
     page.coordinator.onWorker({ type: 'hello', backend })
     return page
@@ -196,8 +200,8 @@ class CoordinatorWorld {
 }
 
 /** Creates a new world before each test of a file, with a clock that stands still until it is advanced. */
-export function freshWorld(): CoordinatorWorld {
-  const world = new CoordinatorWorld()
+export function freshWorld(...extras: RoomExtra[]): CoordinatorWorld {
+  const world = new CoordinatorWorld(extras)
   beforeEach(() => {
     vi.useFakeTimers()
     world.begin()

@@ -4,35 +4,18 @@
  * former one stopped.
  */
 
-import type { ColumnChoice, MetricEvent, RunConfigInput } from '../../engine/index.ts'
+import type { MetricEvent, RunConfigInput } from '../../engine/index.ts'
 import type { PeerId, Room, RoomState, Roster, TabStorage } from '../../p2p/index.ts'
-import { importedIn, workersFrom } from '../model-files/models-of-runs.ts'
 import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import { partnersOf } from '../worker/partners.ts'
 import { CheckpointRelay } from './checkpoint-relay.ts'
 import { HistoryRelay } from './history-relay.ts'
 import { MetricsRelay } from './metrics-relay.ts'
 import { OwnWorker, type WorkerNews, type WorkerOrder } from './own-worker.ts'
-import {
-  type About,
-  isActive,
-  keptPlan,
-  noPlan,
-  nothingSaid,
-  planOf,
-  type RoomPlan,
-  type RunAsk,
-  type RunMessage,
-  type RunStatus,
-  readAbout,
-  readAsk,
-  readMessage,
-  readWorkerBefore,
-} from './plan.ts'
+import { type About, isActive, type RoomPlan, type RunAsk, type RunMessage, type RunStatus, readMessage, readWorkerBefore } from './plan.ts'
+import { type RoomExtra, RoomFields } from './room-extras.ts'
 import { type Run, RunRefused, type RunState } from './run.ts'
 import { RunHost } from './run-host.ts'
-import { nameProblem } from './taught-classes.ts'
-import { type ImportedWeights, WeightsRelay } from './weights-relay.ts'
 import { rosterToCome, workerOf } from './workers.ts'
 
 const ANSWER_TIMEOUT_MS = 10_000
@@ -61,8 +44,9 @@ export class RunCoordinator implements Run {
   private readonly historyHandlers = new Set<(events: MetricEvent[]) => void>()
   private readonly host: RunHost
   private readonly relay: CheckpointRelay
-  readonly weights: WeightsRelay
-  private plan: RoomPlan = noPlan
+  private readonly fields: RoomFields
+  private readonly flushListeners = new Set<() => void>()
+  private plan: RoomPlan
   private about: About
   /** This page's worker simulates others. */
   private isBusy = false
@@ -84,24 +68,18 @@ export class RunCoordinator implements Run {
     private readonly room: Room,
     private readonly post: (order: WorkerOrder) => void,
     private readonly storage?: TabStorage,
+    extras: readonly RoomExtra[] = [],
   ) {
-    this.about = { ...nothingSaid, before: readWorkerBefore(storage?.getItem(WORKER_KEY)) }
-    room.keepPlanWith(keptPlan)
+    this.fields = new RoomFields(extras)
+    this.plan = this.fields.planOf({ phase: 'joining', plan: null })
+    this.about = { ...this.fields.aboutOf(null), before: readWorkerBefore(storage?.getItem(WORKER_KEY)) }
+    room.keepPlanWith(this.fields.keptPlan)
     this.worker = new OwnWorker(post, room.selfId)
-    this.relay = new CheckpointRelay(room, this, (worker) => post({ type: 'restore', worker }))
-    this.weights = new WeightsRelay(room, {
-      onProgress: (fraction) => {
-        this.progress = { stage: 'weights', fraction }
-      },
-      onComplete: (values) => {
-        const config = this.worker.run && this.plan.run?.config
-        if (config) this.restoreOwn(workersFrom(importedIn(config, values), config)[0], true)
-      },
-    })
+    this.relay = new CheckpointRelay(room, this)
     this.metrics = new MetricsRelay(room)
     this.history = new HistoryRelay(room, (events) => this.historyHandlers.forEach((handler) => handler(events)))
     this.metrics.onEvents((events) => this.history.add(events))
-    this.host = new RunHost(room, this.metrics)
+    this.host = new RunHost(room, this.metrics, this.fields)
     this.state = this.snapshot(room.getState())
     this.unsubscribe = [
       room.subscribe(() => this.onRoom()),
@@ -132,34 +110,21 @@ export class RunCoordinator implements Run {
     return () => this.historyHandlers.delete(handler)
   }
 
+  /** Calls the listener with every `flush`, for deadlines that must hold in a hidden page. */
+  onFlush(listener: () => void): void {
+    this.flushListeners.add(listener)
+  }
+
   // --- what a user wants; each of these rejects with RunRefused if the host refuses ---
 
   /** Starts a run. `workers` in the configuration is replaced by the number of tabs in the room. Only the host can continue from saved workers. */
   start = (config: RunConfigInput, saved?: SimulatedWorkerState[]): Promise<void> =>
     saved ? this.relay.open(config, saved) : this.ask({ type: 'start', config })
-  /** Starts a run of an imported model. Its workers get the weights from this tab, unless they have them. */
-  startImported(config: RunConfigInput, weights: ImportedWeights): Promise<void> {
-    this.weights.held = weights
-    return this.ask({ type: 'start', config, hasWeights: true })
-  }
   pause = (): Promise<void> => this.ask({ type: 'pause' })
   resume = (): Promise<void> => this.ask({ type: 'resume' })
   stepRound = (): Promise<void> => this.ask({ type: 'stepRound' })
   stop = (): Promise<void> => this.ask({ type: 'stop' })
   save: Run['save'] = (write) => this.relay.save(write)
-
-  /** Adds a class to those that the room teaches, or renames the one with this key. */
-  async nameClass(key: string, name: string): Promise<void> {
-    // The host would reject the message if the name were too long.
-    const problem = nameProblem(name)
-    if (problem) throw new RunRefused(problem)
-    await this.ask({ type: 'nameClass', key, name })
-  }
-
-  /** Decides for the room what is predicted from its tables, and from which columns. */
-  chooseColumns = (columns: ColumnChoice): Promise<void> => this.ask({ type: 'chooseColumns', columns })
-
-  removeClass = (key: string): Promise<void> => this.ask({ type: 'removeClass', key })
 
   /**
    * On the host: starts a run whose workers continue from saved states. Each waits for its state, which must be sent to its tab.
@@ -183,7 +148,13 @@ export class RunCoordinator implements Run {
     return saved
   }
 
-  /** The way back, after the host's `restore`. */
+  /** Tells how much has arrived from another tab of what this page's worker begins with. The host then knows that the worker is alive. */
+  onArriving(from: PeerId, stage: string, fraction: number): void {
+    this.progress = { stage, fraction }
+    this.host.awaited = fraction < 1 ? from : null
+  }
+
+  /** Gives this page's worker the state that it waits for. `isMoved`: nobody else has its vectors. */
   restoreOwn(worker: SimulatedWorkerState, isMoved = false): void {
     this.post({ type: 'restore', worker, isMoved })
   }
@@ -201,12 +172,12 @@ export class RunCoordinator implements Run {
   }
 
   /**
-   * Decides for all tabs who trains in the next run, whether latecomers do, which lesson everybody sees, or whose runs they share.
+   * Decides for all tabs who trains in the next run, whether latecomers do, which lesson everybody sees, or a field of an extra.
    * @throws RoomError on a page that is not the host
    */
-  decide(changes: Partial<Pick<RoomPlan, 'assignment' | 'latecomers' | 'lesson' | 'sharedRows'>>): void {
+  decide(changes: Partial<Omit<RoomPlan, 'run'>>): void {
     if (this.room.getState().standsIn) throw new RunRefused('Only the host can decide this for all tabs.')
-    this.room.decide({ ...this.plan, ...changes })
+    this.host.change(changes)
   }
 
   // --- the page's duties ---
@@ -231,7 +202,7 @@ export class RunCoordinator implements Run {
     if (busy !== this.about.busy) this.say({ busy })
   }
 
-  /** Tells all tabs something about this one, such as how many pictures of its own it has. */
+  /** Tells all tabs something about this one, such as which browser it is in. */
   say(about: Partial<About>): void {
     this.about = { ...this.about, ...about }
     this.room.say({ about: this.about })
@@ -275,7 +246,7 @@ export class RunCoordinator implements Run {
     this.metrics.send()
     if (this.room.isHost) this.metrics.greet()
     this.history.flush()
-    this.weights.follow()
+    for (const listener of this.flushListeners) listener()
     this.checkWorker()
     this.host.consider()
   }
@@ -295,7 +266,8 @@ export class RunCoordinator implements Run {
 
   // --- asking and answering ---
 
-  private async ask(ask: RunAsk): Promise<void> {
+  /** Asks the host for something of the core or of an extra. @throws RunRefused */
+  async ask(ask: RunAsk | { type: string; [field: string]: unknown }): Promise<void> {
     const { hostId } = this.room.getState()
     if (hostId === null) throw new RunRefused('This tab is not in the room yet. Wait a moment, then try again.')
     if (this.room.isHost) {
@@ -322,21 +294,18 @@ export class RunCoordinator implements Run {
   private onMessage(from: PeerId, body: unknown): void {
     const message = readMessage(body)
     if (message === 'new') return
-    const ask = message?.type === 'ask' ? readAsk(message.ask) : null
-    if (!message || (message.type === 'ask' && !ask)) return this.room.accuse(from, 'it sent a message about runs that makes no sense')
+    if (!message || (message.type === 'ask' && !this.host.read(message.ask)))
+      return this.room.accuse(from, 'it sent a message about runs that makes no sense')
     switch (message.type) {
       case 'ask':
-        if (this.room.isHost && ask)
-          this.room.send(from, { type: 'answer', id: message.id, error: this.host.answer(from, ask) } satisfies RunMessage)
+        if (this.room.isHost)
+          this.room.send(from, { type: 'answer', id: message.id, error: this.host.answer(from, message.ask) } satisfies RunMessage)
         break
       case 'answer':
         this.answered(message.id, message.error)
         break
       case 'metrics':
         this.metrics.receive(from, message.run, message.events)
-        break
-      case 'askWeights':
-        this.weights.answer(from, message.run, message.offset)
         break
       case 'askHistory':
         this.history.answer(from, message.run)
@@ -354,7 +323,7 @@ export class RunCoordinator implements Run {
   private onRoom(): void {
     const state = this.room.getState()
     const before = this.plan
-    this.plan = planOf(state)
+    this.plan = this.fields.planOf(state)
     const { run } = this.plan
     if (run && this.room.isHost && !this.wasHost) this.metrics.onMoved()
     this.wasHost = this.room.isHost
@@ -378,7 +347,6 @@ export class RunCoordinator implements Run {
     if (run && worker >= 0 && run.workers !== before?.workers)
       this.storage?.setItem(WORKER_KEY, JSON.stringify({ run: run.run, worker } satisfies About['before']))
     this.report(() => this.worker.follow(run, this.about.busy))
-    this.weights.follow()
   }
 
   /** Returns the tabs with which this page's worker exchanges in the run, including those that it will need once all newcomers have joined. */
@@ -423,7 +391,7 @@ export class RunCoordinator implements Run {
 
   private snapshot(room: RoomState): CoordinatorState {
     const { run: status, ...plan } = this.plan
-    const tabs = new Map(room.tabs.map(({ id, about }) => [id, readAbout(about)]))
+    const tabs = new Map(room.tabs.map(({ id, about }) => [id, this.fields.aboutOf(about)]))
     if (room.phase === 'left' && this.state?.run)
       return { ...this.state, run: { ...this.state.run, phase: 'stopped', message: 'This tab has left the room.' }, tabs }
     if (!status || status.run === this.forgotten) return { run: null, roster: null, participates: false, until: null, tabs, ...plan }

@@ -14,6 +14,9 @@ import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf 
 /** A worker that shows no progress in preparing or pausing for this long is given up. More than eight workers may share a CPU, so they get more time. */
 const silenceLimitMs = (workers: number) => 60_000 + 5_000 * Math.max(0, workers - 8)
 
+/** A worker that reports a step beyond a pause says so within a second, unless that step is false. */
+const FALSE_STEP_LIMIT_MS = 20_000
+
 /** A worker is overdue after 10 s at the earliest. If it has shown progress within this time, it cannot be. */
 const LIVELY_MS = 8_000
 
@@ -32,6 +35,8 @@ export interface HostKnowledge {
   stepOf(id: PeerId): number
   /** Tabs that could join the run. */
   candidates: readonly Candidate[]
+  /** The name of the tab from which the host is still receiving what the workers begin with; null if there is none. */
+  awaited: string | null
   /** Returns the milliseconds since a worker last showed progress. */
   silenceOf(id: PeerId): number
 }
@@ -193,13 +198,13 @@ export const hasPaused = (report: WorkerReport | null, until: number): boolean =
 
 /** Removes workers that never confirm a pause. Nobody waits for their messages, so nobody else reports them. They may return. */
 function withoutTheUnpaused(known: HostKnowledge, reports: WorkerReports): Decision | null {
-  const { status, self, silenceOf } = known
+  const { status, self, silenceOf, stepOf } = known
   const { phase, until, roster } = status
   if (phase !== 'running' || until === null) return null
   const late = reports.filter(({ report }) => !hasPaused(report, until)).map(({ id }) => id)
   // A step or an evaluation may take long for everybody. The host's own worker shows that it is over, or else most of the others.
   const isDue = roster.members.includes(self) ? !late.includes(self) : 2 * late.length <= reports.length
-  const limitMs = silenceLimitMs(reports.length)
+  const limitMs = late.every((id) => stepOf(id) > until) ? FALSE_STEP_LIMIT_MS : silenceLimitMs(reports.length)
   if (!isDue || roster.members.some((id) => silenceOf(id) < limitMs)) return null
   return without(known, late, `${late.map((id) => nameOf(status, id)).join(', ')} did not pause within ${limitMs / 1000} s.`)
 }
@@ -211,7 +216,7 @@ const countsOf = ({ status, reportOf }: HostKnowledge, id: PeerId) => ({
 })
 
 function whilePreparing(known: HostKnowledge, reports: WorkerReports): Decision | null {
-  const { status, silenceOf } = known
+  const { status, silenceOf, awaited } = known
   const failed = reports.find(({ report }) => report?.failure)
   if (failed) return { phase: 'failed', message: `${nameOf(status, failed.id)}: ${failed.report?.failure}` }
   const unready = reports.filter(({ report }) => !report?.facts)
@@ -224,10 +229,10 @@ function whilePreparing(known: HostKnowledge, reports: WorkerReports): Decision 
   const limitMs = silenceLimitMs(reports.length)
   const silent = unready.filter(({ id }) => silenceOf(id) >= limitMs).map(({ id }) => nameOf(status, id))
   if (silent.length === 0) return null
-  return {
-    phase: 'failed',
-    message: `Not ready, and no progress for ${limitMs / 1000} s: ${silent.join(', ')}. Reload or close such a tab, then start again.`,
-  }
+  const what = awaited
+    ? `${awaited} has the weights that this run begins with, and has sent none for ${limitMs / 1000} s`
+    : `Not ready, and no progress for ${limitMs / 1000} s: ${silent.join(', ')}`
+  return { phase: 'failed', message: `${what}. Reload or close such a tab, then start again.` }
 }
 
 /** Names of what the workers' checksums cover. */

@@ -11,7 +11,7 @@ import { workerOf } from './workers.ts'
 
 /** Orders of the coordinator to this page's training worker. The page adds to `prepare` what only it knows, such as the address of the data sets. */
 export type WorkerOrder =
-  | Omit<Extract<WorkerCommand, { type: 'prepare' }>, 'datasetsUrl' | 'switchboard' | 'userExamples'>
+  | Omit<Extract<WorkerCommand, { type: 'prepare' }>, 'datasetsUrl' | 'switchboard' | 'brought'>
   | Extract<WorkerCommand, { type: 'go' | 'roster' | 'runUntil' | 'save' | 'restore' | 'stop' }>
 
 /** Events of this page's training worker that the coordinator needs. */

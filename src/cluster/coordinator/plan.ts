@@ -1,13 +1,12 @@
 /*
  * Messages between tabs about runs. The host owns the plan. Each tab owns what it says about itself, which all tabs receive, and the report on its
  * worker, which the host receives. Everything is checked against these schemas first. They ignore fields that they do not know, because other tabs
- * may have a newer version of the lab.
+ * may have a newer version of the lab. Extras add fields of their own (room-extras.ts).
  */
 
 import { z } from 'zod'
-import { backendNames, columnChoiceSchema, measured, outlineSchema, parseRunConfig, userDataOf } from '../../engine/index.ts'
+import { backendNames, measured, parseRunConfig, userDataOf } from '../../engine/index.ts'
 import { isNewTo, MAX_TABS, type RoomState } from '../../p2p/index.ts'
-import { classKey, pictureCountsSchema, taughtClassesSchema } from './taught-classes.ts'
 import { assignmentSchema, asTheyCame } from './workers.ts'
 
 const peerId = z.string().min(1).max(80)
@@ -51,7 +50,7 @@ const runStatus = z
     refused: z.array(peerId).max(1_000),
     /** The workers continue from saved states, which they receive from the host. */
     restored: z.boolean(),
-    /** The tab that has the weights of an imported model, from which each tab makes that state itself. */
+    /** The tab that has the weights with which the run begins, from which each tab makes that state itself. */
     weightsFrom: peerId.optional(),
     /** All workers pause before this gradient step, counted from 0. */
     until: count.nullable(),
@@ -71,7 +70,7 @@ const runStatus = z
   )
 
 /** Where the host is in a lesson that it shows in every tab. */
-const shownLesson = z.object({
+export const shownLesson = z.object({
   id: z.string().max(60),
   /** The lesson itself, as in a link; null for one of the library. */
   code: z.string().max(12_000).nullable(),
@@ -79,19 +78,11 @@ const shownLesson = z.object({
   trial: count.max(100),
 })
 
-/** An assignment whose runs the tabs share: each simulates another one. */
-const sharedRows = z.object({ id: shownLesson.shape.id, code: shownLesson.shape.code })
-
 const plan = z.object({
   assignment: assignmentSchema,
   /** Tabs that join the room during a run train in it. */
   latecomers: z.boolean(),
-  classes: taughtClassesSchema,
-  /** What is predicted from the tabs' tables, and from what; null until somebody chooses. */
-  columns: columnChoiceSchema.nullable().default(null),
   lesson: shownLesson.nullable(),
-  /** Older hosts do not have it. */
-  sharedRows: sharedRows.nullable().default(null),
   run: runStatus.nullable(),
 })
 
@@ -114,37 +105,14 @@ const about = z.object({
   before: workerBefore.nullable(),
   /** Progress of the worker in preparing the run. */
   preparing: z.object({ stage: text, fraction: z.number() }).nullable(),
-  /** Number of pictures that the tab has for each of the room's classes. */
-  pictures: pictureCountsSchema,
-  /** Number of passages in the texts that the tab brings. Null until somebody there wants to bring texts. */
-  passages: count.nullable(),
-  /** The table that the tab brings, and whether its browser can mask sums. */
-  table: z.object({ outline: outlineSchema, canMask: z.boolean() }).nullable().default(null),
   /** A script has given the tab its shard for the next run. */
   hasShard: z.boolean().optional(),
-  /** The tab asks for the sums of the room's tables (tab/table-sums.ts). `about` is a hash of who takes part with which columns. */
-  asksSums: z
-    .object({
-      id: z.string().max(64),
-      about: z.string().max(64),
-      validation: z.object({ table: z.string().max(60_000), seed: z.int() }).optional(),
-    })
-    .nullable()
-    .default(null),
-  /** Time in which the tab would learn from pictures of 64 x 64 pixels. Null until it has measured that, which it does when a room begins to teach. */
-  largePicturesSeconds: z.number().min(0).nullable(),
-  /** Whether the tab has the backbone. `busy`: it is getting it, or still turns pictures into rows. Undefined for older tabs. */
-  photos: z.enum(['missing', 'busy', 'ready']).optional(),
   /** The worker runs without a browser, so there is no page that anybody sees. */
   headless: z.boolean(),
-  /** Number of the run that the tab simulates while the room shares those of an assignment. Older tabs do not have it. */
-  row: count.nullable().default(null),
-  /** Whether the tab has the model of this finished run. Undefined for older tabs, which never say so. */
-  model: z.object({ run: z.string().max(64), has: z.boolean() }).nullish(),
   /** The same for all tabs of a browser. Null without one, and for older tabs. */
   browser: z.string().max(80).nullable().default(null),
-  /** Its user is doing something else while strangers are in the room: teaching pictures, learning from a table, or something that concerns nobody else. */
-  keepsTo: z.enum(['pictures', 'table', 'itself']).nullable().default(null),
+  /** Its user is doing something else while strangers are in the room: bringing this kind of data, or something that concerns only `itself`. */
+  keepsTo: z.string().max(20).nullable().default(null),
 })
 
 const report = z.object({
@@ -174,10 +142,6 @@ const report = z.object({
 const ask = z.discriminatedUnion('type', [
   z.object({ type: z.literal('start'), config: z.unknown(), hasWeights: z.boolean().optional() }),
   ...(['pause', 'resume', 'stepRound', 'stop'] as const).map((type) => z.object({ type: z.literal(type) })),
-  /** Adds the class with this key, or renames it. */
-  z.object({ type: z.literal('nameClass'), key: classKey, name: z.string().max(200) }),
-  z.object({ type: z.literal('removeClass'), key: classKey }),
-  z.object({ type: z.literal('chooseColumns'), columns: columnChoiceSchema }),
 ])
 
 const message = z.discriminatedUnion('type', [
@@ -186,11 +150,9 @@ const message = z.discriminatedUnion('type', [
   z.object({ type: z.literal('answer'), id: count, error: text.nullable() }),
   /** From a tab to the host: events of its own worker. From the host: events of all workers. */
   z.object({ type: z.literal('metrics'), run: z.string().max(64), events: z.array(z.unknown()).max(5_000) }),
-  /** Asks for the piece of the run's imported weights that begins at this byte. */
-  z.object({ type: z.literal('askWeights'), run: z.string().max(64), offset: count }),
   /** From a tab that has missed the beginning of the run. */
   z.object({ type: z.literal('askHistory'), run: z.string().max(64) }),
-  /** Events of one type as a table. `last` marks the end of the answer. */
+  /** Events of one type, with the names of their fields only once. `last` marks the end of the answer. */
   z.object({
     type: z.literal('history'),
     run: z.string().max(64),
@@ -204,56 +166,38 @@ export type RunPhase = (typeof phases)[number]
 export type RunFacts = z.output<typeof runFacts>
 export type RunStatus = z.output<typeof runStatus>
 export type ShownLesson = z.output<typeof shownLesson>
-export type RoomPlan = z.output<typeof plan>
-export type About = z.output<typeof about>
+export type RoomPlan = z.output<typeof plan> & ExtraPlan
+export type About = z.output<typeof about> & ExtraAbout
+/** The fields that extras declare. */
+export interface ExtraPlan extends Record<never, never> {}
+export interface ExtraAbout extends Record<never, never> {}
 export type WorkerReport = z.output<typeof report>
 export type RunAsk = z.output<typeof ask>
 export type RunMessage = z.output<typeof message>
 
-export const noPlan: RoomPlan = {
-  assignment: asTheyCame,
-  latecomers: true,
-  classes: [],
-  columns: null,
-  lesson: null,
-  sharedRows: null,
-  run: null,
-}
-export const nothingSaid: About = {
+const noPlan: z.output<typeof plan> = { assignment: asTheyCame, latecomers: true, lesson: null, run: null }
+export const nothingSaid: z.output<typeof about> = {
   backend: null,
   busy: false,
   before: null,
   preparing: null,
-  pictures: [],
-  passages: null,
-  table: null,
-  asksSums: null,
-  largePicturesSeconds: null,
-  photos: 'missing',
   headless: false,
-  row: null,
-  model: null,
   browser: null,
   keepsTo: null,
 }
 
 /** Whether a tab stays out of runs with this data set that others start. */
 export const keepsOut = ({ keepsTo }: Pick<About, 'keepsTo'>, dataset: unknown): boolean =>
-  keepsTo === 'itself' || ((keepsTo === 'pictures' || keepsTo === 'table') && keepsTo !== userDataOf({ dataset })?.brought)
+  keepsTo !== null && keepsTo !== userDataOf({ dataset })?.brought
 
 export const isActive = ({ phase }: { phase: RunPhase }): boolean => phase === 'preparing' || phase === 'running' || phase === 'paused'
 
 const readPlan = reader(plan, noPlan)
 /** Returns the host's decisions about runs. */
-export const planOf = ({ phase, plan }: RoomState): RoomPlan => (phase === 'joined' ? readPlan(plan) : noPlan)
-/** A tab that stands in as host of a locked room keeps the run going. It can start no other one, and decides nothing else. */
-export function keptPlan(owners: unknown, standIns: unknown): RoomPlan {
-  const [kept, { run }] = [readPlan(owners), readPlan(standIns)]
-  return { ...kept, run: run && run.run === kept.run?.run ? { ...run, config: kept.run.config } : null }
-}
+export const planOf = ({ phase, plan }: Pick<RoomState, 'phase' | 'plan'>) => (phase === 'joined' ? readPlan(plan) : noPlan)
 export const readAbout = reader(about, nothingSaid)
 export const readReport = reader(report, null)
-/** Returns null for nonsense, and 'new' for a message of a kind that only other versions know. */
+/** Returns null for nonsense, and 'new' for a message of a kind that only extras or other versions know. */
 export const readMessage = kindReader(message)
 /** Like `readMessage`. */
 export const readAsk = kindReader(ask)
@@ -272,14 +216,18 @@ function kindReader<T>(schema: z.ZodType<T> & Parameters<typeof isNewTo>[0]): (v
 }
 
 /** Returns a function that checks each object only once, and returns `otherwise` for invalid values. */
-function reader<T, N>(schema: z.ZodType<T>, otherwise: N): (value: unknown) => T | N {
-  const known = new WeakMap<object, T | N>()
+export function reader<T, N>(schema: z.ZodType<T>, otherwise: N): (value: unknown) => T | N {
+  return remembered((value) => schema.safeParse(value).data ?? otherwise)
+}
+
+/** Returns a function that computes its result only once for each object. */
+export function remembered<Value, Result>(compute: (value: Value) => Result): (value: Value) => Result {
+  const known = new WeakMap<object, Result>()
+  const ofOthers = {}
   return (value) => {
-    if (typeof value !== 'object' || value === null) return otherwise
-    const before = known.get(value)
-    if (before !== undefined) return before
-    const read = schema.safeParse(value).data ?? otherwise
-    known.set(value, read)
-    return read
+    // Whatever is no object means the same to all schemas here.
+    const key = typeof value === 'object' && value !== null ? value : ofOthers
+    if (!known.has(key)) known.set(key, compute(value))
+    return known.get(key) as Result
   }
 }

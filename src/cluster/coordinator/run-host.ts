@@ -1,9 +1,9 @@
-import { type DataChoice, fitsLayout, MIN_EXAMPLES, modalityOf, readLayout, sum, type UserData, userDataOf } from '../../engine/index.ts'
+import { type DataChoice, modalityOf, userDataOf } from '../../engine/index.ts'
 import type { PeerId, Room } from '../../p2p/index.ts'
 import { type Decision, firstStatus, type HostKnowledge, hasPaused, nextDecision, steer } from './decisions.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
-import { isActive, keepsOut, planOf, type RunAsk, type RunStatus, readAbout, readReport } from './plan.ts'
-import { withClass } from './taught-classes.ts'
+import { isActive, keepsOut, planOf, type RoomPlan, type RunStatus, readAbout, readAsk, readReport } from './plan.ts'
+import { RoomFields } from './room-extras.ts'
 import { type Candidate, workerOf } from './workers.ts'
 
 /**
@@ -15,10 +15,13 @@ export class RunHost {
   private heard = new Map<PeerId, { what: unknown; atMs: number }>()
   private losses = new Map<PeerId, string>()
   private deciding = false
+  /** The tab from which this one is receiving what the workers begin with. */
+  awaited: PeerId | null = null
 
   constructor(
     private readonly room: Room,
     private readonly metrics: MetricsRelay,
+    private readonly fields: RoomFields,
   ) {}
 
   /** Called when a tab is gone. The reason is a sentence. */
@@ -27,20 +30,22 @@ export class RunHost {
   }
 
   /** Does what a tab asks for, or returns the reason why not. */
-  answer(from: PeerId, ask: RunAsk | 'new'): string | null {
+  answer(from: PeerId, asked: unknown): string | null {
+    const ask = this.read(asked)
+    if (ask === null) return 'The host does not understand this request.'
     if (ask === 'new') return 'The host has an older version of the lab, which cannot do this. Its page has to be reloaded.'
     const state = this.room.getState()
     const { locked, standsIn, tabs, hostId } = state
     const { run } = planOf(state)
     const nameOf = (id: PeerId | null) => tabs.find((member) => member.id === id)?.name ?? 'Another tab'
-    const changesClasses = ask.type === 'nameClass' || ask.type === 'removeClass'
     if (locked && (from !== hostId || standsIn)) {
       const who = standsIn ? 'whoever locked it, and is away for a moment,' : `its host (${nameOf(hostId)})`
-      return `The room is locked: only ${who} can ${changesClasses ? 'change the classes' : ask.type === 'chooseColumns' ? 'choose columns' : 'start, pause or stop runs'}.`
+      return `The room is locked: only ${who} can ${'request' in ask ? ask.request.doing : 'start, pause or stop runs'}.`
     }
-    if (changesClasses) return this.changeClasses(ask)
-    if (ask.type === 'chooseColumns') {
-      this.room.decide({ ...planOf(state), columns: ask.columns })
+    if ('request' in ask) {
+      const changes = ask.request.answer(ask.value, this.fields.planOf(state))
+      if (typeof changes === 'string') return changes
+      this.change(changes)
       return null
     }
     if (ask.type === 'start') return this.start(ask.config, null, from, ask.hasWeights)
@@ -62,24 +67,29 @@ export class RunHost {
     const willing = state.tabs.filter(({ id, about }) => id === askedBy || !keepsOut(readAbout(about), choiceIn(config).dataset))
     if (self && !willing.includes(self))
       return `${self.name}, the host of this room, is doing something else. Choose “Simulated here”, or leave the room.`
-    const free = willing.filter(({ link, about }) => link === 'open' && !readAbout(about).busy && mayTrain(about, config))
-    if (free.length === 0 && self && !mayTrain(self.about, config)) return nobodyBrings(config)
+    const free = willing.filter(({ link, about }) => link === 'open' && !readAbout(about).busy && this.mayTrain(about, config))
+    if (free.length === 0 && self && !this.mayTrain(self.about, config)) return nobodyBrings(config)
     const status = firstStatus(config, free, assignment, saved)
     if (typeof status === 'string') return status
     this.losses.clear()
+    this.awaited = null
     this.heard.clear()
     this.decide(hasWeights ? { ...status, restored: true, weightsFrom: askedBy } : status)
     return null
   }
 
-  private changeClasses(ask: Extract<RunAsk, { type: 'nameClass' | 'removeClass' }>): string | null {
-    const plan = planOf(this.room.getState())
-    if (plan.run && isActive(plan.run)) return 'Wait until the run is over: classes cannot be changed while a model learns them.'
-    const classes =
-      ask.type === 'nameClass' ? withClass(plan.classes, ask.key, ask.name) : plan.classes.filter(({ key }) => key !== ask.key)
-    if (typeof classes === 'string') return classes
-    this.room.decide({ ...plan, classes })
-    return null
+  /** Reads a request of the core or of an extra. Returns null for nonsense, and 'new' for one that only other versions know. */
+  read(asked: unknown) {
+    const ask = readAsk(asked)
+    const request = ask === 'new' && this.fields.requestOf((asked as { type: string }).type)
+    if (!request) return ask
+    const { success, data: value } = request.schema.safeParse(asked)
+    return success ? { request, value } : null
+  }
+
+  /** @throws RoomError on a page that is not the host */
+  change(changes: Partial<RoomPlan>): void {
+    this.room.decide({ ...this.fields.planOf(this.room.getState()), ...changes })
   }
 
   /** Orders all tabs to send the states of their workers, or ends that order. Only possible during a pause. */
@@ -102,7 +112,7 @@ export class RunHost {
   private decide(run: RunStatus): void {
     this.metrics.sendAll()
     this.deciding = true
-    this.room.decide({ ...planOf(this.room.getState()), run })
+    this.change({ run })
     this.deciding = false
     this.consider()
   }
@@ -115,12 +125,18 @@ export class RunHost {
     const isAway = (id: PeerId | undefined) => state.tabs.some((member) => member.id === id && member.link !== 'open')
     return state.tabs.flatMap(({ id, name, link, about }) => {
       const { backend, busy, before } = readAbout(about)
-      if (link !== 'open' || !backend || busy || assignment.sitOut.includes(id) || !mayTrain(about, config)) return []
+      if (link !== 'open' || !backend || busy || assignment.sitOut.includes(id) || !this.mayTrain(about, config)) return []
       const worker = before?.run === run ? before.worker : null
       if (worker === null && keepsOut(readAbout(about), config.dataset)) return []
       // Wait until the page that was this worker before has been removed from the room.
       return worker !== null && isAway(workers[worker]?.id) ? [] : [{ id, name, worker }]
     })
+  }
+
+  /** For a run with user data, a tab must have enough of it, or a shard from a script. */
+  private mayTrain(said: unknown, config: unknown): boolean {
+    const [about, choice] = [this.fields.aboutOf(said), choiceIn(config)]
+    return !userDataOf(choice) || about.hasShard || this.fields.extras.some((extra) => extra.hasDataFor?.(choice, about))
   }
 
   private knowledge(status: RunStatus): HostKnowledge {
@@ -131,6 +147,7 @@ export class RunHost {
       self: this.room.selfId,
       present: new Set(tabs.map(({ id }) => id)),
       candidates: this.candidates(status),
+      awaited: this.awaited && (tabs.find(({ id }) => id === this.awaited)?.name ?? 'A tab that has left'),
       lossOf: (id) => this.losses.get(id) ?? `${status.workers[workerOf(status, id)]?.name ?? 'A tab'} is gone.`,
       reportOf: (id) => {
         const report = readReport(this.room.reports.get(id))
@@ -157,20 +174,5 @@ export class RunHost {
 }
 
 const choiceIn = (config: unknown): DataChoice => (typeof config === 'object' && config !== null ? config : {})
-
-/** For a run with user data, a tab must have enough images or texts, a table with the run's columns, or a shard from a script. */
-function mayTrain(about: unknown, config: unknown): boolean {
-  const { pictures, passages, table, hasShard } = readAbout(about)
-  const choice = choiceIn(config)
-  const user = userDataOf(choice)
-  if (!user || hasShard) return true
-  const layout = readLayout(String(choice.table))
-  const brought: Record<UserData['brought'], boolean> = {
-    pictures: sum(pictures.map(({ count }) => count)) >= MIN_EXAMPLES,
-    passages: (passages ?? 0) >= MIN_EXAMPLES,
-    table: table !== null && layout !== null && fitsLayout(table.outline, layout),
-  }
-  return brought[user.brought]
-}
 
 const nobodyBrings = (config: unknown) => `To train, one tab needs ${modalityOf(choiceIn(config)).user.needed}, or choose another data set.`

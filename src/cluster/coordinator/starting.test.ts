@@ -184,7 +184,7 @@ describe('starting', () => {
       'The room is locked: only whoever locked it, and is away for a moment, can start',
     )
     expect(() => b.coordinator.decide({ latecomers: false })).toThrow('Only the host can decide this')
-    const refused = expect(c.coordinator.nameClass('fish', 'Fish')).rejects.toThrow('can change the classes')
+    const refused = expect(c.coordinator.pause()).rejects.toThrow('is away for a moment, can start, pause or stop')
     await world.settle()
     await refused
     const back = await world.comeLate(a.storage)

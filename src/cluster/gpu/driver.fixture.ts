@@ -1,7 +1,7 @@
 /* Stands between the engine and the real WebGPU driver, to count what is asked of it and to inject faults. */
 
 import { onTestFinished } from 'vitest'
-import { findGpu } from '../../engine/index.ts'
+import { findGpu } from '../../engine/backends/gpu.ts'
 
 export interface Faults {
   /** Whether the device with this number, from 0, is refused. */

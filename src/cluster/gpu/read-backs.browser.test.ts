@@ -5,8 +5,9 @@ import { chooseBackend, type MetricEvent, openBackend, type RunConfigInput } fro
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { createSimulation } from '../simulation/simulation.ts'
 import { createRunWorker, type Training } from '../worker/run-worker.ts'
+import { datasetLoader } from '../worker/worker-data.ts'
 import { watchDriver } from './driver.fixture.ts'
-import { expectAsOnCpu, openDataset, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
+import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 
 // The model is copied to the host once a second, so counts would depend on the machine's speed.
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
@@ -63,7 +64,6 @@ describe('six simulated workers', () => {
         run: 'counted',
         config: configOf({ ...settings, steps: STEPS + 3 }),
         backend: await open('wgsl'),
-        openDataset,
         onPaused,
       }),
     ])
@@ -86,7 +86,14 @@ it.each([...Object.keys(dense), 'GMC with top-k', 'GT-Muon with 4 bits'])('a tab
   const config = configOf({ ...(dense[name] ?? compressed[name]), workers: 2, steps: STEPS + 3 })
   const members = ['wgsl', 'simd'] as const
   const network = createMemoryNetwork(members)
-  const common = { run: 'counted', config, roster: { number: 1, members: [...members] }, openDataset, onEvent() {}, renewRoster() {} }
+  const common = {
+    run: 'counted',
+    config,
+    roster: { number: 1, members: [...members] },
+    load: datasetLoader(),
+    onEvent() {},
+    renewRoster() {},
+  }
   const { readBacks } = await perStep((onPaused) =>
     Promise.all(
       members.map(async (self) =>

@@ -29,8 +29,6 @@ export const withBatchNorm = {
   layers: JSON.stringify([{ op: 'conv', out: 4, stride: 2 }, { op: 'gelu' }, { op: 'batch-norm' }, { op: 'mean-pool' }]),
 } as const
 
-export const openDataset = () => Promise.reject(new Error('not asked for'))
-
 export async function trained(config: RunConfig, backend: Backend, onEvent?: (event: MetricEvent) => void) {
   const events: MetricEvent[] = []
   let model: Float32Array = new Float32Array()
@@ -38,7 +36,6 @@ export async function trained(config: RunConfig, backend: Backend, onEvent?: (ev
     run: 'small',
     config,
     backend,
-    openDataset,
     onEvent(event) {
       events.push(event)
       onEvent?.(event)

@@ -8,12 +8,12 @@ import {
   learningAtOnce,
   partnersOf,
   type RunConfig,
+  type RunSpeed,
   readLayout,
   roundsPerEpoch,
   stepsPerRound,
   tryResolve,
 } from '../../engine/index.ts'
-import type { RunSpeed } from '../../engine/speed/index.ts'
 import { parametersOf, secondsPerStep } from './rehearsal.ts'
 
 /** Evaluating a model on an image takes about a third of the time of learning from it. */

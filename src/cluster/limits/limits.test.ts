@@ -74,7 +74,6 @@ describe('the advice', () => {
     const { summary } = await simulate({
       run: 'limits',
       config,
-      openDataset: () => Promise.reject(new Error('not asked for')),
       backend,
       links: { bitsPerSecond: 1e4, downBitsPerSecond: 1e4, latencyMs: 20 },
     })

@@ -97,7 +97,7 @@ export async function memoryLine(config: RunConfig, threads: number, machine: Ma
   const keeps = hasClients(config) && keptByClients ? 'an algorithm whose clients keep nothing, such as fedavg, ' : ''
   const fewer = `${keeps}fewer workers than ${config.workers}, or a smaller model than ${config.model}`
   const refuse = (need: string, helps: string) => {
-    throw new LabError('backend', `memory: this run needs about ${need}. What helps: ${helps}`)
+    throw new MemoryRefusal('backend', `memory: this run needs about ${need}. What helps: ${helps}`)
   }
   if (inKernels > mostInKernels)
     refuse(`${gigabytes(inKernels)} in a thread, and WebAssembly has at most ${gigabytes(mostInKernels)}`, `more threads, ${fewer}`)
@@ -155,3 +155,6 @@ function shareSent({ compressor }: RunConfig): number {
   if ('ratio' in compressor) return Math.min(1, 2 * Number(compressor.ratio))
   return { byte: 1 / 4, sign: 1 / 32 }[compressor.id as string] ?? 1
 }
+
+/** A run is too large for this machine. */
+export class MemoryRefusal extends LabError {}

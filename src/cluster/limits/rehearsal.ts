@@ -15,7 +15,7 @@ import {
   withGroups,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
-import { runQuadratic } from '../reference/index.ts'
+import { runQuadratic } from '../reference/quadratic-run.ts'
 import { mixingOf } from '../worker/partners.ts'
 
 export interface Rehearsal {

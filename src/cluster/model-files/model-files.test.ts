@@ -4,8 +4,6 @@ import {
   buildModel,
   chooseBackend,
   cifarFormats,
-  classify,
-  continueText,
   imagesOf,
   initialParameters,
   initialState,
@@ -19,10 +17,15 @@ import {
   tensorsOf,
 } from '../../engine/index.ts'
 import { modelsWithEveryLayer } from '../../engine/models/every-layer.fixture.ts'
+import { writeOnnx } from '../../extras/models/export/onnx.ts'
+import { OnnxGraph } from '../../extras/models/export/onnx-graph.ts'
+import { writeLayers } from '../../extras/models/export/onnx-layers.ts'
+import { classify } from '../../extras/own-data/inference/classify.ts'
+import { writePage } from '../../extras/own-data/inference/write-page.ts'
+import { continueText } from '../../extras/own-data/text/continue-text.ts'
 import { cifar10Model } from './cifar10-model.ts'
-import { readSafetensors, trainedIn, workersFrom, writeOnnx, writePage, writeSafetensors } from './index.ts'
-import { OnnxGraph } from './onnx-graph.ts'
-import { writeLayers } from './onnx-layers.ts'
+import { trainedIn, workersFrom } from './models-of-runs.ts'
+import { readSafetensors, writeSafetensors } from './safetensors.ts'
 
 const IMAGES = 6
 const images = await shapes10.testImages(IMAGES)

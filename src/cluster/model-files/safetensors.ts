@@ -201,3 +201,14 @@ function parsed(json: Uint8Array): Record<string, unknown> {
     return {}
   }
 }
+
+/** Largest number of letters converted at once, because functions accept a limited number of arguments. */
+const LETTERS = 0x8000
+
+export function base64Of(bytes: Uint8Array): string {
+  // Newer browsers have this, which is many times as fast.
+  const native = (bytes as { toBase64?(): string }).toBase64?.()
+  if (native !== undefined) return native
+  const pieces = Array.from({ length: Math.ceil(bytes.length / LETTERS) }, (_, i) => bytes.subarray(i * LETTERS, (i + 1) * LETTERS))
+  return btoa(pieces.map((piece) => String.fromCharCode(...piece)).join(''))
+}

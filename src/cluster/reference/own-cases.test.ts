@@ -13,7 +13,7 @@ import {
   topologyNames,
 } from '../../engine/index.ts'
 import { inFloat64, unusualValues } from './float64.fixture.ts'
-import { verifyTrajectory } from './index.ts'
+import { verifyTrajectory } from './trajectory.ts'
 
 // Compares every method with its box, which runs in float64, and with the stored cases of `lab verify`.
 

@@ -1,10 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, resolveStored } from '../../engine/index.ts'
-import { readMetricLine, readSweepSummary, simulate } from '../index.ts'
+import { readSweepSummary } from '../../extras/experiments/sweep/sweep-summary.ts'
+import { simulate } from '../simulation/simulation.ts'
+import { readMetricLine } from './metric-lines.ts'
 
-/** A file that a release has written, from src/released. */
-const stored = (name: string) => readFileSync(new URL(`../../released/${name}`, import.meta.url), 'utf8')
+/** A file that a release has written, from src/cluster/results/released. */
+const stored = (name: string) => readFileSync(new URL(`./released/${name}`, import.meta.url), 'utf8')
 
 /** Collects the types of values by their path, such as `accuracy.mean` → `number`. All items of a list share one path. */
 function kindsOf(value: unknown, place = '', kinds = new Map<string, Set<string>>()): Map<string, Set<string>> {
@@ -35,7 +37,6 @@ it('a run of 41407ff that is repeated writes the same keys, the same kinds of va
   const { summary } = await simulate({
     run: 'again',
     config: resolveStored(JSON.parse(stored('41407ff/config.json'))).config,
-    openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
     backend: await openBackend(await chooseBackend('simd')),
     onEvent: (event) => events.push(event),
   })
@@ -57,7 +58,6 @@ it('a run of eb034445 goes on with the same numbers, although shards, clients an
     const { summary } = await simulate({
       run: 'again',
       config: resolveStored({ version, ...written }).config,
-      openDataset: () => Promise.reject(new Error('Shapes-10 is built in')),
       backend: await openBackend(await chooseBackend('simd')),
       onEvent: () => {},
     })

@@ -56,7 +56,6 @@ async function train(on: Backend, input: RunConfigInput) {
     run: 'astray',
     config: parseRunConfig({ ...many, ...same, learningRate: 0.1, ...input }),
     backend: on,
-    openDataset: () => Promise.reject(new Error('not asked for')),
     onEvent: (event) => events.push(event),
   })
   return { ...summary, losses: events.flatMap((event) => (event.type === 'step' ? [event.loss] : [])) }
@@ -110,7 +109,7 @@ it('sends no numbers that noise does not hide, whatever the settings allow', asy
     algorithm: { id: 'fednova' },
   })
   const hidden = parseRunConfig({ ...config, algorithm: { id: 'fedavg' }, privacy: { id: 'noise' } })
-  const options = { run: 'r', backend, openDataset: () => Promise.reject(new Error('not asked for')) }
+  const options = { run: 'r', backend }
   await expect(simulate({ ...options, config: { ...config, privacy: hidden.privacy } })).rejects.toThrow(
     /fednova sends numbers that noise does not hide/,
   )

@@ -11,7 +11,6 @@ const runWith = (config: RunConfigInput) =>
   withEvents(simulate, {
     run: 'attack',
     config: parseRunConfig({ workers: 4, trainImages: 80, testImages: 20, steps: 10, batchSize: 2, augment: false, ...config }),
-    openDataset: () => Promise.reject(new Error('not asked for')),
     backend,
   })
 

@@ -12,6 +12,7 @@ import { createMemoryNetwork } from '../../p2p/index.ts'
 import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
 import { stragglingBackend } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
+import { datasetLoader } from '../worker/worker-data.ts'
 
 /** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run cluster/bounded-staleness` measures. */
 const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)
@@ -42,7 +43,7 @@ async function runWithHiccups(input: RunConfigInput): Promise<{ seconds: number;
         self,
         roster: { number: 1, members: ids },
         transport: network.transport(self),
-        openDataset: () => Promise.reject(new Error('not asked for')),
+        load: datasetLoader(),
         backend: stragglingBackend(backend, faults),
         renewRoster: () => {},
         onEvent: (event) => events.push(event),

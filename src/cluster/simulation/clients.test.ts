@@ -37,7 +37,7 @@ const many: RunConfigInput = {
   workers: 1,
 }
 
-const options = { run: 'clients', openDataset: () => Promise.reject(new Error('not asked for')) }
+const options = { run: 'clients' }
 
 async function train(input: RunConfigInput): Promise<MetricEvent[]> {
   const events: MetricEvent[] = []
@@ -119,7 +119,7 @@ it.each<RunConfigInput>([
     }
     const dataset = { ...shapes10, isOnDisk, trainImages }
     const config = parseRunConfig({ ...many, algorithm: { id: 'fedavg' }, dataset: 'cifar10', workers: 2, ...input })
-    await simulate({ ...options, config, backend, openDataset: async () => dataset, onEvent: (event) => events.push(event) })
+    await simulate({ ...options, config, backend, place: { openDataset: async () => dataset }, onEvent: (event) => events.push(event) })
     const medians = events.flatMap((event) => (event.type === 'evaluation' ? event.clientsMedian : []))
     return { readLater, learned: { models: [...modelOf(events)], medians } }
   }

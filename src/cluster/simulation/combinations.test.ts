@@ -1,16 +1,8 @@
 /* Random combinations of features. TABSWARM_COMBINATIONS says how many each algorithm gets. */
 
 import { expect, it } from 'vitest'
-import {
-  algorithms,
-  chosenOf,
-  classify,
-  loadEvaluationSet,
-  type RunConfig,
-  randomStream,
-  shapes10,
-  tryResolve,
-} from '../../engine/index.ts'
+import { algorithms, chosenOf, loadEvaluationSet, type RunConfig, randomStream, shapes10, tryResolve } from '../../engine/index.ts'
+import { classify } from '../../extras/own-data/inference/classify.ts'
 import { packWorker, unpackWorker } from '../checkpoint/checkpoint.ts'
 import { modelOfRun } from '../model-files/models-of-runs.ts'
 import { readSafetensors, writeSafetensors } from '../model-files/safetensors.ts'
@@ -48,7 +40,6 @@ async function trained(config: RunConfig, saved?: SimulatedWorkerState[], until?
     config,
     saved,
     backend: simd,
-    openDataset: () => Promise.reject(new Error('not asked for')),
     onPaused: () => simulation.stop(),
     onEvent(event) {
       if (event.type === 'finished') found.hash = event.parametersSha256

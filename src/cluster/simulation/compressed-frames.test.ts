@@ -2,8 +2,10 @@
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { compressorSchema, createCompressor, decode, type FewerBits, type Message, plainVectors, randomStream } from '../../engine/index.ts'
-import { crc32, decodeFrame, encodeFrame } from '../../p2p/index.ts'
+import { decode } from '../../engine/base/message.ts'
+import { compressorSchema, createCompressor, type FewerBits, type Message, plainVectors, randomStream } from '../../engine/index.ts'
+import { crc32 } from '../../p2p/index.ts'
+import { decodeFrame, encodeFrame } from '../../p2p/wire/frame.ts'
 
 const HEADERS = 48
 const allBits = [16, 8, 2, 1] as const

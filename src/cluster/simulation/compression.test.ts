@@ -14,8 +14,8 @@ import {
   randomStream,
   withCompression,
 } from '../../engine/index.ts'
-import { openDataset, smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
-import { runQuadratic } from '../reference/index.ts'
+import { smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
+import { runQuadratic } from '../reference/quadratic-run.ts'
 import { mixingOf } from '../worker/partners.ts'
 import { simulate } from './simulation.ts'
 
@@ -143,7 +143,7 @@ it('the server answers with no more bytes than a worker sends', async () => {
   const sentBy = async (compressDownlink: boolean) => {
     const compression = { compressUpdates: true, compressor: { id: 'top-k', ratio: 0.05 }, valueBits: 1, compressDownlink } as const
     const config = smallRun({ workers: 8, steps: 8, algorithm: { id: 'diloco', localSteps: 2 }, aggregation: 'server', ...compression })
-    const { summary } = await simulate({ run: 'bytes', config, backend, openDataset })
+    const { summary } = await simulate({ run: 'bytes', config, backend })
     expect(summary.consensusDistance).toBe(0)
     const [server, worker] = summary.workers.map(({ sentBytes }) => sentBytes.payload)
     return server / 7 / worker

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { parseRunConfig, participantsOf, type RunConfigInput, twoWayTopologies } from '../../engine/index.ts'
+import { parseRunConfig, participantsOf, type RunConfigInput } from '../../engine/index.ts'
+import { twoWayTopologies } from '../../engine/topology/graphs.ts'
 import { mixingOf, spectralGapOf } from '../worker/partners.ts'
 
 const config = (input: RunConfigInput) => parseRunConfig({ workers: 6, participation: 0.5, ...input })

@@ -11,9 +11,11 @@ import {
   userDataOf,
   workloadOf,
 } from '../../engine/index.ts'
-import { type MachineMemory, memoryLine } from '../limits/index.ts'
-import { createThreadedSimulation, type StartThread, startBatchHelpers } from '../threads/index.ts'
-import { createSimulation, type Simulation, type SimulationOptions, type Sources } from './simulation.ts'
+import { type MachineMemory, memoryLine } from '../limits/memory.ts'
+import { type StartThread, startBatchHelpers } from '../threads/thread-link.ts'
+import { createThreadedSimulation } from '../threads/threaded-simulation.ts'
+import type { DataPlace } from '../worker/data-loader.ts'
+import { createSimulation, type Simulation, type SimulationOptions } from './simulation.ts'
 import { type SimulationResult, type WholeRunOptions, wholeRun } from './whole-run.ts'
 
 /** CPU cores that a worker computes on. */
@@ -32,13 +34,13 @@ export interface Machine {
   /** Makes the files of a data set ready, which each thread then opens itself. Absent if threads fetch them. */
   prepareDataset?(name: string): Promise<unknown>
   /** What workers need in the calling thread. Absent if that has to stay free, so that even a single worker gets another. */
-  here?: Sources
-  /** Absent: a run is not compared with it. null: its size is not known. */
-  memory?: MachineMemory | null
+  here?: DataPlace
+  /** null if its size is not known */
+  memory: MachineMemory | null
 }
 
 type Planned = Pick<SimulationOptions, 'config' | 'links' | 'signal' | 'onProgress'>
-type Options = Omit<SimulationOptions, 'config' | 'links' | 'backend' | keyof Sources | 'ports'>
+type Options = Omit<SimulationOptions, 'config' | 'links' | 'backend' | 'place' | 'ports'>
 
 export interface Placement {
   choice: BackendChoice
@@ -72,14 +74,14 @@ export async function placeSimulation({ config, links, ...following }: Planned, 
   const giveBack = () => cores?.giveBack()
   const create = (options: Options) =>
     here && opened && threads === 1
-      ? createSimulation({ ...options, ...here, config, links, backend: opened })
+      ? createSimulation({ ...options, place: here, config, links, backend: opened })
       : createThreadedSimulation({ ...options, config, links, choice, threads, startThread })
   const simulate: Placement['simulate'] = ({ signal, ...options }) => {
     const helpers = opened && config.workers === 1 ? startBatchHelpers(opened, machine.maxThreads - 1, startThread) : null
     return wholeRun({ ...options, config, signal }, choice, (onEvent) => create({ ...options, onEvent })).finally(helpers?.end)
   }
   try {
-    const memoryNote = memory === undefined || isOnGpu(choice.name) ? null : await memoryLine(config, threads, memory)
+    const memoryNote = isOnGpu(choice.name) ? null : await memoryLine(config, threads, memory)
     if (hasFiles(config)) await machine.prepareDataset?.(config.dataset)
     // Otherwise all threads would download it at once.
     if (isPretrained(config.model)) await here?.loadBackbone?.()

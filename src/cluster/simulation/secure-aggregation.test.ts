@@ -11,6 +11,7 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { createRunWorker, type RunWorker } from '../worker/run-worker.ts'
+import { datasetLoader } from '../worker/worker-data.ts'
 
 let backend: Backend
 beforeAll(async () => {
@@ -41,7 +42,7 @@ async function run(input: RunConfigInput, vanishes = false) {
         self,
         roster,
         transport: network.transport(self),
-        openDataset: () => Promise.reject(new Error('not asked for')),
+        load: datasetLoader(),
         backend,
         repeatable: true,
         renewRoster: () => {},

@@ -28,7 +28,6 @@ async function trained(config: RunConfig) {
     run: 'settings',
     config,
     backend,
-    openDataset: () => Promise.reject(new Error('not asked for')),
     onEvent: (event) => events.push(JSON.stringify(event, (key, value) => (/Ms$|econd|^waitedFor/.test(key) ? undefined : value))),
     onInsight(insight) {
       if (insight.type === 'models') weights = insight.averaged

@@ -29,7 +29,6 @@ const run = (change: RunConfigInput = {}, onEvent?: (event: MetricEvent) => void
   withEvents(simulate, {
     run: 'test',
     config: parseRunConfig({ ...small, ...change }),
-    openDataset: () => Promise.reject(new Error('not asked for')),
     backend,
     onEvent,
     signal,
@@ -150,7 +149,7 @@ describe('simulate', () => {
   it('says how long a slow network would take, without changing a number', async () => {
     const config = parseRunConfig({ ...small, model: 'cnn', algorithm: { id: 'd-psgd' }, topology: 'ring', evaluateEvery: 0 })
     const links = { bitsPerSecond: 20e6, latencyMs: 10 }
-    const open = { run: 'test', config, openDataset: () => Promise.reject(new Error('not asked for')), backend }
+    const open = { run: 'test', config, backend }
     const [slow, plain] = [await simulate({ ...open, links }), await simulate(open)]
     expect(slow.summary.parametersSha256).toBe(plain.summary.parametersSha256)
     expect(plain.summary.simulatedTime).toBeUndefined()
@@ -235,7 +234,6 @@ describe('createSimulation', () => {
     const simulation = await createSimulation({
       run: 'test',
       config,
-      openDataset: () => Promise.reject(new Error('not asked for')),
       backend,
       onEvent: (event) => event.type === 'step' && steps.set(event.rank, event.step),
       onPaused: (step) => paused(step),
@@ -274,7 +272,6 @@ describe('createSimulation', () => {
       const simulation = await createSimulation({
         run: 'test',
         config,
-        openDataset: () => Promise.reject(new Error('not asked for')),
         backend,
         onEvent: (event) => event.type === 'finished' && hashes.push(event.parametersSha256),
         onPaused: () => simulation.runUntil(null),
@@ -292,7 +289,6 @@ describe('createSimulation', () => {
     const simulation = await createSimulation({
       run: 'test',
       config: parseRunConfig(small),
-      openDataset: () => Promise.reject(new Error('not asked for')),
       backend,
       onProgress: (_, fraction) => fractions.push(fraction),
     })
@@ -308,7 +304,6 @@ describe('createSimulation', () => {
     const creating = createSimulation({
       run: 'test',
       config: parseRunConfig(small),
-      openDataset: () => Promise.reject(new Error('not asked for')),
       backend,
       onProgress: (_, fraction) => fraction > 0.3 && controller.abort(new Error('not wanted')),
       signal: controller.signal,

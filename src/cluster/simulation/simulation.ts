@@ -5,16 +5,14 @@
 
 import {
   type Backend,
-  type Examples,
   type Insight,
   isPersonalized,
   type MetricEvent,
   modalityOf,
-  type OpenDataset,
   type RunConfig,
   roundUp,
   SharedDevice,
-  sum,
+  userDataOf,
   type WorkerState,
   yieldToMessages,
 } from '../../engine/index.ts'
@@ -26,8 +24,8 @@ import {
   type Roster,
   type SimulatedClock,
 } from '../../p2p/index.ts'
-import { imagesToEmbed, type LoadBackbone, type OpenEmbedders, type RowsOf, withProgress, withRows } from '../backbone/embeddings.ts'
-import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training, type TrainingFacts } from '../worker/run-worker.ts'
+import { type DataPlace, type DataRun, type RunData, withData } from '../worker/data-loader.ts'
+import { createRunWorker, type RunWorker, type Training, type TrainingFacts } from '../worker/run-worker.ts'
 import { mergedCounts, refuseMissingClass } from '../worker/worker-data.ts'
 import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
 
@@ -45,20 +43,11 @@ export interface SimulatedWorkerState extends WorkerState {
 /** Workers of a checkpoint, by rank. A function is called for one worker after the other, because all together may be too large for the memory. */
 export type SavedWorkers = readonly SimulatedWorkerState[] | ((rank: number) => Promise<SimulatedWorkerState>)
 
-/** Where a thread gets its data and the backbone. */
-export interface Sources {
-  openDataset: OpenDataset
-  /** For runs that start from the backbone. */
-  openEmbedders?: OpenEmbedders
-  /** For runs that fine-tune it. */
-  loadBackbone?: LoadBackbone
-}
-
-export interface SimulationOptions extends Sources {
+export interface SimulationOptions extends Pick<DataRun, 'brought'> {
   run: string
   config: RunConfig
-  /** Pictures of each worker, by rank, as in RunWorkerOptions. Null for workers in other threads. */
-  userExamples?: readonly (Examples | null)[]
+  /** By default, there is only the built-in data set. */
+  place?: DataPlace
   backend: Backend
   onEvent?(event: MetricEvent): void
   onInsight?(insight: Insight): void
@@ -113,7 +102,7 @@ export function simulate({ signal, ...options }: SimulationOptions): Promise<Sim
 export async function createSimulation(options: SimulationOptions): Promise<LocalSimulation> {
   const workers = new WorkersHere(options)
   try {
-    await withRows(options, (rowsOf) => workers.prepare(rowsOf))
+    await withData({ ...options, together: options }, options.place ?? {}, (data) => workers.prepare(data))
     return workers
   } catch (error) {
     workers.dispose()
@@ -133,6 +122,8 @@ class WorkersHere implements LocalSimulation {
   private readonly waiting = new Set<number>()
   private limit: number | null = null
   private training = false
+  /** What a worker has thrown after its `run` had ended. */
+  private failure: unknown = null
   /** Called when all workers wait or the run is over. */
   private readonly savers: (() => void)[] = []
 
@@ -146,23 +137,20 @@ class WorkersHere implements LocalSimulation {
     this.network = createMemoryNetwork(peersHere, { links, seed: config.seed, ports: portsElsewhere })
   }
 
-  async prepare(rowsOf: RowsOf): Promise<void> {
-    const { config, userExamples, onProgress, signal } = this.options
-    const openDataset = once(this.options.openDataset)
-    const total = userExamples ? sum(userExamples.map((own) => own?.labels.length ?? 0)) : imagesToEmbed(config)
-    const counting = withProgress(rowsOf, total, (fraction) => onProgress?.('photos', fraction))
+  async prepare(data: RunData): Promise<void> {
+    const { config, signal } = this.options
     for (const [index, rank] of this.ranks.entries()) {
       await yieldToMessages()
       signal?.throwIfAborted()
-      this.workers.push(await this.workerAt(rank, index, { openDataset, rowsOf: counting }))
+      this.workers.push(await this.workerAt(rank, index, data))
     }
     this.shards = mergedCounts(this.workers.map(({ facts }, i) => ({ worker: this.ranks[i], counts: facts.shards })))
     // A single worker may lack classes: that shows what it would gain from others.
     if (this.ranks.length === config.workers && config.workers > 1) refuseMissingClass(config, this.shards)
   }
 
-  private async workerAt(rank: number, index: number, sources: Pick<RunWorkerOptions, 'openDataset' | 'rowsOf'>): Promise<RunWorker> {
-    const { run, config, backend, links, userExamples, onEvent, onInsight, onPaused, onProgress } = this.options
+  private async workerAt(rank: number, index: number, data: RunData): Promise<RunWorker> {
+    const { run, config, backend, links, onEvent, onInsight, onPaused, onProgress } = this.options
     const self = this.roster.members[rank]
     const clock = this.network.clock(self)
     const from = await savedWorker(this.options.saved, rank)
@@ -175,17 +163,15 @@ class WorkersHere implements LocalSimulation {
       from,
       transport: this.network.transport(self),
       repeatable: true,
-      ...sources,
-      loadBackbone: this.options.loadBackbone,
-      userExamples: userExamples?.[rank] ?? undefined,
+      load: data.load,
       backend: links ? onClock(backend, clock) : inStep(backend, this.ranks.length),
       // Simulated time follows from the real frames.
       sharedDevice: !links && this.ranks.length === config.workers ? this.sharedDevice : undefined,
       onEvent: (event) => onEvent?.(event),
-      // The models of many workers are large. Only with own pictures, text or personalization does each of them show something of its own.
+      // The models of many workers are large. Only with own data, text or personalization does each of them show something of its own.
       onInsight: (insight) => {
         const isOfUse = ({ own }: ShownModels) =>
-          userExamples !== undefined ||
+          userDataOf(config) !== undefined ||
           isPersonalized(config) ||
           (modalityOf(config).showsEachModel && own.length * config.workers <= MAX_SHOWN)
         if (insight.type !== 'models' || insight.rank === 0 || isOfUse(insight)) onInsight?.(insight)
@@ -197,8 +183,11 @@ class WorkersHere implements LocalSimulation {
         this.tellSavers()
         onPaused?.(step)
       },
-      // Beside the looking, which is counted for all workers together, the other stages take no time.
-      onProgress: modalityOf(config).needsBackbone
+      onFailure: (error) => {
+        this.failure ??= error
+        this.stop()
+      },
+      onProgress: data.reportsProgress
         ? undefined
         : (stage, fraction) => onProgress?.(stage, (index + partReady(stage, fraction)) / this.ranks.length),
     })
@@ -217,7 +206,9 @@ class WorkersHere implements LocalSimulation {
   async run(): Promise<boolean> {
     this.training = true
     try {
-      return (await Promise.all(this.workers.map((worker) => worker.run()))).every(Boolean)
+      const finished = await Promise.all(this.workers.map((worker) => worker.run()))
+      if (this.failure) throw this.failure
+      return finished.every(Boolean)
     } catch (error) {
       this.stop()
       throw error
@@ -265,16 +256,6 @@ class WorkersHere implements LocalSimulation {
 
   private tellSavers(): void {
     for (const tell of this.savers.splice(0)) tell()
-  }
-}
-
-/** Opens each data set only once for all workers of this process. */
-function once(open: OpenDataset): OpenDataset {
-  const opened = new Map<string, ReturnType<OpenDataset>>()
-  return (name) => {
-    const dataset = opened.get(name) ?? open(name)
-    opened.set(name, dataset)
-    return dataset
   }
 }
 

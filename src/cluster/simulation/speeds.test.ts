@@ -41,7 +41,6 @@ it('lets the slower ones rest at the end of each round', async () => {
   await simulate({
     run: 'speeds',
     config: run,
-    openDataset: () => Promise.reject(new Error('not asked for')),
     backend: await openBackend(await chooseBackend('simd')),
     onEvent: (event) => events.push(event),
   })

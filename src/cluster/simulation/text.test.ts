@@ -3,7 +3,6 @@ import {
   buildModel,
   chooseBackend,
   type DatasetManifest,
-  exposureOf,
   type Insight,
   initialParameters,
   isText,
@@ -15,6 +14,7 @@ import {
   shapes10,
   speeches,
 } from '../../engine/index.ts'
+import { exposureOf } from '../../extras/own-data/text/exposure.ts'
 import { trainedIn } from '../model-files/models-of-runs.ts'
 import { withEvents } from '../results/events.fixture.ts'
 import { simulate } from './simulation.ts'
@@ -46,7 +46,13 @@ async function run(change: RunConfigInput) {
   const insights: Insight[] = []
   const config = parseRunConfig({ workers: 3, batchSize: 4, testImages: 12, trainImages: 60, evaluateEvery: 0, weightDecay: 0, ...change })
   const backend = await openBackend(await chooseBackend('simd'))
-  const result = await withEvents(simulate, { run: 'text', config, openDataset, backend, onInsight: (said) => insights.push(said) })
+  const result = await withEvents(simulate, {
+    run: 'text',
+    config,
+    place: { openDataset },
+    backend,
+    onInsight: (said) => insights.push(said),
+  })
   return { ...result, insights }
 }
 

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, parseRunConfig, type StepEvent } from '../../engine/index.ts'
 import { createMemoryNetwork, type PeerId, type Transport } from '../../p2p/index.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
+import { datasetLoader } from '../worker/worker-data.ts'
 import { type Faults, lossyTransport, noFaults, stragglingBackend } from './fault-injection.ts'
 
 /** Trains two workers, the second with trouble, and returns their events. If a message is lost, it is the first one of that worker. */
@@ -29,7 +30,7 @@ async function runWith(faults: Faults): Promise<MetricEvent[]> {
         self,
         roster: { number: 1, members: ids },
         transport: lossyTransport(network.transport(self), own, () => draws.shift() ?? 1),
-        openDataset: () => Promise.reject(new Error('not asked for')),
+        load: datasetLoader(),
         backend: stragglingBackend(backend, own),
         renewRoster: () => {},
         onEvent: (event) => events.push(event),

@@ -1,7 +1,6 @@
 /* Fault injection: makes a worker a straggler, or its links lossy. */
 
-import type { Backend } from '../../engine/index.ts'
-import { sleep } from '../../engine/index.ts'
+import { type Backend, sleep } from '../../engine/index.ts'
 import type { PeerId, Transport } from '../../p2p/index.ts'
 
 /** What goes wrong at one worker, on purpose. It costs time but changes no result. */

@@ -1,7 +1,8 @@
-import type { chooseBackend, OpenDataset, TuningStore } from '../../engine/index.ts'
-import type { MachineMemory } from '../limits/index.ts'
+import type { chooseBackend, TuningStore } from '../../engine/index.ts'
+import type { MachineMemory } from '../limits/memory.ts'
 import type { Cores } from '../simulation/placement.ts'
-import type { StartThread } from '../threads/index.ts'
+import type { StartThread } from '../threads/thread-link.ts'
+import type { DataPlace, DataSource } from '../worker/data-loader.ts'
 import type { CheckpointStore } from './stored-simulation.ts'
 import type { StateStore } from './worker-states.ts'
 
@@ -19,7 +20,9 @@ export interface Platform {
   memory: MachineMemory | null
   threadsIn(datasetsUrl: string): StartThread
   /** Where data sets and the backbone come from, if not from the address that a command names. */
-  ownFiles?: { openDataset: OpenDataset; loadBackbone(): Promise<Uint8Array> }
+  ownFiles?: Pick<DataPlace, 'openDataset' | 'loadBackbone'>
+  /** The kinds of data that extras add. */
+  sources: readonly DataSource[]
   /** number of cores of the machine */
   cores: number
   /** Takes up to `most` cores that no other worker uses, perhaps none. */

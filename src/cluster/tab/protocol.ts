@@ -21,8 +21,8 @@ export type WorkerCommand =
       datasetsUrl: string
       /** Port to the shared worker that links the tabs of this browser; null if there is none. */
       switchboard: MessagePort | null
-      /** The pictures to learn from if the data set is `own`. They stay in this worker. */
-      userExamples?: Examples
+      /** What this tab brings to a run with user data. It stays in this worker. */
+      brought?: Examples
     }
   /** The state that such a worker waits for. `isMoved`: nobody else has its vectors, so they are transferred. */
   | { type: 'restore'; worker: WorkerState; isMoved?: boolean }
@@ -34,7 +34,7 @@ export type WorkerCommand =
       datasetsUrl: string
       /** States to continue from, or the step after which the computer has stored them. */
       saved?: SimulatedWorkerState[] | number
-      userExamples?: Examples[]
+      brought?: Examples[]
       /** Store the run now and then while it trains. */
       storing?: boolean
     }

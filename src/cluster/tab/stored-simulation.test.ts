@@ -36,7 +36,6 @@ async function simulation(options: Partial<SimulationOptions> = {}) {
     run: 'stored',
     config,
     backend: await openBackend(await chooseBackend('simd')),
-    openDataset: () => Promise.reject(new Error('not asked for')),
     onEvent: (event) => events.push(event),
     ...options,
   })

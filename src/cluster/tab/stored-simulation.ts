@@ -4,8 +4,8 @@
  */
 
 import { messageOf, type PieceReader, type RunConfig } from '../../engine/index.ts'
+import { checkpointPieces, openCheckpoint } from '../checkpoint/checkpoint.ts'
 import { Checkpointing } from '../checkpoint/checkpointing.ts'
-import { checkpointPieces, openCheckpoint } from '../checkpoint/index.ts'
 import type { SavedWorkers, SimulatedWorkerState, Simulation } from '../simulation/simulation.ts'
 
 /** Most bytes that are stored of one run. While it is written, the save before is there as well. */

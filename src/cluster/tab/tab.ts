@@ -1,11 +1,10 @@
 /* A tab without its screen: it connects the room, the room's runs and this tab's training worker with each other. Programs without a browser use it too. */
 
-import { type Examples, type MetricEvent, type RunConfig, type TrainedModel, userDataOf } from '../../engine/index.ts'
-import { addBytes, addPayload, type DirectLink, Room, type RoomLink, type RoomOptions } from '../../p2p/index.ts'
-import { RunCoordinator } from '../coordinator/index.ts'
+import { type Examples, type MetricEvent, type RunConfig, userDataOf } from '../../engine/index.ts'
+import { addBytes, addPayload, type DirectLink, MAX_MESSAGE_BYTES, Room, type RoomLink, type RoomOptions } from '../../p2p/index.ts'
+import { RunCoordinator } from '../coordinator/coordinator.ts'
+import type { RoomExtra } from '../coordinator/room-extras.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
-import { ModelRelay } from './relays.ts'
-import { TableSums } from './table-sums.ts'
 import { buffersOf } from './worker-states.ts'
 
 const FLUSH_MS = 250
@@ -15,10 +14,6 @@ export interface TrainingPort {
   datasetsUrl: string
   /** Returns a port to the shared worker that links the tabs of this browser. Absent or null if there is none. */
   openSwitchboard?(): MessagePort | null
-  /** Returns the pictures, passages of text or rows that this tab's worker brings to a run with own data. */
-  userExamples?(config: RunConfig): Examples | undefined
-  /** Called once with the model that others have trained with their own data, also if this tab has come after the run. */
-  onModel?(trained: TrainedModel): void
 }
 
 /** Bytes exchanged with another tab by all routes. */
@@ -30,16 +25,15 @@ export interface TabLink extends RoomLink {
 export class Tab {
   readonly room: Room
   readonly coordinator: RunCoordinator
-  readonly models: ModelRelay
-  readonly tables: TableSums
   /** Control bytes that this tab had sent when the run began. */
   private controlAtStart = 0
   /** As last reported by the training worker. */
   directLinks: DirectLink[] = []
   private flushedAtMs = 0
   private shard: Examples | undefined
+  private examplesFor?: (config: RunConfig) => Examples | undefined
 
-  constructor(options: RoomOptions, { post, datasetsUrl, openSwitchboard, userExamples, onModel = () => {} }: TrainingPort) {
+  constructor(options: RoomOptions, { post, datasetsUrl, openSwitchboard }: TrainingPort, extras: readonly RoomExtra[]) {
     this.room = new Room(options)
     this.coordinator = new RunCoordinator(
       this.room,
@@ -48,16 +42,22 @@ export class Tab {
         if (order.type === 'restore' && order.isMoved) return post(order, buffersOf(order.worker))
         if (order.type !== 'prepare') return post(order)
         const switchboard = openSwitchboard?.() ?? null
-        const pictures = userDataOf(order.config) && (this.shard ?? userExamples?.(order.config))
-        post({ ...order, datasetsUrl, switchboard, userExamples: pictures }, switchboard ? [switchboard] : [])
+        const brought = userDataOf(order.config) && (this.shard ?? this.examplesFor?.(order.config))
+        post({ ...order, datasetsUrl, switchboard, brought }, switchboard ? [switchboard] : [])
       },
       options.storage,
+      extras,
     )
-    this.models = new ModelRelay(this.room, this.coordinator, onModel)
-    this.tables = new TableSums(this.room, this.coordinator)
-    this.room.onData('frame', (from, message) => {
-      if (this.coordinator.isWorker(from)) post({ type: 'frame', from, message }, [message])
+    this.room.receive('frame', {
+      allowedBytes: (from) => (this.coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
+      onArrival: (from, message) => post({ type: 'frame', from, message }, [message]),
     })
+    for (const extra of extras) extra.open?.(this)
+  }
+
+  /** Sets what this tab's worker brings to runs with user data. */
+  offer(examplesFor: (config: RunConfig) => Examples | undefined): void {
+    this.examplesFor = examplesFor
   }
 
   /** Takes a shard that `prepare` has made elsewhere, in place of what a user would add to this tab. */

@@ -7,7 +7,6 @@ import {
   type Backend,
   type BackendChoice,
   BackendSelector,
-  browserDatasets,
   LabError,
   type MetricEvent,
   messageOf,
@@ -15,12 +14,11 @@ import {
   workloadOf,
 } from '../../engine/index.ts'
 import { DirectLinks, Ledger, type PeerId, type Transport } from '../../p2p/index.ts'
-import { type OpenEmbedders, withRows } from '../backbone/embeddings.ts'
-import { fetchBackbone } from '../backbone/fetch-backbone.ts'
 import { type Machine, type Placement, placeSimulation } from '../simulation/placement.ts'
 import { allSaved, type SimulatedWorkerState } from '../simulation/simulation.ts'
-import { embedInThreads, MAX_EMBEDDING_THREADS } from '../threads/embed-in-threads.ts'
-import { startBatchHelpers } from '../threads/index.ts'
+import { startBatchHelpers } from '../threads/thread-link.ts'
+import { type DataPlace, withData } from '../worker/data-loader.ts'
+import { filesAt } from '../worker/fetch-backbone.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training } from '../worker/run-worker.ts'
 import { lossyTransport, noFaults, stragglingBackend } from './fault-injection.ts'
 import type { Platform } from './platform.ts'
@@ -64,20 +62,7 @@ type JoinCommand = Extract<WorkerCommand, { type: 'prepare' }>
 type SimulateCommand = Extract<WorkerCommand, { type: 'simulate' }>
 type PrepareCommand = JoinCommand | SimulateCommand
 type Post = (event: WorkerEvent, transfer?: Transferable[]) => void
-type SharedOptions = Omit<
-  RunWorkerOptions,
-  | 'backend'
-  | 'userExamples'
-  | 'worker'
-  | 'from'
-  | 'joinsAs'
-  | 'startIsUnknown'
-  | 'self'
-  | 'roster'
-  | 'transport'
-  | 'renewRoster'
-  | 'onStalled'
->
+type SharedOptions = Pick<RunWorkerOptions, 'run' | 'config' | 'onEvent' | 'onInsight' | 'onPaused' | 'onProgress'>
 
 export class TrainingWorker {
   private current: Current | null = null
@@ -181,13 +166,11 @@ export class TrainingWorker {
   }
 
   private async prepare(command: PrepareCommand, place: Current): Promise<void> {
-    const { run, config, datasetsUrl } = command
+    const { run, config } = command
     try {
       const shared: SharedOptions = {
         run,
         config,
-        openDataset: this.platform.ownFiles?.openDataset ?? browserDatasets(datasetsUrl),
-        loadBackbone: () => this.backboneFrom(datasetsUrl),
         onEvent: (event) => this.gather(run, event),
         onInsight: (insight) => this.post({ type: 'insight', run, insight }),
         onPaused: (step) => this.post({ type: 'paused', run, step }),
@@ -231,7 +214,7 @@ export class TrainingWorker {
       takeCores: platform.takeCores,
       prepareDataset: platform.ownFiles?.openDataset,
       startThread: (onBroken) => platform.threadsIn(command.datasetsUrl)(onBroken),
-      here: { openDataset: shared.openDataset, loadBackbone: shared.loadBackbone, openEmbedders: this.looksFrom(command.datasetsUrl) },
+      here: this.dataPlace(command.datasetsUrl),
     }
     const placement = await placeSimulation({ ...shared, signal: place.stopping.signal }, machine, backend)
     const prepare = () =>
@@ -252,7 +235,7 @@ export class TrainingWorker {
   }
 
   private async prepareSimulation(
-    { run: id, saved: from, userExamples, config, storing }: SimulateCommand,
+    { run: id, saved: from, brought, config, storing }: SimulateCommand,
     place: Current,
     shared: SharedOptions,
     { create, threads, giveBack }: Placement,
@@ -263,7 +246,7 @@ export class TrainingWorker {
     const onPaused = (step: number) => {
       if (!stored || stored.isPaused) shared.onPaused?.(step)
     }
-    const simulation = await create({ ...shared, onPaused, saved, userExamples, signal: place.stopping.signal })
+    const simulation = await create({ ...shared, onPaused, saved, brought, signal: place.stopping.signal })
     if (store)
       stored = new StoredSimulation(simulation, { run: id, config }, store, {
         onStored: (step) => this.post({ type: 'stored', run: id, step }),
@@ -307,10 +290,9 @@ export class TrainingWorker {
       },
     }
     const from = joins ? await this.states.find(run, worker) : command.restored ? await place.restored : null
-    const options: RunWorkerOptions = {
+    const options: Omit<RunWorkerOptions, 'load'> = {
       ...shared,
       worker,
-      userExamples: command.userExamples,
       from: from ?? undefined,
       joinsAs: joins ? (from ? 'returned' : 'new') : undefined,
       startIsUnknown: joins && !from && command.restored,
@@ -333,10 +315,15 @@ export class TrainingWorker {
       roster,
       transport: lossyTransport(transport, () => this.faults),
       renewRoster: (message) => this.post({ type: 'renewRoster', run: shared.run, message }),
+      onFailure: (error) => this.fail(run, error),
       onStalled: (stall) => this.post({ type: 'stalled', run: shared.run, stall }),
     }
-    const looking = { ...shared, openEmbedders: this.looksFrom(command.datasetsUrl), signal: place.stopping.signal }
-    const runWorker = await withRows(looking, (rowsOf) => createRunWorker({ ...options, rowsOf }))
+    const brought = command.brought && [...new Array<null>(worker).fill(null), command.brought]
+    const runWorker = await withData(
+      { ...shared, brought, signal: place.stopping.signal },
+      this.dataPlace(command.datasetsUrl),
+      ({ load }) => createRunWorker({ ...options, load }),
+    )
     place.changeRoster = (roster, message) => runWorker.changeRoster(roster, message)
     // The vectors are on the device now, and would stay in memory for the whole run.
     if (from && !joins) from.algorithm = { vectors: {}, values: {} }
@@ -376,29 +363,12 @@ export class TrainingWorker {
     }
   }
 
-  private backboneFrom(datasetsUrl: string): Promise<Uint8Array> {
-    return this.platform.ownFiles?.loadBackbone() ?? fetchBackbone(datasetsUrl)
-  }
-
-  /** Opens the backbone on the cores that other tabs leave to this one. */
-  private looksFrom(datasetsUrl: string): OpenEmbedders {
-    return async () => {
-      const packed = await this.backboneFrom(datasetsUrl)
-      // Only devices with little memory say how much they have.
-      const cores = await this.platform.takeCores(Math.min(this.maxThreads, this.platform.memory ? 2 : MAX_EMBEDDING_THREADS))
-      const open = embedInThreads(async () => packed, cores.count, this.platform.threadsIn(datasetsUrl))
-      const { embedders, end } = await open().catch((error) => {
-        cores.giveBack()
-        throw error
-      })
-      return {
-        embedders,
-        end() {
-          end()
-          cores.giveBack()
-        },
-      }
-    }
+  private dataPlace(datasetsUrl: string): DataPlace {
+    const { platform } = this
+    // Each thread needs memory of its own, and only devices with little say how much they have.
+    const take = (most: number) => platform.takeCores(Math.min(most, this.maxThreads, platform.memory ? 2 : most))
+    const threads = { take, start: platform.threadsIn(datasetsUrl) }
+    return { ...(platform.ownFiles ?? filesAt(datasetsUrl)), sources: platform.sources, threads }
   }
 
   private get maxThreads(): number {

@@ -1,144 +1,131 @@
 /*
- * The far side of a simulation that uses several CPU cores. In each thread, this computes what the other end of the port asks for: some of the
- * workers, or parts of a worker's batches. Each thread has a backend of its own.
+ * The far side of a further thread. It computes only one of these: some of a simulation's workers, parts of a worker's batches, or what a data
+ * source asks for. Each thread has a backend of its own.
  */
 
+import { expose, type Remote } from 'comlink'
 import {
+  type BackendChoice,
+  type BackendName,
   BackendSelector,
   chooseBackend,
   helpWithBatches,
+  type Insight,
   LabError,
   type MetricEvent,
-  type OpenDataset,
   type SelectorOptions,
   type ThreadPort,
   workloadOf,
 } from '../../engine/index.ts'
-import { embedHere, type LoadBackbone } from '../backbone/embeddings.ts'
-import { createSimulation, type LocalSimulation, type SimulatedWorkerState } from '../simulation/simulation.ts'
-import { answerPictures } from './embed-in-threads.ts'
-import type { ThreadCommand, ThreadEvent } from './protocol.ts'
+import { createSimulation, type LocalSimulation, type SimulatedWorkerState, type SimulationOptions } from '../simulation/simulation.ts'
+import type { DataPlace } from '../worker/data-loader.ts'
 
 /** Events are collected for this long, because their receiver shares the CPU with the workers. */
 const BATCH_MS = 100
 
-type PrepareCommand = Extract<ThreadCommand, { type: 'prepare' }>
-
-export function serveThread(port: ThreadPort, openDataset: OpenDataset, loadBackbone?: LoadBackbone, selecting?: SelectorOptions): void {
-  const server = new ThreadServer(port, openDataset, loadBackbone, selecting)
-  port.onmessage = ({ data }: MessageEvent<ThreadCommand>) => server.take(data)
+/** The workers that a thread is to prepare. */
+export interface ThreadOrder extends Pick<SimulationOptions, 'run' | 'config' | 'links' | 'brought'> {
+  choice: BackendChoice
+  /** Whether the thread asks for the state of each of its workers. */
+  restored: boolean
+  ports: (MessagePort | null)[]
 }
 
-class ThreadServer {
-  private simulation: LocalSimulation | null = null
-  private saving: ReturnType<LocalSimulation['save']> | null = null
-  /** Passes on the state of the worker that was asked for last. */
-  private onRestored = (_: SimulatedWorkerState) => {}
-  private batch: MetricEvent[] = []
-  private postedAtMs = performance.now()
+/** What a thread reports on its own, in order. */
+export interface ThreadListener extends Required<Pick<SimulationOptions, 'onInsight' | 'onPaused' | 'onProgress' | 'askForRoster'>> {
+  onEvents(events: MetricEvent[]): void
+  savedWorker(rank: number): Promise<SimulatedWorkerState>
+}
 
-  constructor(
-    private readonly port: ThreadPort,
-    private readonly openDataset: OpenDataset,
-    private readonly loadBackbone?: LoadBackbone,
-    private readonly selecting?: SelectorOptions,
-  ) {}
+/** A LabError on its way between threads. */
+export type ThreadFailure = Pick<LabError, 'kind' | 'message' | 'stack'>
 
-  /** Reports what fails in the run. A command that makes no sense is a fault of the lab, which ends the thread. */
-  take(command: ThreadCommand): void {
-    const done = this.carryOut(command)
-    done?.catch((error: unknown) => {
-      const { message, stack } = error instanceof Error ? error : new Error(String(error))
-      this.post({ type: 'failed', kind: error instanceof LabError ? error.kind : null, message, stack })
-    })
-  }
+export type ThreadFunctions = ReturnType<typeof functionsOf>
 
-  private carryOut(command: ThreadCommand): void | Promise<void> {
-    switch (command.type) {
-      case 'prepare':
-        return this.prepare(command)
-      case 'run':
-        return this.run()
-      case 'runUntil':
-        return this.post({ type: 'limited', step: this.prepared.runUntil(command.step) })
-      case 'save':
-        return this.save(command.which)
-      case 'restore':
-        return this.onRestored(command.worker)
-      case 'help':
-        return helpWithBatches(this.port, command.backend)
-      case 'look':
-        return answerPictures(this.port, command.packed)
-      case 'renewRoster':
-        return this.prepared.renewRoster(command.message)
-      case 'stop':
-        return this.simulation?.stop()
-      default:
-        return command satisfies never
+export function serveThread(port: ThreadPort, place: DataPlace, selecting?: SelectorOptions): void {
+  const all = Object.assign(functionsOf(port, place, selecting), ...(place.sources ?? []).map(({ inThreads }) => inThreads))
+  const keepingKind =
+    (call: (...args: unknown[]) => unknown) =>
+    async (...args: unknown[]) => {
+      try {
+        return await call(...args)
+      } catch (error) {
+        throw error instanceof LabError ? ({ kind: error.kind, message: error.message, stack: error.stack } satisfies ThreadFailure) : error
+      }
     }
-  }
+  expose(Object.fromEntries(Object.keys(all).map((name) => [name, keepingKind(all[name])])), port)
+}
 
-  private async prepare({ choice, restored, ...options }: PrepareCommand): Promise<void> {
-    const { config, links } = options
-    // The choice has been made, and asking a browser for its adapter again takes time.
-    const backends = new BackendSelector({
-      ...this.selecting,
-      chooseBackend: async (wish) => (wish === choice.name ? choice : chooseBackend(wish)),
-    })
-    this.simulation = await createSimulation({
-      ...options,
-      saved: restored ? (rank) => this.askForWorker(rank) : undefined,
-      backend: await backends.open(choice.name, workloadOf(config, links ? 1 : config.workers)),
-      openDataset: this.openDataset,
-      loadBackbone: this.loadBackbone,
-      openEmbedders: this.loadBackbone && embedHere(this.loadBackbone),
-      onEvent: (event) => {
-        this.batch.push(event)
-        if (performance.now() - this.postedAtMs >= BATCH_MS) this.postBatch()
-      },
-      askForRoster: options.ports.some(Boolean) ? (message) => this.post({ type: 'renewRoster', message }) : undefined,
-      onInsight: (insight) => this.post({ type: 'insight', insight }),
-      onPaused: (step) => {
-        this.postBatch()
-        this.post({ type: 'paused', step })
-      },
-      onProgress: (stage, fraction) => this.post({ type: 'progress', stage, fraction }),
-    })
-    this.post({ type: 'ready', facts: this.simulation.facts })
-  }
+function functionsOf(port: ThreadPort, place: DataPlace, selecting?: SelectorOptions) {
+  let simulation: LocalSimulation
+  let reports: ReturnType<typeof reportsTo>
+  let saving: ReturnType<LocalSimulation['save']>
+  return {
+    /** From now on, `helpWithBatches` uses the port. */
+    help: (backend: BackendName) => helpWithBatches(port, backend),
 
-  private async run(): Promise<void> {
-    const finished = await this.prepared.run()
-    this.postBatch()
-    this.post({ type: 'ended', finished, simulatedTime: this.prepared.simulatedTime() })
-  }
+    async prepare({ choice, restored, ...order }: ThreadOrder, listener: ThreadListener) {
+      const { config, links, ports } = order
+      reports = reportsTo(listener as unknown as Remote<ThreadListener>)
+      // The choice has been made, and asking a browser for its adapter again takes time.
+      const backends = new BackendSelector({
+        ...selecting,
+        chooseBackend: async (wish) => (wish === choice.name ? choice : chooseBackend(wish)),
+      })
+      simulation = await createSimulation({
+        place,
+        ...order,
+        ...reports.handlers,
+        backend: await backends.open(choice.name, workloadOf(config, links ? 1 : config.workers)),
+        saved: restored ? (rank: number) => listener.savedWorker(rank) : undefined,
+        askForRoster: ports.some(Boolean) ? reports.handlers.askForRoster : undefined,
+      })
+      await reports.delivered()
+      return simulation.facts
+    },
 
-  private async save(which: 'first' | 'next'): Promise<void> {
-    if (which === 'first') this.saving = this.prepared.save()
-    const next = await this.saving?.next().catch(() => null)
-    this.postBatch()
-    this.post({ type: 'saved', worker: next?.value ?? null })
-  }
+    /** `finished` is false if the run was stopped before its end. */
+    async run() {
+      const finished = await simulation.run().finally(reports.delivered)
+      return { finished, simulatedTime: simulation.simulatedTime() }
+    },
 
-  private get prepared(): LocalSimulation {
-    if (!this.simulation) throw new Error('this thread was told to train before it was ready')
-    return this.simulation
-  }
+    /** Like `save` of a simulation, but for one worker at a time. Null if there are no more, or the run is over. */
+    async save(which: 'first' | 'next') {
+      if (which === 'first') saving = simulation.save()
+      const next = await saving.next().catch(() => null)
+      await reports.delivered()
+      return next?.value ?? null
+    },
 
-  private askForWorker(rank: number): Promise<SimulatedWorkerState> {
-    return new Promise((resolve) => {
-      this.onRestored = resolve
-      this.post({ type: 'wanted', rank })
-    })
+    runUntil: (step: number | null) => simulation.runUntil(step),
+    renewRoster: (message: string) => simulation.renewRoster(message),
+    stop: () => simulation?.stop(),
   }
+}
 
-  private postBatch(): void {
-    this.post({ type: 'metrics', events: this.batch })
-    this.batch = []
-    this.postedAtMs = performance.now()
+/** A listener has a channel of its own. So whoever answers a call first waits for `delivered`, or the answer could overtake the last reports. */
+function reportsTo(listener: Remote<ThreadListener>) {
+  let batch: MetricEvent[] = []
+  let sentAtMs = performance.now()
+  const sendBatch = () => {
+    const events = batch
+    batch = []
+    sentAtMs = performance.now()
+    return listener.onEvents(events)
   }
-
-  private post(event: ThreadEvent): void {
-    this.port.postMessage(event)
+  const handlers = {
+    onEvent(event: MetricEvent) {
+      batch.push(event)
+      if (performance.now() - sentAtMs >= BATCH_MS) void sendBatch()
+    },
+    onPaused(step: number) {
+      void sendBatch()
+      void listener.onPaused(step)
+    },
+    onInsight: (insight: Insight) => void listener.onInsight(insight),
+    onProgress: (stage: string, fraction: number) => void listener.onProgress(stage, fraction),
+    askForRoster: (message: string) => void listener.askForRoster(message),
   }
+  return { handlers, delivered: sendBatch }
 }

@@ -1,28 +1,20 @@
 /* A simulation that uses all cores of a CPU: its workers are spread over several threads. */
 
+import { proxy, type Remote, transfer } from 'comlink'
 import type { BackendChoice } from '../../engine/index.ts'
 import { type SimulatedWorkerState, type Simulation, type SimulationOptions, savedWorker } from '../simulation/simulation.ts'
-import { type SimulatedTime, type SimulationResult, type WholeRunOptions, wholeRun } from '../simulation/whole-run.ts'
+import { type SimulatedTime } from '../simulation/whole-run.ts'
 import type { TrainingFacts } from '../worker/run-worker.ts'
 import { mergedCounts, refuseMissingClass } from '../worker/worker-data.ts'
-import type { ThreadCommand } from './protocol.ts'
-import { type StartThread, ThreadLink, type ThreadListener } from './thread-link.ts'
+import type { ThreadFunctions, ThreadListener, ThreadOrder } from './serve-thread.ts'
+import { type StartThread, ThreadLink } from './thread-link.ts'
 
-export interface ThreadedSimulationOptions
-  extends Omit<SimulationOptions, 'backend' | 'openDataset' | 'openEmbedders' | 'loadBackbone' | 'ports'> {
+export interface ThreadedSimulationOptions extends Omit<SimulationOptions, 'backend' | 'place' | 'ports'> {
   /** The backend that each thread opens for itself. */
   choice: BackendChoice
   /** Number of threads, from 1 to config.workers. */
   threads: number
   startThread: StartThread
-}
-
-/**
- * Runs a simulation like `simulate`, with the workers spread over threads. Summary, bytes and bits are the same for any number of threads.
- * @throws LabError if the configuration asks for something that is not available here
- */
-export function simulateInThreads({ signal, ...options }: ThreadedSimulationOptions & WholeRunOptions): Promise<SimulationResult> {
-  return wholeRun({ ...options, signal }, options.choice, (onEvent) => createThreadedSimulation({ ...options, onEvent }))
 }
 
 /**
@@ -55,7 +47,7 @@ class WorkersInThreads implements Simulation {
   private readonly waiting: (number | null)[]
   /** The step before which all workers will wait. */
   private target: number | null = null
-  /** Settles when the threads have carried out the last `runUntil`. They accept only one at a time. */
+  /** Settles when the threads have carried out the last `runUntil`. */
   private limited: Promise<void> = Promise.resolve()
   /** Settles when the last saved worker has been read. They are read one at a time, because together they may be too large for the memory. */
   private restored: Promise<unknown> = Promise.resolve()
@@ -68,13 +60,12 @@ class WorkersInThreads implements Simulation {
     )
     this.fractions = new Array(count).fill(0)
     this.waiting = new Array(count).fill(null)
-    this.threads = Array.from({ length: count }, (_, i) => new ThreadLink(startThread, this.listenerTo(i)))
+    this.threads = Array.from({ length: count }, () => new ThreadLink(startThread))
   }
 
   async prepare(): Promise<void> {
     const { config, signal } = this.options
-    this.orderPreparation()
-    this.factsOf = await Promise.race([Promise.all(this.threads.map(({ ready }) => ready)), abortOf(signal)])
+    this.factsOf = await Promise.race([Promise.all(this.orderPreparation()), abortOf(signal)])
     this.shards = mergedCounts(this.threadOf.map((thread, worker) => ({ worker, counts: this.factsOf[thread].shards })))
     refuseMissingClass(config, this.shards)
   }
@@ -84,9 +75,8 @@ class WorkersInThreads implements Simulation {
   }
 
   async run(): Promise<boolean> {
-    this.postToAll({ type: 'run' })
     try {
-      const ends = await Promise.all(this.threads.map(({ ended }) => ended))
+      const ends = await Promise.all(this.threads.map((thread) => thread.call((remote) => remote.run())))
       this.times = ends.flatMap(({ simulatedTime }) => simulatedTime ?? [])
       return ends.every(({ finished }) => finished)
     } catch (error) {
@@ -103,7 +93,7 @@ class WorkersInThreads implements Simulation {
   async *save(): AsyncGenerator<SimulatedWorkerState, void> {
     await this.limited
     for (const [rank, thread] of this.threadOf.entries()) {
-      const worker = await this.threads[thread].save(this.threadOf.indexOf(thread) === rank ? 'first' : 'next')
+      const worker = await this.threads[thread].call((remote) => remote.save(this.threadOf.indexOf(thread) === rank ? 'first' : 'next'))
       if (!worker) throw new Error('the run was over before all workers waited')
       yield worker
     }
@@ -114,7 +104,7 @@ class WorkersInThreads implements Simulation {
   }
 
   stop(): void {
-    this.postToAll({ type: 'stop' })
+    this.tellAll((remote) => remote.stop())
   }
 
   async dispose(): Promise<void> {
@@ -136,28 +126,27 @@ class WorkersInThreads implements Simulation {
         this.fractions[thread] = fraction
         onProgress?.(stage, this.fractions.reduce((sum, one) => sum + one) / this.fractions.length)
       },
-      renewRoster: (message) => this.postToAll({ type: 'renewRoster', message }),
-      onWanted: (rank) => this.savedWorker(rank),
+      askForRoster: (message) => this.tellAll((remote) => remote.renewRoster(message)),
+      savedWorker: (rank) => this.savedWorker(rank),
     }
   }
 
-  private orderPreparation(): void {
-    const { run, config, choice, links, saved, userExamples } = this.options
+  private orderPreparation(): Promise<TrainingFacts>[] {
+    const { run, config, choice, links, saved, brought } = this.options
     const channels = channelsBetween(this.threads.length)
-    for (const [i, thread] of this.threads.entries()) {
-      const transfer = channels[i].filter((port) => port !== null)
-      const command: ThreadCommand = {
-        type: 'prepare',
+    return this.threads.map((thread, i) => {
+      const order: ThreadOrder = {
         run,
         config,
         choice,
         links,
         restored: saved !== undefined,
-        userExamples: userExamples?.map((pictures, rank) => (this.threadOf[rank] === i ? pictures : null)),
+        brought: brought?.map((examples, rank) => (this.threadOf[rank] === i ? examples : null)),
         ports: this.threadOf.map((other) => channels[i][other]),
       }
-      thread.post(command, transfer)
-    }
+      const ports = channels[i].filter((port) => port !== null)
+      return thread.call((remote) => remote.prepare(transfer(order, ports), proxy(this.listenerTo(i))))
+    })
   }
 
   private savedWorker(rank: number): Promise<SimulatedWorkerState> {
@@ -172,11 +161,12 @@ class WorkersInThreads implements Simulation {
 
   private async limit(step: number | null): Promise<void> {
     this.target = null
-    const limits = await Promise.all(this.threads.map((thread) => thread.runUntil(step)))
+    const runUntil = (thread: ThreadLink, step: number | null) => thread.call((remote) => remote.runUntil(step))
+    const limits = await Promise.all(this.threads.map((thread) => runUntil(thread, step)))
     if (step === null) return
     // All threads have a limit now, so no worker can get beyond the furthest of them.
     const furthest = Math.max(...limits)
-    await Promise.all(this.threads.map((thread, i) => (limits[i] < furthest ? thread.runUntil(furthest) : null)))
+    await Promise.all(this.threads.map((thread, i) => (limits[i] < furthest ? runUntil(thread, furthest) : null)))
     this.target = furthest
     this.checkWhetherAllWait()
   }
@@ -188,8 +178,9 @@ class WorkersInThreads implements Simulation {
     this.options.onPaused?.(target)
   }
 
-  private postToAll(command: ThreadCommand): void {
-    for (const thread of this.threads) thread.post(command)
+  /** An error in a thread is reported by `run`. */
+  private tellAll(tell: (remote: Remote<ThreadFunctions>) => Promise<void>): void {
+    for (const thread of this.threads) thread.call(tell).catch(() => {})
   }
 }
 

@@ -4,7 +4,8 @@ import { withLast } from '../checkpoint/checkpointing.ts'
 import { withEvents } from '../results/events.fixture.ts'
 import { allSaved, type SimulatedWorkerState } from '../simulation/simulation.ts'
 import { serveThread } from './serve-thread.ts'
-import { createThreadedSimulation, simulateInThreads } from './threaded-simulation.ts'
+import { createThreadedSimulation } from './threaded-simulation.ts'
+import { simulateInThreads } from './threads.fixture.ts'
 
 type Options = Parameters<typeof simulateInThreads>[0]
 
@@ -20,7 +21,7 @@ function inThreads(threads: number, change: RunConfigInput) {
   let started = 0
   const startThread = () => {
     const { port1, port2 } = new MessageChannel()
-    serveThread(port2, () => Promise.reject(new LabError('dataset', 'there is no data set here')))
+    serveThread(port2, { openDataset: () => Promise.reject(new LabError('dataset', 'there is no data set here')) })
     const number = started++
     return {
       port: port1,

@@ -4,6 +4,7 @@ import { type Backend, chooseBackend, type MetricEvent, openBackend, type RunCon
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { summarize } from '../results/summary.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { datasetLoader } from './worker-data.ts'
 
 export const simd = await openBackend(await chooseBackend('simd'))
 
@@ -52,7 +53,7 @@ export async function runCluster(config: RunConfig, happenings: Happening[] = []
       self: ids[worker],
       worker,
       transport: { onMessage: (handler) => link.onMessage(handler), send: (to, frame) => link.send(to, onFrame?.(worker, frame) ?? frame) },
-      openDataset: () => Promise.reject(new Error('not asked for')),
+      load: datasetLoader(),
       backend: backendOf?.(worker) ?? simd,
       renewRoster: () => isDeaf || newRoster(),
       onEvent: (event) => events.push(event),

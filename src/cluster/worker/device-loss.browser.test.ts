@@ -38,7 +38,6 @@ async function runWith(accident: (device: GPUDevice) => void, times: number, eve
   await simulate({
     run: 'device-loss',
     config: { ...config, personal },
-    openDataset: () => Promise.reject(new Error('not asked for')),
     backend: await openBackend(await chooseBackend('wgsl')),
     onEvent(event) {
       events.push(event)

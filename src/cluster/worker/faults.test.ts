@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream, resolve } from '../../engine/index.ts'
-import { decodeFrame, encodeFrame } from '../../p2p/index.ts'
+import { decodeFrame, encodeFrame } from '../../p2p/wire/frame.ts'
 import { evaluationEvent } from '../results/events.fixture.ts'
 import { warningsOf } from '../results/warnings.ts'
 import { type Happening, runCluster, smallNetwork } from './cluster.fixture.ts'

@@ -14,9 +14,9 @@ import {
   type RunConfigInput,
   tensorsOf,
 } from '../../engine/index.ts'
-import { readCheckpoint, writeCheckpoint } from '../checkpoint/index.ts'
-import { openDataset, smallRun } from '../gpu/small-run.fixture.ts'
-import { trainedIn, workersFrom } from '../model-files/index.ts'
+import { readCheckpoint, writeCheckpoint } from '../checkpoint/checkpoint.ts'
+import { smallRun } from '../gpu/small-run.fixture.ts'
+import { trainedIn, workersFrom } from '../model-files/models-of-runs.ts'
 import { summarize } from '../results/summary.ts'
 import { allSaved, createSimulation, type SimulatedWorkerState } from '../simulation/simulation.ts'
 
@@ -43,7 +43,6 @@ async function run(
     run: 'groups',
     config,
     backend,
-    openDataset,
     saved,
     onEvent: (event) => events.push(event),
     onInsight(insight) {

@@ -15,7 +15,7 @@ import {
   type StepEvent,
   shapes10,
 } from '../../engine/index.ts'
-import { trainedIn, workersFrom } from '../model-files/index.ts'
+import { trainedIn, workersFrom } from '../model-files/models-of-runs.ts'
 import { allSaved, createSimulation, type SimulatedWorkerState } from '../simulation/simulation.ts'
 
 const small: RunConfigInput = {
@@ -41,7 +41,6 @@ async function run(change: RunConfigInput) {
   const simulation = await createSimulation({
     run: 'test',
     config: parseRunConfig({ ...small, ...change }),
-    openDataset: () => Promise.reject(new Error('not asked for')),
     backend,
     onInsight: (insight) => insights.push(insight),
     onEvent(event) {
@@ -100,7 +99,6 @@ it('distances are from the model with which a run has begun, also if that was tr
     const simulation = await createSimulation({
       run: 'test',
       config,
-      openDataset: () => Promise.reject(new Error('not asked for')),
       backend,
       saved,
       onPaused: async () => {

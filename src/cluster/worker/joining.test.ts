@@ -14,6 +14,7 @@ import {
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { simulate } from '../simulation/simulation.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { datasetLoader } from './worker-data.ts'
 
 let backend: Backend
 beforeAll(async () => {
@@ -39,7 +40,7 @@ async function runWithArrivals(input: RunConfigInput, returns: 'with its state' 
       config,
       self,
       transport: network.transport(self),
-      openDataset: () => Promise.reject(new Error('not asked for')),
+      load: datasetLoader(),
       backend,
       renewRoster: () => {},
       onEvent: (event) => {
@@ -163,7 +164,6 @@ it.each<[AlgorithmConfig]>([[{ id: 'fedavg' }], [{ id: 'fedprox' }], [{ id: 'fed
     await simulate({
       run: 'undisturbed',
       config: parseRunConfig({ ...input, workers: 1 }),
-      openDataset: () => Promise.reject(new Error('not asked for')),
       backend,
       onEvent: (event) => undisturbed.push(event),
     })

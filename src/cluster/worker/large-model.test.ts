@@ -4,6 +4,7 @@ import { createMemoryNetwork } from '../../p2p/index.ts'
 import { hashOfWeights } from '../model-files/models-of-runs.ts'
 import { simd } from './cluster.fixture.ts'
 import { createRunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { datasetLoader } from './worker-data.ts'
 
 const width = Math.ceil(LARGE_MODEL_SIZE / 3_072)
 const graph: LayerGraph = {
@@ -31,7 +32,7 @@ it('a worker with a large model returns with that alone, keeps the trackers’ s
       self,
       roster: { number: 1, members },
       transport: network.transport(self),
-      openDataset: () => Promise.reject(new Error('not asked for')),
+      load: datasetLoader(),
       backend: simd,
       renewRoster: () => {},
       onEvent: (event) => events.push(event),

@@ -37,8 +37,7 @@ async function run(on: Backend, localSteps: number, more: RunConfigInput = {}) {
   const events: MetricEvent[] = []
   const common = { model: 'cnn-tiny', workers: 2, topology: 'ring', trainImages: 40, testImages: 10, batchSize: 2, steps: 14 } as const
   const config = parseRunConfig({ ...common, algorithm: { id: 'fedavg', localSteps }, evaluateEvery: 7, ...more })
-  const openDataset = () => Promise.reject(new Error('not asked for'))
-  const done = simulate({ run: 'late', config, backend: on, openDataset, onEvent: (event) => events.push(event) })
+  const done = simulate({ run: 'late', config, backend: on, onEvent: (event) => events.push(event) })
   return { events, done }
 }
 
@@ -81,8 +80,7 @@ it('a model that has diverged is not sent, though its loss comes late', async ()
 async function trainBroken(input: RunConfigInput): Promise<MetricEvent[]> {
   const events: MetricEvent[] = []
   const small = { workers: 2, trainImages: 40, testImages: 10, batchSize: 2, steps: 3 }
-  const openDataset = () => Promise.reject(new Error('not asked for'))
-  const options = { run: 'broken', config: parseRunConfig({ ...small, ...input }), backend, openDataset }
+  const options = { run: 'broken', config: parseRunConfig({ ...small, ...input }), backend }
   const sound = await createSimulation(options)
   const saved = await allSaved(sound)
   sound.dispose()

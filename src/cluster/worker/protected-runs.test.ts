@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { type Backend, participantsOf, resolve } from '../../engine/index.ts'
-import { crc32, decodeFrame } from '../../p2p/index.ts'
+import { crc32 } from '../../p2p/index.ts'
+import { decodeFrame } from '../../p2p/wire/frame.ts'
 import { type Happening, runCluster, simd, smallNetwork } from './cluster.fixture.ts'
 
 const small = { trainImages: 320, testImages: 20, batchSize: 4, steps: 20, evaluateEvery: 8 }

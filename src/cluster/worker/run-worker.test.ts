@@ -13,6 +13,7 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
+import { datasetLoader } from './worker-data.ts'
 
 let backend: Backend
 beforeAll(async () => {
@@ -42,7 +43,7 @@ async function runLosingC(input: RunConfigInput, afterSteps: number) {
       self,
       roster: { number: 1, members: ids },
       transport: network.transport(self),
-      openDataset: () => Promise.reject(new Error('not asked for')),
+      load: datasetLoader(),
       backend,
       renewRoster: () => {},
       onEvent(event) {
@@ -65,7 +66,7 @@ it('tells by checksums whether two places work out the same run', async () => {
       self,
       roster: { number: 1, members: ids },
       transport: createMemoryNetwork(ids).transport(self),
-      openDataset: () => Promise.reject(new Error('not asked for')),
+      load: datasetLoader(),
       backend,
       renewRoster: () => {},
       onEvent: () => {},
@@ -130,7 +131,7 @@ describe('a run into which somebody comes', () => {
         worker: three.indexOf(self),
         roster: { number: 1, members },
         transport: network.transport(self),
-        openDataset: () => Promise.reject(new Error('not asked for')),
+        load: datasetLoader(),
         backend,
         renewRoster: () => {},
         onEvent(event) {
@@ -191,7 +192,7 @@ it('pauses at the end of the round under way where the step to pause at has pass
     self: 'a',
     roster: { number: 1, members: ['a'] },
     transport: createMemoryNetwork(['a']).transport('a'),
-    openDataset: () => Promise.reject(new Error('not asked for')),
+    load: datasetLoader(),
     backend,
     renewRoster: () => {},
     onEvent: (event) => event.type === 'step' && event.step === 1 && member.runUntil(0),
@@ -259,7 +260,7 @@ async function runLosingDevice(input: RunConfigInput, afterSteps: number[]) {
         self,
         roster,
         transport: network.transport(self),
-        openDataset: () => Promise.reject(new Error('not asked for')),
+        load: datasetLoader(),
         backend: self === 'b' ? device.backend : backend,
         renewRoster(message) {
           roster = { ...roster, number: roster.number + 1 }

@@ -4,56 +4,34 @@
  */
 
 import {
+  type AlgorithmDefinition,
   type Backend,
-  BatchStream,
-  balancedChoice,
-  ClientBatches,
-  calibratedByEach,
-  commonParameters,
-  dpSgdOf,
-  type Examples,
-  examplesAt,
   findAlgorithm,
-  fingerprintOf,
+  hasClients,
   hasPublicNoise,
   hasSecureAggregation,
-  hasUnevenShards,
   type Insight,
   LabError,
   type MetricEvent,
-  mayDifferInSize,
-  modalityOf,
-  nounsOf,
-  type OpenDataset,
   plainModelOf,
-  productsOf,
   type RunConfig,
   randomStream,
   type SelfTest,
-  SHARD_SAMPLE,
   type SharedDevice,
   type Snapshot,
-  STRIP_IMAGES,
   type Standing,
   secretStream,
-  startingFrom,
   Trainer,
   type TrainerParts,
-  taughtExamples,
-  uniformChoice,
-  userDataOf,
   type WorkerState,
   weakenedAggregation,
-  weightedAverage,
-  withCanary,
   withCompression,
 } from '../../engine/index.ts'
-import { crc32, type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
-import type { LoadBackbone, RowsOf } from '../backbone/embeddings.ts'
-import { cifar10Model } from '../model-files/cifar10-model.ts'
+import { type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
+import type { DataLoader } from './data-loader.ts'
 import { refuseMissingTopology, standInFor } from './partners.ts'
-import { runModelOf, sharedOf } from './run-model.ts'
-import { loadWorkerData } from './worker-data.ts'
+import { startOf } from './run-model.ts'
+import { WorkerBatches } from './worker-batches.ts'
 import { WorkerDevice, withModel } from './worker-device.ts'
 import { agreesOnLosses, WorkerExchange } from './worker-exchange.ts'
 
@@ -76,13 +54,7 @@ export interface RunWorkerOptions {
   transport: Transport
   /** Set in a simulation, whose noise may follow from the seed. Otherwise nobody can predict it. */
   repeatable?: boolean
-  openDataset: OpenDataset
-  /** For runs that start from the backbone. */
-  rowsOf?: RowsOf
-  /** For runs that fine-tune it. */
-  loadBackbone?: LoadBackbone
-  /** The pictures or passages of text that this worker brings to a run with own data. They are shown on its own page and sent nowhere else. */
-  userExamples?: Examples
+  load: DataLoader
   backend: Backend
   /** Set if all workers of the run have this backend, so that a GPU can combine their vectors. */
   sharedDevice?: SharedDevice
@@ -95,6 +67,8 @@ export interface RunWorkerOptions {
    * happened.
    */
   renewRoster(message: string): void
+  /** Called for an error after `run` has ended, while the worker repeats its last evaluation with a new roster. */
+  onFailure?(error: unknown): void
   /** Called when this worker has been waiting long for others, again whenever those change, and with null when the wait is over. */
   onStalled?(stall: Stall | null): void
   onProgress?(stage: string, fraction: number): void
@@ -152,13 +126,6 @@ export async function createRunWorker(options: RunWorkerOptions): Promise<RunWor
   }
 }
 
-/** Whether workers with more images count more. With a defense they do not: it compares models, and weights would make them incomparable. */
-function weighsWorkers(config: RunConfig): boolean {
-  const { algorithm, defence } = config
-  const isWeighted = findAlgorithm(algorithm)?.weighsByImages && algorithm.weighted !== false
-  return Boolean(isWeighted) && hasUnevenShards(config) && defence === 'none'
-}
-
 /** Whether a round only adds up what the workers have, so that nothing has to see their values. */
 const hasPlainSums = (config: RunConfig): boolean =>
   config.attack === 'none' &&
@@ -168,114 +135,32 @@ const hasPlainSums = (config: RunConfig): boolean =>
   !agreesOnLosses(config) &&
   !hasSecureAggregation(config)
 
-/** number of images by which a worker says how its pixels are related */
-const WHITENED_BY = 500
-
 type NumberedOptions = RunWorkerOptions & { worker: number }
-
-/** What a checkpoint records of the user's own data. @throws LabError `dataset` if the worker continues one with other data */
-function checkedExamples({ config, worker, userExamples, from, joinsAs }: NumberedOptions): WorkerState['examples'] {
-  const now = userExamples && { count: userExamples.labels.length, fingerprint: fingerprintOf(userExamples) }
-  if (!now || !from?.examples || joinsAs || from.examples.fingerprint === now.fingerprint) return now
-  const { examples } = nounsOf(config.dataset)
-  const what =
-    from.examples.count === now.count ? 'has other ones now, or another order' : `had ${from.examples.count}, and has ${now.count} now`
-  throw new LabError(
-    'dataset',
-    `the ${examples} have changed since the run was saved: worker ${worker} ${what}. It would be tested on what it has learned. Bring back the same ${examples}, or begin a new run`,
-  )
-}
 
 /** Prepares a worker's data, model and device, and the trainer that uses them. */
 async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
-  const { config, worker, from, onProgress } = options
+  const { config, worker, from, joinsAs, onProgress } = options
   onProgress?.('data', 0)
-  const examples = checkedExamples(options)
-  const data = await loadWorkerData(options)
-  const shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
-  const strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
-  const model = plainModelOf(config, data)
-  const context = model.positions > 1 ? model.positions : undefined
-  const augment = config.augment && !modalityOf(config).whyNot.pixelSettings
-  const oncePerPass = dpSgdOf(config) !== null && mayDifferInSize(config)
-  const batching = { ...config, augment, canFlip: config.mirroring !== 'none' && data.canFlip, worker, context, oncePerPass }
-  const batches = data.clients
-    ? new ClientBatches(data.clients, data.table, batching)
-    : new BatchStream(shard, data.table, batching, data.shardSize)
-  if (from?.batches && batches instanceof BatchStream) batches.restore(from.batches)
+  const data = await options.load({ config, worker, expected: joinsAs ? undefined : from?.examples, onProgress })
+  const batches = new WorkerBatches(config, worker, data)
 
   onProgress?.('model', 0)
-  const algorithm = findAlgorithm(config.algorithm)
-  if (!algorithm) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
-  // Clients compress in their own turns.
-  const definition = data.clients ? algorithm : withCompression(algorithm, config)
-  const weight = weighsWorkers(config) && !data.clients ? shard.labels.length / data.shardSize : undefined
-  const calibration =
-    config.calibrationImages > 0 && model.normalizes
-      ? {
-          examples: examplesAt(shard, uniformChoice(shard.labels, calibratedByEach(config), config.seed, worker)),
-          average: (values: Float32Array) => weightedAverage(exchange, [{ kind: 'state', values }], weight),
-        }
-      : undefined
-  const whole: Snapshot =
-    config.startFrom === 'cifar10'
-      ? startingFrom(await cifar10Model(), config)
-      : { parameters: (config.parent && from?.start) || commonParameters(model, config.seed), state: null }
-  if (options.startIsUnknown && config.frozen !== 'none')
-    throw new LabError(
-      'model',
-      `frozen: got ${config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
-    )
-  const start = sharedOf(config, model, whole)
-  const first = from?.start ?? whole.parameters
-  const place = new WorkerDevice({
-    ...options,
-    definition,
-    ...(await runModelOf(config, model, first, options.loadBackbone)),
-    data,
-    strip,
-    calibration,
-    sharedStart: options.startIsUnknown ? undefined : sharedOf(config, model, { parameters: first, state: null }).parameters,
-  })
-  const { device, selfTest } = await place.open(from ?? withModel(start), (fraction) => onProgress?.('model', fraction))
-  const replace = async (last: Snapshot, reason: string) => {
-    const before = place.choice.reason
-    const replaced = await place.reopen(last)
-    const where =
-      place.choice.reason === before ? 'on a new one, from the last known model' : `from the last known model with ${place.choice.reason}`
-    await exchange.renewed(() => options.renewRoster(`${reason}. Training continues ${where}.`))
-    return replaced
-  }
-  const restartFrom = async ({ parameters = start.parameters, state }: Partial<Snapshot>) =>
-    (await place.open(withModel({ parameters, state: state ?? start.state }))).device
+  const definition = algorithmOf(config)
+  const start = await startOf(options, data)
+  const calibration = batches.calibration(plainModelOf(config, data), exchange)
+  const place = new WorkerDevice({ ...options, ...start, definition, data, strip: batches.strip, calibration })
+  const { device, selfTest } = await place.open(from ?? withModel(start.shared), (fraction) => onProgress?.('model', fraction))
+
   const trainer = new Trainer({
     ...options,
-    denseDown: definition.denseDown ?? false,
-    weight,
+    ...batches.forTrainer(definition, from?.batches),
+    ...waysBack(options, exchange, place, start.shared),
     device,
-    restartFrom: hasSecureAggregation(config) ? restartFrom : null,
+    denseDown: definition.denseDown ?? false,
     randomness: (step) =>
       hasPublicNoise(config, options.repeatable ?? false) ? randomStream(config.seed, 'noise', worker, step) : secretStream(),
-    recovery: place.canBeReplaced ? { start, replace, fallsBack: options.backend.fallsBack } : null,
-    batches,
-    fineTuningBatches:
-      config.fineTuneSteps > 0
-        ? () => new BatchStream(shard, data.table, { ...batching, seed: config.seed + 1 }, data.shardSize)
-        : undefined,
-    clients:
-      batches instanceof ClientBatches ? { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } : undefined,
     communicator: exchange,
     shared: options.sharedDevice && hasPlainSums(config) ? { device: options.sharedDevice, rounds: exchange } : undefined,
-    pixelProducts: config.whitening
-      ? async () => {
-          // With clients, all workers take the same images of theirs.
-          const some = data.clients
-            ? await data.clients.examplesAt(uniformChoice(data.clients.labels, WHITENED_BY, config.seed, 0))
-            : examplesAt(shard, uniformChoice(shard.labels, WHITENED_BY, config.seed, worker))
-          const images = { bytes: some.images, crops: new Int8Array(some.labels.length * 3), table: data.table }
-          return productsOf(images, data.imageShape)
-        }
-      : undefined,
     onRoundEnd(save) {
       if (exchange.needsRepair()) options.renewRoster('it has refused a message, so all workers restore their trackers and public copies.')
       return options.onRoundEnd?.(save)
@@ -285,28 +170,58 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
       options.onPaused?.(step)
     },
   })
-  const own = uniformChoice(shard.labels, SHARD_SAMPLE, config.seed, worker)
-  const isShown = userDataOf(config)?.isShown ?? true
-  const facts = {
-    parameters: start.parameters.length,
+  const facts: TrainingFacts = {
+    parameters: start.shared.parameters.length,
     shards: data.counts,
     shardSize: data.shardSize,
-    // The settings of a run that began from a file have the hash of its weights, which a latecomer does not get.
-    checksums: { shards: data.checksum, weights: config.parent ? 0 : crc32(new Uint8Array(whole.parameters.buffer)) },
+    checksums: { shards: data.checksum, weights: start.checksum },
     selfTest,
   }
-  const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
-    examplesAt({ images: data.pictures?.[part].images ?? images, labels }, isShown ? positions : [])
-  return { trainer, facts, examples, shownImages: { strip: some('test', data.test, strip), own: some('shard', shard, own) } }
+  return { trainer, facts, examples: data.identity, shownImages: batches.shown() }
+}
+
+function algorithmOf(config: RunConfig): AlgorithmDefinition {
+  const algorithm = findAlgorithm(config.algorithm)
+  if (!algorithm) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
+  // Clients compress in their own turns.
+  return hasClients(config) ? algorithm : withCompression(algorithm, config)
+}
+
+/** How the trainer gets back to a known model: when its device is lost, and with secure aggregation when the roster changes. */
+function waysBack(
+  { config, backend, renewRoster }: RunWorkerOptions,
+  exchange: WorkerExchange,
+  place: WorkerDevice,
+  start: Snapshot,
+): Pick<TrainerParts, 'recovery' | 'restartFrom'> {
+  const replace = async (last: Snapshot, reason: string) => {
+    const before = place.choice.reason
+    const replaced = await place.reopen(last)
+    const where =
+      place.choice.reason === before ? 'on a new one, from the last known model' : `from the last known model with ${place.choice.reason}`
+    await exchange.renewed(() => renewRoster(`${reason}. Training continues ${where}.`))
+    return replaced
+  }
+  const restartFrom = async ({ parameters = start.parameters, state }: Partial<Snapshot>) =>
+    (await place.open(withModel({ parameters, state: state ?? start.state }))).device
+  return {
+    recovery: place.canBeReplaced ? { start, replace, fallsBack: backend.fallsBack } : null,
+    restartFrom: hasSecureAggregation(config) ? restartFrom : null,
+  }
 }
 
 function runWorkerOf(
-  { config, worker, from, onEvent, onInsight }: NumberedOptions,
+  { config, worker, from, onEvent, onInsight, onFailure }: NumberedOptions,
   exchange: WorkerExchange,
   { trainer, facts, examples, shownImages }: Awaited<ReturnType<typeof prepare>>,
 ): RunWorker {
   let stopping = false
   let concluded = false
+  let rejoined: Promise<unknown> = Promise.resolve()
+  /** One after the other. The one under way also follows later rosters, so the next may find nothing left to do. */
+  const rejoin = () => {
+    rejoined = rejoined.then(() => stopping || exchange.settled || trainer.rejoin()).catch((error) => stopping || onFailure?.(error))
+  }
   return {
     facts,
     get steps() {
@@ -339,7 +254,7 @@ function runWorkerOf(
       const told = [message, workers > 1 && replaced, weakened].filter(Boolean).join(' ')
       onEvent({ type: 'view', rank: worker, step: trainer.steps, view: next.number, members: workers, message: told })
       // The others may still be in their last evaluation, which needs every worker.
-      if (concluded) void trainer.rejoin()
+      if (concluded) rejoin()
     },
     stop() {
       stopping = true
@@ -347,6 +262,7 @@ function runWorkerOf(
       exchange.close()
     },
     dispose() {
+      stopping = true
       exchange.close()
       trainer.dispose()
     },

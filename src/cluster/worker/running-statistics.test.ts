@@ -29,7 +29,6 @@ async function run(change: RunConfigInput) {
   const { summary, events } = await withEvents(simulate, {
     run: 'test',
     config: parseRunConfig({ ...input, learningRate: 0.05, ...change }),
-    openDataset: () => Promise.reject(new Error('not asked for')),
     backend,
   })
   expect(backend.allocations()).toBe(before)
@@ -57,8 +56,7 @@ describe('running statistics', () => {
     const statisticsAfter = async (steps: number, freezeBatchNorm: number) => {
       const size = { workers: 1, trainImages: 40, testImages: 10, batchSize: 10, schedule: 'constant' } as const
       const config = parseRunConfig({ model: 'resnet20-bn', algorithm: { id: 'local' }, ...size, steps, freezeBatchNorm })
-      const openDataset = () => Promise.reject(new Error('not asked for'))
-      const simulation = await createSimulation({ run: 'test', config, openDataset, backend, onEvent() {} })
+      const simulation = await createSimulation({ run: 'test', config, backend, onEvent() {} })
       await simulation.run()
       const [saved] = await allSaved(simulation)
       simulation.dispose()
@@ -102,7 +100,6 @@ describe('running statistics', () => {
           batchSize: 2,
           ...change,
         }),
-        openDataset: () => Promise.reject(new Error('not asked for')),
         backend,
         onEvent() {},
       })

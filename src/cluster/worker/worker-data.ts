@@ -1,23 +1,16 @@
 /* Decides which images a worker learns from, and loads only those. All workers work this out alike, so nobody has to hand out images. */
 
 import {
-  backbone,
   byteTable,
-  type ClientShards,
   classCountsOf,
-  clientsInMemory,
-  type DataShape,
   type Dataset,
-  type Examples,
   hasClients,
   imageBytes,
-  imagesOf,
   LabError,
   loadEvaluationSet,
   loadShard,
   missingClass,
   modalityOf,
-  type OpenDataset,
   openClients,
   type Partition,
   partitionOf,
@@ -25,137 +18,53 @@ import {
   SHARD_SAMPLE,
   shapes10,
   shifted,
-  shownImagesOf,
-  splitExamples,
   uniformChoice,
   userDataOf,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
-import type { RowsOf } from '../backbone/embeddings.ts'
+import type { DataLoader, DataPlace, WorkerData } from './data-loader.ts'
 
-/** What a worker learns from and is evaluated on. */
-export interface WorkerData extends DataShape {
-  /** As in StoredImages. */
-  table: Float32Array
-  /** As in ImageFormat. */
-  canFlip?: boolean
-  /** With clients, the images of all of them, or only some to show if they stay in their file. */
-  shard: Examples
-  /** The images of all clients, if the run has any. */
-  clients?: ClientShards
-  /** Number of images in an epoch, which is the same for all workers. */
-  shardSize: number
-  test: Examples
-  /** As in EvaluatorParts. */
-  targetDeviation?: number
-  /** False if all workers have the same test images. */
-  testIsOwn: boolean
-  /** counts[worker][class]. With own pictures or texts, each worker knows only its own counts, and the others are 0. */
-  counts: number[][]
-  /** As in EvaluatorParts. */
-  local?: { counts: number[]; test?: Examples }
-  /** Checksum of what must be the same for all workers. */
-  checksum: number
-  /** The pictures from which the backbone has made the rows of `shard` and `test`. */
-  pictures?: Pick<WorkerData, 'shard' | 'test'>
-}
-
-interface DataOptions {
-  config: RunConfig
-  worker: number
-  openDataset: OpenDataset
-  userExamples?: Examples
-  rowsOf?: RowsOf
-  onProgress?(stage: string, fraction: number): void
-}
-
-/** Loads a worker's shard of a common data set, or takes the pictures or texts that it brings. @throws LabError `dataset` or `partition` */
-export async function loadWorkerData(options: DataOptions): Promise<WorkerData> {
-  const data = await loadImages(options)
-  if (!data.clients) data.local = localDistribution(data, options)
-  return modalityOf(options.config).needsBackbone ? asRows(data, options) : data
-}
-
-function localDistribution({ shard, test, classes, imageShape }: WorkerData, { config, worker }: DataOptions): WorkerData['local'] {
-  const { shift, workers, ownModelTests } = config
-  const counts = classCountsOf(shard.labels, classes)
-  if (shift === 'none') return { counts }
-  // Each worker would have to embed all test images again.
-  if (modalityOf(config).needsBackbone) return undefined
-  const labels = test.labels.subarray(0, ownModelTests || undefined)
-  const images = test.images.subarray(0, labels.length * imageBytes(imageShape))
-  return { counts, test: { labels, images: shifted(images, imageShape, shift, { rank: worker % workers, workers }) } }
-}
-
-async function asRows(data: WorkerData, { config, rowsOf, onProgress }: DataOptions): Promise<WorkerData> {
-  if (!rowsOf) throw new Error('a run that starts from the pretrained backbone needs `rowsOf`')
-  const total = data.shard.labels.length + data.test.labels.length
-  const turned = async ({ images, labels, rows, detailed }: Examples, before: number) => ({
-    labels,
-    images:
-      rows ??
-      (await rowsOf(detailed ?? images, detailed ? backbone.input.imageShape : data.imageShape, (part) =>
-        onProgress?.('photos', (before + part * labels.length) / total),
-      )),
-  })
-  const shard = await turned(data.shard, 0)
-  const test = await turned(data.test, shard.labels.length)
-  const format = imagesOf(config)
-  const clients = data.clients && clientsInMemory(shard, data.clients.starts)
-  return {
-    ...data,
-    imageShape: format.imageShape,
-    table: byteTable(format),
-    shard,
-    clients,
-    test,
-    pictures: { shard: data.shard, test: data.test },
+/** Returns the loader of published data sets. Each is opened once for all workers. */
+export function datasetLoader({ openDataset, loadBackbone }: DataPlace = {}): DataLoader {
+  const opened = new Map<string, Promise<Dataset>>([['shapes10', Promise.resolve(shapes10)]])
+  return async ({ config, worker, onProgress }) => {
+    const opening = opened.get(config.dataset) ?? (userDataOf(config) ? undefined : openDataset?.(config.dataset))
+    if (!opening) throw new LabError('dataset', `dataset: got ${config.dataset}, which is not available here`)
+    opened.set(config.dataset, opening)
+    const load = hasClients(config) ? clientData : shardData
+    const data = await load(config, worker, await opening, (fraction) => onProgress?.('data', fraction))
+    return { ...data, loadWeights: loadBackbone }
   }
 }
 
-async function loadImages({ config, worker, openDataset, userExamples, onProgress: tell }: DataOptions): Promise<WorkerData> {
-  const onProgress = (fraction: number) => tell?.('data', fraction)
+async function shardData(config: RunConfig, worker: number, dataset: Dataset, onProgress: (fraction: number) => void): Promise<WorkerData> {
   const { workers } = config
-  if (userDataOf(config)) {
-    const format = shownImagesOf(config)
-    const { imageShape, layout } = format
-    const classes = format.classNames.length
-    const counts = Array.from({ length: Math.max(workers, worker + 1) }, () => new Array<number>(classes).fill(0))
-    const { shard, test } = splitExamples(userExamples, config, worker)
-    if (userExamples) counts[worker] = classCountsOf(userExamples.labels, classes)
-    const shardSize = Math.floor(config.trainImages / workers)
-    return {
-      imageShape,
-      classes,
-      table: byteTable(format),
-      shard: { ...shard, images: shifted(shard.images, imageShape, config.shift, { rank: worker % workers, workers }) },
-      shardSize,
-      test,
-      testIsOwn: true,
-      ...(layout && 'deviation' in layout.label && { targetDeviation: layout.label.deviation }),
-      counts,
-      checksum: checksumOf(layout ?? config.classNames),
-    }
-  }
-  const dataset = config.dataset === 'shapes10' ? shapes10 : await openDataset(config.dataset)
-  if (hasClients(config)) return clientData(config, worker, dataset, onProgress)
   const deals = await dealsFor(worker, dataset, config)
   const rank = worker % workers
-  const { images, labels } = await loadShard(dataset, deals[deals.length - 1], rank, onProgress)
   const { imageShape, classes, canFlip } = dataset.manifest
-  const shard = { images: shifted(images, imageShape, config.shift, { rank, workers }), labels }
-  return {
+  return withFeatureSkew(config, worker, {
     imageShape,
     classes,
     table: byteTable(dataset.manifest),
     canFlip,
-    shard,
+    shard: await loadShard(dataset, deals[deals.length - 1], rank, onProgress),
     shardSize: deals[0].shardSize,
     test: await loadEvaluationSet(dataset, config),
     testIsOwn: false,
     counts: deals.flatMap(({ counts }) => counts).slice(0, Math.max(workers, worker + 1)),
     checksum: checksumOfPieces(deals[0]),
-  }
+  })
+}
+
+/** Gives a worker's shard its feature skew, and adds the worker's own distribution, on which its model is tested too. */
+export function withFeatureSkew({ shift, workers, ownModelTests }: RunConfig, worker: number, data: WorkerData): WorkerData {
+  const { shard, test, classes, imageShape } = data
+  const counts = classCountsOf(shard.labels, classes)
+  if (shift === 'none') return { ...data, local: { counts } }
+  const skewed = (images: Uint8Array) => shifted(images, imageShape, shift, { rank: worker % workers, workers })
+  const labels = test.labels.subarray(0, ownModelTests || undefined)
+  const images = skewed(test.images.subarray(0, labels.length * imageBytes(imageShape)))
+  return { ...data, shard: { ...shard, images: skewed(shard.images) }, local: { counts, test: { labels, images } } }
 }
 
 /** All workers can read the images of all clients. */
@@ -185,7 +94,7 @@ async function clientData(
   }
 }
 
-const checksumOf = (value: unknown) => crc32(new TextEncoder().encode(JSON.stringify(value)))
+export const checksumOf = (value: unknown) => crc32(new TextEncoder().encode(JSON.stringify(value)))
 
 /** Checksums of partitions, which workers share. */
 const checksums = new WeakMap<Partition, number>()
@@ -221,7 +130,7 @@ export function mergedCounts(
   return rows
 }
 
-/** @throws LabError `dataset` if no worker has pictures of a class */
+/** @throws LabError `dataset` if no worker has images of a class */
 export function refuseMissingClass(config: RunConfig, counts: readonly number[][]): void {
   const message = missingClass(config, counts)
   if (message !== null) throw new LabError('dataset', message)

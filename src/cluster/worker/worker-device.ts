@@ -25,8 +25,8 @@ import {
   type Vector,
   type WorkerState,
 } from '../../engine/index.ts'
+import type { WorkerData } from './data-loader.ts'
 import type { RunModel } from './run-model.ts'
-import type { WorkerData } from './worker-data.ts'
 
 /** The name that algorithms use for the vector that they train. */
 export const MODEL = 'model'

@@ -4,8 +4,9 @@
  */
 
 import { type OptimizerConfig, optimizers } from '../optimizers/index.ts'
-import { letter, programOf, ruleAlgorithm, typeset } from '../rules/index.ts'
-import type { Equations } from './notation.ts'
+import { programOf } from '../rules/read.ts'
+import { type Equations, letter, typeset } from '../rules/typeset.ts'
+import { ruleAlgorithm } from './from-rule/algorithm.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 /** Along what a momentum step goes: the momentum, or one step ahead of it. */

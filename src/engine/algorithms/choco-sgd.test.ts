@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { plainVectors } from '../backends/index.ts'
+import { plainVectors } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
-import { exactTopK } from '../compression/index.ts'
-import { decode, type Message } from '../compression/message.ts'
+import { decode, type Message } from '../base/message.ts'
+import { exactTopK } from '../compression/top-k.ts'
 import { chocoSgd } from './choco-sgd.ts'
 import type { SettlingContext } from './types.ts'
 

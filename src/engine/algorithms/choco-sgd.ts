@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { mixedCopies, separateCopies } from '../compression/public-copies.ts'
+import { gamma } from '../optimizers/hyperparameters.ts'
 import { localStep } from '../optimizers/index.ts'
-import { gamma } from './hyperparameters.ts'
+import { mixedCopies, separateCopies } from './compressed/public-copies.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ gamma })

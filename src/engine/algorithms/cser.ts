@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { beta, nesterov } from '../optimizers/hyperparameters.ts'
+import { exchange, line, meanOf } from '../rules/notation.ts'
 import { stepAlong } from './box.ts'
-import { beta, nesterov } from './hyperparameters.ts'
-import { exchange, line, meanOf } from './notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({

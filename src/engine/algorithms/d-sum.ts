@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { beta, localSteps, s } from './hyperparameters.ts'
+import { beta, localSteps, s } from '../optimizers/hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { beta, lambda } from './hyperparameters.ts'
+import { beta, lambda } from '../optimizers/hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, lambda: lambda(0.3) })

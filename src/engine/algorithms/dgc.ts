@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { beta } from './hyperparameters.ts'
-import { exchange, line, meanOf } from './notation.ts'
+import { beta } from '../optimizers/hyperparameters.ts'
+import { exchange, line, meanOf } from '../rules/notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({

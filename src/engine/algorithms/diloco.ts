@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { beta, coefficient, localSteps, outerLr } from './hyperparameters.ts'
+import { beta, coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
+import { momentumStep } from '../optimizers/sgd.ts'
 import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
-import { momentumStep } from './vector-algebra.ts'
 
 const hyperparameters = z.object({
   beta,

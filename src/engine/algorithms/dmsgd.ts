@@ -1,8 +1,8 @@
 import { z } from 'zod'
+import { beta, nesterov } from '../optimizers/hyperparameters.ts'
 import { localStep } from '../optimizers/index.ts'
+import { exchange, meanOf } from '../rules/notation.ts'
 import { stepAlong } from './box.ts'
-import { beta, nesterov } from './hyperparameters.ts'
-import { exchange, meanOf } from './notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })

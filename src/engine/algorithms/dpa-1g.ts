@@ -1,5 +1,5 @@
+import { exchange, line } from '../rules/notation.ts'
 import { createDpa, dpa, fastIterateLines, gradientPoint } from './dpa.ts'
-import { exchange, line } from './notation.ts'
 
 const PERIOD = 5
 

@@ -8,8 +8,9 @@
 import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import { z } from 'zod'
-import { beta, fraction, positiveFraction } from './hyperparameters.ts'
-import { type Equation, exchange, line } from './notation.ts'
+import { beta, fraction, positiveFraction } from '../optimizers/hyperparameters.ts'
+import { exchange, line } from '../rules/notation.ts'
+import type { Equation } from '../rules/typeset.ts'
 import { pullOnOtherGraphs } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 

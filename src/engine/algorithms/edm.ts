@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { beta } from '../optimizers/hyperparameters.ts'
 import { createFromBox } from './box.ts'
 import { d2 } from './d2.ts'
-import { beta } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { line } from '../rules/notation.ts'
 import { adaptive } from './fedadam.ts'
-import { line } from './notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const likeFedAdam = adaptive(

@@ -4,8 +4,9 @@
  */
 
 import { z } from 'zod'
-import { coefficient, localSteps, positiveFraction } from './hyperparameters.ts'
-import { type Equation, exchange, gradientStep, line, meanOf } from './notation.ts'
+import { coefficient, localSteps, positiveFraction } from '../optimizers/hyperparameters.ts'
+import { exchange, gradientStep, line, meanOf } from '../rules/notation.ts'
+import type { Equation } from '../rules/typeset.ts'
 import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition, AlgorithmParts } from './types.ts'
 

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { coefficient, localSteps, outerLr } from './hyperparameters.ts'
+import { coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
 import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { localSteps } from '../optimizers/hyperparameters.ts'
 import { localStep } from '../optimizers/index.ts'
-import { localSteps } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({

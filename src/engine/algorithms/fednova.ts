@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { localSteps } from './hyperparameters.ts'
-import { exchange, gradientStep, line, meanOf } from './notation.ts'
+import { localSteps } from '../optimizers/hyperparameters.ts'
+import { exchange, gradientStep, line, meanOf } from '../rules/notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ localSteps })

@@ -1,5 +1,5 @@
+import { line } from '../rules/notation.ts'
 import { adaptive } from './fedadam.ts'
-import { line } from './notation.ts'
 
 /**
  * FedYogi: FedAdam whose mean squares change only slowly, so that a single large step does not slow a parameter down for long.

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { beta, lambda } from '../optimizers/hyperparameters.ts'
 import { globalMomentum } from './gmc.ts'
-import { beta, lambda } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, lambda: lambda(0.5) })

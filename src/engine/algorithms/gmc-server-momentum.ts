@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { beta } from './hyperparameters.ts'
+import { beta } from '../optimizers/hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta })

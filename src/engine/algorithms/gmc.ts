@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { Message } from '../compression/message.ts'
-import { beta } from './hyperparameters.ts'
+import type { Message } from '../base/message.ts'
+import { beta } from '../optimizers/hyperparameters.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
 
 const hyperparameters = z.object({ beta })

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { localStep } from '../optimizers/index.ts'
-import { exchange, line } from './notation.ts'
+import { exchange, line } from '../rules/notation.ts'
+import { center } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
-import { center } from './vector-algebra.ts'
 
 const hyperparameters = z.object({})
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { plainVectors } from '../backends/index.ts'
+import { plainVectors } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { createCompressor } from '../compression/index.ts'
-import { parseRunConfig } from '../settings/index.ts'
+import { parseRunConfig } from '../settings/resolve.ts'
 import { gtDsum } from './gt-dsum.ts'
 import type { SettlingContext } from './types.ts'
 

@@ -1,9 +1,9 @@
 /* Workers with very different images pull their common model apart. Gradient tracking corrects the gradients of each worker for that. */
 
 import { z } from 'zod'
-import { beta, fraction, localSteps, s } from './hyperparameters.ts'
+import { beta, fraction, localSteps, s } from '../optimizers/hyperparameters.ts'
+import { center } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
-import { center } from './vector-algebra.ts'
 
 const hyperparameters = z.object({
   beta,

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { fraction } from './hyperparameters.ts'
+import { fraction } from '../optimizers/hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({

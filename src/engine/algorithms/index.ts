@@ -130,7 +130,7 @@ export const partnersOf = ({ algorithm }: { algorithm: AlgorithmConfig }): Algor
   findAlgorithm(algorithm)?.partners ?? 'neighbors'
 
 export { LARGE_MODEL_SIZE, Memory, type Remembered } from '../base/memory.ts'
+export type { Equation } from '../rules/typeset.ts'
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './box.ts'
-export type { Equation } from './notation.ts'
 export { pullOf } from './pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, Counted, Exchanged, StepContext } from './types.ts'

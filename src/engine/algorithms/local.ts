@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { beta, nesterov } from '../optimizers/hyperparameters.ts'
 import { localStep } from '../optimizers/index.ts'
 import { stepAlong } from './box.ts'
-import { beta, nesterov } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta, nesterov })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { beta } from './hyperparameters.ts'
+import { beta } from '../optimizers/hyperparameters.ts'
+import { center } from './center.ts'
 import type { AlgorithmDefinition } from './types.ts'
-import { center } from './vector-algebra.ts'
 
 const hyperparameters = z.object({ beta })
 

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { mixedCopies } from '../compression/public-copies.ts'
-import { beta, gamma } from './hyperparameters.ts'
+import { beta, gamma } from '../optimizers/hyperparameters.ts'
+import { center } from './center.ts'
+import { mixedCopies } from './compressed/public-copies.ts'
 import type { AlgorithmDefinition } from './types.ts'
-import { center } from './vector-algebra.ts'
 
 const hyperparameters = z.object({ beta, gamma })
 

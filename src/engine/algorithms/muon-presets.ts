@@ -1,11 +1,11 @@
 /* Gradient tracking and all-reduce with the optimizer Muon, under names of their own. Muon steps along an estimate v of the mean gradient. */
 
 import { z } from 'zod'
+import { beta, coefficient } from '../optimizers/hyperparameters.ts'
 import { optimizerSchema } from '../optimizers/index.ts'
+import { exchange, line, meanOf } from '../rules/notation.ts'
 import { dmsgd } from './dmsgd.ts'
 import { gtDsgd } from './gt-dsgd.ts'
-import { beta, coefficient } from './hyperparameters.ts'
-import { exchange, line, meanOf } from './notation.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ beta: coefficient(0.8, String(beta.description)) })

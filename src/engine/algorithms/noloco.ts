@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { beta, coefficient, localSteps, outerLr } from '../optimizers/hyperparameters.ts'
 import { localStep } from '../optimizers/index.ts'
-import { beta, coefficient, localSteps, outerLr } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({

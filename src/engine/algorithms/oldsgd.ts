@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import { beta, localSteps } from '../optimizers/hyperparameters.ts'
 import { localStep } from '../optimizers/index.ts'
-import { beta, localSteps } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /**

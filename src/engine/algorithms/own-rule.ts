@@ -1,6 +1,7 @@
 import { z } from 'zod'
-import { needsCommonModel, programOf, ruleAlgorithm, ruleOf, type Sent, sentBy, toldOf } from '../rules/index.ts'
-import { isChanging, topologyNames } from '../topology/index.ts'
+import { programOf, ruleOf, toldOf } from '../rules/read.ts'
+import { isChanging, topologyNames } from '../topology/graphs.ts'
+import { needsCommonModel, ruleAlgorithm, type Sent, sentBy } from './from-rule/algorithm.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /** Momentum and gossip, to begin with. */

@@ -1,8 +1,8 @@
 import { z } from 'zod'
+import { beta, localSteps, option } from '../optimizers/hyperparameters.ts'
+import { momentumStep } from '../optimizers/sgd.ts'
 import { stepAlong } from './box.ts'
-import { beta, localSteps, option } from './hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
-import { momentumStep } from './vector-algebra.ts'
 
 const hyperparameters = z.object({ beta, option, localSteps })
 

@@ -4,7 +4,8 @@
  * A lazy matrix, (I + W) / 2, would mend the torus, but no directed or time-varying graph.
  */
 
-import { isChanging, ownGraphOf, type TopologyName } from '../topology/index.ts'
+import { isChanging, type TopologyName } from '../topology/graphs.ts'
+import { ownGraphOf } from '../topology/own-graph.ts'
 
 const PULL = { fixed: 0.25, timeVarying: 0.15, compressed: 0.1 }
 

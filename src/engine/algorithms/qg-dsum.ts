@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import type { Vector } from '../base/vector.ts'
-import { beta, localSteps, s } from './hyperparameters.ts'
+import { beta, localSteps, s } from '../optimizers/hyperparameters.ts'
+import { center } from './center.ts'
 import { factorOf, pullOnOtherGraphs } from './pull.ts'
 import type { Algorithm, AlgorithmDefinition, AlgorithmParts } from './types.ts'
-import { center } from './vector-algebra.ts'
 
 const hyperparameters = z.object({ beta, s, localSteps })
 

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { beta, coefficient } from './hyperparameters.ts'
+import { beta, coefficient } from '../optimizers/hyperparameters.ts'
 import { factorOf, pullOnOtherGraphs } from './pull.ts'
 import type { AlgorithmDefinition } from './types.ts'
 

@@ -1,4 +1,4 @@
-import { fraction } from './hyperparameters.ts'
+import { fraction } from '../optimizers/hyperparameters.ts'
 import { factorOf } from './pull.ts'
 import { createQgDsum, qgDsum } from './qg-dsum.ts'
 import type { AlgorithmDefinition } from './types.ts'

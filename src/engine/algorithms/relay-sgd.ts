@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { localStep } from '../optimizers/index.ts'
-import { exchange, gradientStep, line } from './notation.ts'
+import { exchange, gradientStep, line } from '../rules/notation.ts'
 import type { AlgorithmDefinition, Counted } from './types.ts'
 
 const hyperparameters = z.object({})

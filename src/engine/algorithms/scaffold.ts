@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { localSteps } from './hyperparameters.ts'
+import { localSteps } from '../optimizers/hyperparameters.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 const hyperparameters = z.object({ localSteps })

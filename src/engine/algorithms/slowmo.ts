@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { beta, coefficient, localSteps } from './hyperparameters.ts'
+import { beta, coefficient, localSteps } from '../optimizers/hyperparameters.ts'
 import { withOuterStep } from './outer-step.ts'
 import type { AlgorithmDefinition } from './types.ts'
 

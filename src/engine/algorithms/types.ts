@@ -5,13 +5,12 @@
 
 import type { z } from 'zod'
 import type { Memory } from '../base/memory.ts'
+import type { Averaging, Message, VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
-import type { Averaging, Message } from '../compression/message.ts'
 import type { Compressor } from '../compression/types.ts'
 import type { LocalStepParts, OptimizerConfig } from '../optimizers/index.ts'
-import type { OwnGraph } from '../topology/index.ts'
-import type { VectorKind } from '../trainer/events.ts'
-import type { Equations } from './notation.ts'
+import type { Equations } from '../rules/typeset.ts'
+import type { OwnGraph } from '../topology/graphs.ts'
 
 /**
  * Everything that an algorithm can see and do in a step. It never learns whether its neighbors are tabs or objects in the same process. Gossip with

@@ -1,6 +1,6 @@
 /* A device has one copy of a model's frozen base, however many plans and workers use it. */
 
-import { unpackBackbone } from '../backbone/packing.ts'
+import { unpackBackbone } from '../models/backbone-file.ts'
 import { drawInto } from '../models/initialize.ts'
 import type { Base } from '../models/types.ts'
 

@@ -2,9 +2,8 @@
 
 import { LabError } from '../base/errors.ts'
 import { inBrowser } from '../base/runtime.ts'
-import type { backendNames } from '../settings/index.ts'
 import { findGpu, HALVES, requestAdapter } from './gpu.ts'
-import type { BackendChoice, BackendName, WgslName } from './types.ts'
+import type { BackendChoice, BackendName, backendNames, WgslName } from './types.ts'
 
 export const isWgsl = (name: string): name is WgslName => name === 'wgsl' || name === 'wgsl-f16'
 

@@ -67,3 +67,6 @@ async function loadPackage(): Promise<GPU | null> {
     return null
   }
 }
+
+/** If a device is lost again within this time, another one is not asked to do the same. */
+export const RELAPSE_MS = 60_000

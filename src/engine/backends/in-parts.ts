@@ -1,7 +1,8 @@
 import type { Vector } from '../base/vector.ts'
+import type { Batch } from '../data/stored-images.ts'
 import { learnedParts, partOf } from './parts.ts'
 import { countOf } from './plans.ts'
-import type { Batch, ModelRunner } from './types.ts'
+import type { ModelRunner } from './types.ts'
 
 /** Computes the gradient of a batch part by part, for models that normalize over parts, on engines that otherwise compute a batch at once. */
 export class InParts {

@@ -1,7 +1,8 @@
+import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
 import { isWgsl } from './choose.ts'
 import type { StepProfile } from './step-profile.ts'
-import type { Backend, BackendChoice, BackendName, Batch, ThreadPort } from './types.ts'
+import type { Backend, BackendChoice, BackendName, ThreadPort } from './types.ts'
 import type { Kernels } from './wgsl/tiles.ts'
 
 /** Starts the chosen backend, and loads its code only then. @throws LabError `backend` */
@@ -34,7 +35,7 @@ export const loadEstimate = () => import('./wgsl/estimate.ts')
 export const loadNeeds = () => import('./simd/needs.ts')
 
 /**
- * To be called in another thread, which then helps to compute batches. It sends a first message when it is ready; then the other end of the port
+ * To be called in another thread, which then helps to compute batches. It resolves when it is ready; then the other end of the port
  * can be passed to the backend's `shareBatches`.
  */
 export async function helpWithBatches(port: ThreadPort, backend: BackendName): Promise<void> {
@@ -50,7 +51,6 @@ export {
   type Backend,
   type BackendChoice,
   type BackendName,
-  type Batch,
   type CompiledName,
   compiledNames,
   type EvaluationResult,

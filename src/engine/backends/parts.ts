@@ -1,6 +1,6 @@
+import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
 import { countOf } from './plans.ts'
-import type { Batch } from './types.ts'
 
 /** Consecutive images of a batch. */
 export interface BatchPart {

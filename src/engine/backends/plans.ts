@@ -1,6 +1,8 @@
+import type { Batch } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
-import { compilePlan, type NetworkPlan, type Purpose, RESULTS } from '../plan/index.ts'
-import type { Batch, EvaluationResult } from './types.ts'
+import { compilePlan, type NetworkPlan, RESULTS } from '../plan/compile.ts'
+import type { Purpose } from '../plan/writer.ts'
+import type { EvaluationResult } from './types.ts'
 
 /** A plan with its memory on a device. */
 interface DevicePlan {

@@ -1,4 +1,4 @@
-import { type Operation, regionsOf } from '../plan/index.ts'
+import { type Operation, regionsOf } from '../plan/operations.ts'
 
 /** The time of all executions of a kernel with one size. */
 export interface KernelTime {

@@ -1,10 +1,11 @@
 /* Made-up weights and examples for any model, with which a device is tested and timed. */
 
 import { randomStream } from '../base/random.ts'
-import { byteTable, imageBytes, textFormat } from '../data/index.ts'
-import { initialParameters, initialState } from '../models/index.ts'
+import { imageBytes } from '../data/dataset.ts'
+import { textFormat } from '../data/passages.ts'
+import { type Batch, byteTable } from '../data/stored-images.ts'
+import { initialParameters, initialState } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
-import type { Batch } from './types.ts'
 
 /** How far values that begin as constants are spread. A kernel that forgets a bias of 0 or a scale of 1 would pass otherwise. */
 const SPREAD = 0.4

@@ -1,7 +1,7 @@
 /* What every engine that computes gradients must be able to do, whether it uses the GPU, the CPU or TensorFlow.js. */
 
 import type { Vector, VectorSpace } from '../base/vector.ts'
-import type { StoredImages } from '../data/stored-images.ts'
+import type { Batch } from '../data/stored-images.ts'
 import type { Mode, Model } from '../models/types.ts'
 
 /** the backends of the lab's own engine, which runs compiled plans */
@@ -22,19 +22,6 @@ export interface BackendChoice {
   hardware: boolean
   /** result for the run's model on this backend; null before the test, and for tfjs */
   selfTest: SelfTest | null
-}
-
-export interface Batch {
-  /** the network's input, [count, height, width, channels] row-major and normalized, or stored images that are still to be normalized */
-  images: Float32Array | StoredImages
-  /** the class of each image, or for text the token after each token */
-  labels: Uint8Array
-  /** for regression: the standardized target of each example, which takes the place of its label */
-  targets?: Float32Array
-  /** a random number for each image, from which dropout chooses; needed to train a model that has it */
-  seeds?: Uint32Array
-  /** whether a gradient is taken with BatchNorm's running statistics, which then stay as they are */
-  isFrozen?: boolean
 }
 
 export interface EvaluationResult {
@@ -95,7 +82,7 @@ export interface SelfTest {
 }
 
 /** One end of the way to another thread: a MessagePort, a Worker, or the inside of one. */
-export interface ThreadPort {
+export interface ThreadPort extends Pick<EventTarget, 'addEventListener' | 'removeEventListener'> {
   postMessage(message: unknown, transfer?: Transferable[]): void
   onmessage: ((event: MessageEvent) => void) | null
 }
@@ -122,3 +109,5 @@ export interface Backend {
   /** Returns the number of device objects that exist, or that were ever created if this only happens at the start. For leak tests. */
   allocations(): number
 }
+
+export const backendNames = ['auto', 'wgsl', 'wgsl-f16', 'simd', 'fma', 'int16', 'wasm', 'webgpu', 'webgl', 'cpu'] as const

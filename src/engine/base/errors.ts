@@ -41,3 +41,11 @@ export const WRONG_VALUE = /^got ("(?:[^"\\]|\\.)*"|[^;]*);/
 export const adviceIn = (message: string): string => asSentence(message.replace(WRONG_VALUE, '').trim())
 
 export const asSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.?!]$/.test(text) ? '' : '.'}`
+
+/** Messages name at most this many files and only count the others. */
+const MAX_NAMED = 5
+
+export function named(names: readonly string[]): string {
+  const more = names.length - MAX_NAMED
+  return more > 0 ? `${names.slice(0, MAX_NAMED).join(', ')} and ${more} more` : names.join(', ')
+}

@@ -1,4 +1,4 @@
-import type { FewerBits, Message } from '../compression/message.ts'
+import type { FewerBits, Message } from './message.ts'
 
 /**
  * A contiguous float32 vector that lives where its backend computes: a tfjs tensor, a GPU buffer, or a part of WebAssembly memory. Weights,

@@ -1,6 +1,6 @@
 import { z } from 'zod'
+import type { Message } from '../base/message.ts'
 import { randomStream } from '../base/random.ts'
-import type { Message } from './message.ts'
 import { countOf, ratio } from './select.ts'
 import type { Compressor, CompressorDefinition } from './types.ts'
 

@@ -1,10 +1,14 @@
 import fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { type Backend, chooseBackend, openBackend } from '../backends/index.ts'
+import { chooseBackend } from '../backends/choose.ts'
+import { openBackend } from '../backends/index.ts'
+import type { Backend } from '../backends/types.ts'
+import { decode, positionsIn, scalarCount } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
-import { blockFrom, type CompressorConfig, compressorSchema, compressors, createCompressor, exactTopK } from './index.ts'
-import { decode, positionsIn, scalarCount } from './message.ts'
+import { blockFrom } from './block.ts'
+import { type CompressorConfig, compressorSchema, compressors, createCompressor } from './index.ts'
 import { kthLargest, largestMagnitudes } from './select.ts'
+import { exactTopK } from './top-k.ts'
 
 let backend: Backend
 beforeAll(async () => {

@@ -5,8 +5,8 @@
  * For whole vectors, the SIMD backends have kernels with the same bits, and WebGPU has some that round in float32.
  */
 
-import { codedMessage, codesStart, GROUP, headerBytes, largestCode, valuesLength } from './codes.ts'
-import type { FewerBits, Message } from './message.ts'
+import { codedMessage, codesStart, GROUP, headerBytes, largestCode, valuesLength } from '../base/codes.ts'
+import type { FewerBits, Message } from '../base/message.ts'
 import type { Compressor } from './types.ts'
 
 export const valueBitCounts = [32, 16, 8, 4, 2, 1] as const

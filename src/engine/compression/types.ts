@@ -1,6 +1,6 @@
 import type { z } from 'zod'
+import type { Message } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
-import type { Message } from './message.ts'
 
 /** Chooses which part of a vector is sent. It looks at the whole vector, as in the papers, and does not change it. */
 export interface Compressor {

@@ -1,12 +1,11 @@
 /* Which images a worker sees in each step. */
 
-import type { Batch } from '../backends/types.ts'
 import { LabError } from '../base/errors.ts'
 import { mixBits, type RandomSource, type RandomState, randomStream, shuffle } from '../base/random.ts'
 import { recordsIn } from './dataset.ts'
 import { nextTokenBatch, startsIn } from './passages.ts'
 import type { Examples } from './shard.ts'
-import { REFLECTED, type StoredImages } from './stored-images.ts'
+import { type Batch, REFLECTED, type StoredImages } from './stored-images.ts'
 import { charactersIn } from './vocabulary.ts'
 
 /** Where a worker's batches come from. */

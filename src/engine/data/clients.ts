@@ -3,13 +3,13 @@
  * stretch of them.
  */
 
-import type { Batch } from '../backends/types.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
 import type { Dataset } from './dataset.ts'
 import type { DrawVersion, Partition } from './partition.ts'
 import { readScattered, SCATTERED_GAP } from './scattered.ts'
 import { type Examples, examplesAt, placesOfPieces } from './shard.ts'
+import type { Batch } from './stored-images.ts'
 import { charactersIn } from './vocabulary.ts'
 
 /** The images of all clients: those of client c begin at starts[c] and end before starts[c + 1]. */

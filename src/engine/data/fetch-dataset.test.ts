@@ -5,7 +5,7 @@ import { afterEach, expect, it } from 'vitest'
 import { browserDatasets, openFetchDataset } from './fetch-dataset.ts'
 import { type PreparedDataset, prepareImages } from './prepare.ts'
 import { IMAGE_BYTES, officialFiles } from './sets/cifar.fixture.ts'
-import { cifarFormats } from './sets/index.ts'
+import { cifarFormats } from './sets/cifar-formats.ts'
 
 const { cifar10 } = cifarFormats
 let server: Server | undefined

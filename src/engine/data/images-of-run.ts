@@ -1,16 +1,21 @@
-import { backbone } from '../backbone/network.ts'
-import type { RunConfig } from '../settings/index.ts'
-import type { ImageFormat } from './dataset.ts'
+import { backbone } from './backbone.ts'
+import { type ImageFormat, ownDatasets, pictureSizes } from './dataset.ts'
 import { classNamesOf, readLayout, type TableLayout, widthOf } from './layout.ts'
-import { ownFormatOf } from './own-pictures.ts'
 import { textFormat } from './passages.ts'
 import { rowFormat } from './rows.ts'
-import { datasetFormats } from './sets/index.ts'
+import { cifarFormats } from './sets/cifar-formats.ts'
+import { datasetFormats, type FormatName } from './sets/index.ts'
 import { shapes10 } from './shapes10.ts'
 import { speeches } from './speeches.ts'
 
 /** The settings that decide what images a run has. */
-export type ImagesChoice = Pick<RunConfig, 'dataset' | 'classNames' | 'pictureSize'> & Partial<Pick<RunConfig, 'table' | 'startFrom'>>
+export interface ImagesChoice {
+  dataset: FormatName | 'shapes10' | 'speeches' | (typeof ownDatasets)[number]
+  classNames: string[]
+  pictureSize: ImageSize
+  table?: string
+  startFrom?: string
+}
 
 /** What a run's model learns from and tells apart. */
 export interface ImagesOfRun extends ImageFormat {
@@ -43,3 +48,8 @@ export const shownImagesOf = (choice: ImagesChoice): ImagesOfRun => imagesOf({ .
 /** Until the workers have agreed on their tables, the smallest one stands in for them. */
 export const formatOfLayout = (layout: TableLayout | null): ImagesOfRun =>
   layout ? { ...rowFormat(widthOf(layout)), classNames: classNamesOf(layout), layout } : { ...rowFormat(1), classNames: ['no', 'yes'] }
+
+export type ImageSize = (typeof pictureSizes)[number]
+
+/** Own images have the format of CIFAR-10, so that models trained on CIFAR-10 can learn from them, or twice its width and height. */
+export const ownFormatOf = (size: ImageSize): ImageFormat => ({ ...cifarFormats.cifar10, imageShape: [size, size, 3] })

@@ -90,3 +90,10 @@ export function classNamesOf(layout: TableLayout): string[] {
     if (new Set(names).size === names.length || digits === 17) return names
   }
 }
+
+/** Fewer rows in all cannot tell the models apart, and wider ones make the MLP slow. */
+const [MIN_VALIDATED_ROWS, MAX_VALIDATED_WIDTH] = [600, 200]
+
+/** Whether cross-validation chooses the model. */
+export const isWorthValidating = (layout: TableLayout): boolean =>
+  layout.version !== undefined && layout.rows >= MIN_VALIDATED_ROWS && widthOf(layout) <= MAX_VALIDATED_WIDTH

@@ -7,7 +7,7 @@ import { type DatasetManifest, imageBytes } from './dataset.ts'
 import { MAX_INPUTS } from './layout.ts'
 import { PASSAGE_BYTES } from './passages.ts'
 import type { PreparedFileName } from './prepare.ts'
-import { cifarFormats } from './sets/index.ts'
+import { cifarFormats } from './sets/cifar-formats.ts'
 
 const length = z.int().min(1).max(MAX_INPUTS)
 const perChannel = z.array(z.number())

@@ -3,8 +3,9 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { listOpfsDatasets, openOpfsDataset, prepareInOpfs } from './opfs-dataset.ts'
 import { IMAGE_BYTES, officialArchive } from './sets/cifar.fixture.ts'
 import { recordBytesOf } from './sets/cifar.ts'
+import { cifarFormats } from './sets/cifar-formats.ts'
 import { gzipped, idxFiles } from './sets/idx.fixture.ts'
-import { cifarFormats, idxFormats, missingIdxFiles } from './sets/index.ts'
+import { idxFormats, missingIdxFiles } from './sets/index.ts'
 
 const { cifar10 } = cifarFormats
 

@@ -10,7 +10,6 @@
 
 import { shown } from '../base/errors.ts'
 import { remembering } from '../base/remembering.ts'
-import { userDataOf } from '../modalities/index.ts'
 import { parseJsonText, TextError } from '../text/text-bytes.ts'
 
 /** More examples than any data set or folder has. */
@@ -106,7 +105,7 @@ function decoded(text: string): number[] {
   return indices
 }
 
-interface Indexed {
+export interface Indexed {
   partition?: string
   indices?: string
 }
@@ -115,12 +114,4 @@ interface Indexed {
 export function ownIndicesOf({ partition, indices }: Indexed): OwnIndices | null {
   const own = partition === 'own-indices' && indices ? readIndices(indices) : null
   return typeof own === 'string' ? null : own
-}
-
-/** How many training examples all workers have together. Of a common data set, those that are held out are nobody's. */
-export function dealtImages(run: Indexed & { dataset?: string; trainImages: number; heldOutImages: number }): number {
-  const first = run.trainImages - run.heldOutImages
-  const own = userDataOf(run) ? null : ownIndicesOf(run)
-  if (!own) return first
-  return own.end <= first ? own.count : own.shards.reduce((sum, shard) => sum + shard.filter((index) => index < first).length, 0)
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { parseRunConfig } from '../settings/index.ts'
+import { parseRunConfig } from '../settings/resolve.ts'
 import type { Dataset } from './dataset.ts'
 import { partitionByOwner, placesByOwner } from './owners.ts'
 import { shapes10 } from './shapes10.ts'

@@ -3,7 +3,6 @@
 import { LabError } from '../base/errors.ts'
 import { gamma, type RandomSource, randomStream, shuffle } from '../base/random.ts'
 import { sum } from '../base/sums.ts'
-import { userDataOf } from '../modalities/index.ts'
 
 /** Consecutive images of one class: positions [start, start + count) in the class's list. */
 export interface Piece {
@@ -307,7 +306,3 @@ export interface Division {
 /** Whether version 4 draws shards of other sizes. */
 export const hasSmallUnevenShards = ({ partition, sizeAlpha }: Pick<Division, 'partition' | 'sizeAlpha'>, meanSize: number): boolean =>
   ['iid', 'dirichlet'].includes(partition) && sizeAlpha > 0 && meanSize < 2 * MIN_SHARD_SIZE
-
-/** Whether workers have different numbers of images of a common data set, or of rows in their tables. */
-export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>
-  userDataOf({ dataset })?.isWeighted ?? (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)

@@ -1,7 +1,6 @@
 import { concatBytes } from '@noble/hashes/utils.js'
-import type { Batch } from '../backends/types.ts'
 import type { ImageFormat } from './dataset.ts'
-import { byteTable } from './stored-images.ts'
+import { type Batch, byteTable } from './stored-images.ts'
 import { tokenWriter } from './vocabulary.ts'
 
 /*

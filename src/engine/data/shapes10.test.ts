@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { type Batch, openBackend } from '../backends/index.ts'
+import { openBackend } from '../backends/index.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import { ModelBuilder } from '../models/builder.ts'
 import { IMAGE_BYTES } from './sets/cifar.fixture.ts'
 import { shapes10 } from './shapes10.ts'
-import { byteTable } from './stored-images.ts'
+import { type Batch, byteTable } from './stored-images.ts'
 
 describe('Shapes-10', () => {
   it('is deterministic: any stretch is the same however it is read', async () => {

@@ -296,3 +296,10 @@ async function readHeldOut(dataset: Dataset, { trainImages, heldOutImages }: Eva
   }
   return { images, labels }
 }
+
+/** Counts the examples of each class. */
+export function classCountsOf(labels: Uint8Array, classes: number): number[] {
+  const counts = new Array<number>(classes).fill(0)
+  for (const label of labels) counts[label]++
+  return counts
+}

@@ -48,3 +48,21 @@ export function normalize({ bytes, crops, table }: StoredImages, imageShape: Ima
   }
   return into
 }
+
+export interface Batch {
+  /** the network's input, [count, height, width, channels] row-major and normalized, or stored images that are still to be normalized */
+  images: Float32Array | StoredImages
+  /** the class of each image, or for text the token after each token */
+  labels: Uint8Array
+  /** for regression: the standardized target of each example, which takes the place of its label */
+  targets?: Float32Array
+  /** a random number for each image, from which dropout chooses; needed to train a model that has it */
+  seeds?: Uint32Array
+  /** whether a gradient is taken with BatchNorm's running statistics, which then stay as they are */
+  isFrozen?: boolean
+}
+
+/** Test-time augmentation: how often the network can see each test image: as it is, with its mirror image, or both of them shifted too. */
+export const viewCounts = [1, 2, 6] as const
+
+export type ViewCount = (typeof viewCounts)[number]

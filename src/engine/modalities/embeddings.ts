@@ -1,4 +1,4 @@
-import { rowModelNames } from '../models/index.ts'
+import { rowModelNames } from '../models/rows.ts'
 import { images } from './images.ts'
 import type { ModalityOf } from './modality.ts'
 

@@ -1,4 +1,5 @@
-import { isTextModel, modelNames } from '../models/index.ts'
+import { isTextModel } from '../models/gpt.ts'
+import { modelNames } from '../models/index.ts'
 import { MIN_EXAMPLES, type ModalityOf } from './modality.ts'
 
 export const images: ModalityOf<'images'> = {
@@ -26,4 +27,17 @@ export const images: ModalityOf<'images'> = {
     staysWithOwners: false,
     isShown: true,
   },
+}
+
+/**
+ * Returns a sentence about the classes of which no worker has images, or null if there are none. Of text, models learn no classes, so nothing is
+ * missing there.
+ */
+export function missingClass(
+  { dataset, classNames }: { dataset: string; classNames: readonly string[] },
+  shards: readonly number[][],
+): string | null {
+  if (dataset !== 'own') return null
+  const missing = classNames.filter((_, label) => shards.every((counts) => counts[label] === 0))
+  return missing.length === 0 ? null : `Nobody has images of ${missing.join(', ')}. Add some, or leave the class out.`
 }

@@ -1,6 +1,9 @@
 /* The kinds of data that a run can learn from. Only this file finds out which one a run or a model has; others read its definition. */
 
-import { isPretrained, isTextModel } from '../models/index.ts'
+import { type Indexed, ownIndicesOf } from '../data/own-indices.ts'
+import type { Division } from '../data/partition.ts'
+import { isPretrained } from '../models/dinov2.ts'
+import { isTextModel } from '../models/gpt.ts'
 import { embeddings } from './embeddings.ts'
 import { images } from './images.ts'
 import type { DataChoice, Nouns, Task, UserData } from './modality.ts'
@@ -72,3 +75,15 @@ export const scores: Readonly<Record<Task, Score>> = {
 
 export const WHY_NO_CLIENTS = 'any worker may have to play any sampled client, so every worker would need the data of all'
 export const WHY_NO_QUEUE = 'other machines would need the data, which does not leave this one'
+
+/** Whether workers have different numbers of images of a common data set, or of rows in their tables. */
+export const hasUnevenShards = ({ dataset, partition, sizeAlpha }: Division): boolean =>
+  userDataOf({ dataset })?.isWeighted ?? (['dirichlet-uneven', 'classes', 'owners', 'own-indices'].includes(partition) || sizeAlpha > 0)
+
+/** How many training examples all workers have together. Of a common data set, those that are held out are nobody's. */
+export function dealtImages(run: Indexed & { dataset?: string; trainImages: number; heldOutImages: number }): number {
+  const first = run.trainImages - run.heldOutImages
+  const own = userDataOf(run) ? null : ownIndicesOf(run)
+  if (!own) return first
+  return own.end <= first ? own.count : own.shards.reduce((sum, shard) => sum + shard.filter((index) => index < first).length, 0)
+}

@@ -1,5 +1,5 @@
 import { predictsNumber, readLayout } from '../data/layout.ts'
-import { rowModelNames } from '../models/index.ts'
+import { rowModelNames } from '../models/rows.ts'
 import type { ModalityOf } from './modality.ts'
 
 export const tabular: ModalityOf<'tabular'> = {

@@ -1,4 +1,4 @@
-import { textModelNames } from '../models/index.ts'
+import { textModelNames } from '../models/gpt.ts'
 import { MIN_EXAMPLES, type ModalityOf } from './modality.ts'
 
 export const text: ModalityOf<'text'> = {

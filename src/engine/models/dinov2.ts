@@ -3,7 +3,7 @@
  * low-rank adapters (LoRA; Hu et al., arXiv 2106.09685): an adapted layer computes x W + (alpha / rank) x A B, and B begins as zero.
  */
 
-import { backbone } from '../backbone/network.ts'
+import { backbone } from '../data/backbone.ts'
 import { ModelBuilder, type Wire } from './builder.ts'
 import { regrouped } from './groups.ts'
 import type { DataShape, Init, Lora, Model, ModelExtras } from './types.ts'
@@ -86,3 +86,6 @@ function classToken(g: ModelBuilder, images: Wire, { loraRank, loraAlpha, loraTa
   }
   return g.layerNorm('norm', g.firstToken('class', x), EPSILON)
 }
+
+export const hasAdapters = (trained: { model: string; loraRank?: number }): boolean =>
+  isPretrained(trained.model) && loraOf(trained).loraRank > 0

@@ -1,9 +1,11 @@
 import { expect, it } from 'vitest'
 import { openParts } from '../backends/simd/backend.ts'
-import { shapes10 } from '../data/index.ts'
-import { compilePlan } from '../plan/index.ts'
+import { shapes10 } from '../data/shapes10.ts'
+import { compilePlan } from '../plan/compile.ts'
 import { DEFAULT_LORA } from './dinov2.ts'
-import { buildModel, type Model, withGroups } from './index.ts'
+import { withGroups } from './groups.ts'
+import { buildModel } from './index.ts'
+import type { Model } from './types.ts'
 
 const gradientsOf = (model: Model) => compilePlan(model, 2, 'gradient').operations.flatMap(({ op }) => (op.endsWith('gradient') ? op : []))
 const frozen = (model: Model, frozen: string) => withGroups(model, { frozen, personal: 'none' })

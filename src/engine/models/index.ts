@@ -1,4 +1,4 @@
-import type { Matrix } from '../optimizers/orthogonal.ts'
+import type { Matrix } from '../base/orthogonal.ts'
 import { benchmarkModel } from './benchmarks.ts'
 import { cnn } from './cnn.ts'
 import { dinov2 } from './dinov2.ts'

@@ -2,7 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { shapes10 } from '../data/shapes10.ts'
 import { ModelBuilder } from './builder.ts'
 import { dropoutFactors } from './dropout.ts'
-import { buildModel, initialParameters, initialState, type Model, modelNames } from './index.ts'
+import { buildModel, modelNames } from './index.ts'
+import { initialParameters, initialState } from './initialize.ts'
+import type { Model } from './types.ts'
 
 /** Returns a function that gives the initial values of a parameter. */
 function startOf(model: Model): (name: string) => Float32Array {

@@ -1,19 +1,18 @@
 import { expect, it } from 'vitest'
+import { chooseBackend } from '../backends/choose.ts'
 import { expectClose } from '../backends/contract/float64.fixture.ts'
-import { chooseBackend, openBackend } from '../backends/index.ts'
+import { openBackend } from '../backends/index.ts'
 import { randomStream } from '../base/random.ts'
-import {
-  BatchStream,
-  byteTable,
-  idxFormats,
-  imageBytes,
-  loadShard,
-  parseManifest,
-  partitionOf,
-  preparedDataset,
-  shapes10,
-} from '../data/index.ts'
-import { buildModel, initialParameters, type ModelName } from './index.ts'
+import { BatchStream } from '../data/batches.ts'
+import { imageBytes } from '../data/dataset.ts'
+import { parseManifest } from '../data/manifest.ts'
+import { preparedDataset } from '../data/prepared-dataset.ts'
+import { idxFormats } from '../data/sets/index.ts'
+import { shapes10 } from '../data/shapes10.ts'
+import { loadShard, partitionOf } from '../data/shard.ts'
+import { byteTable } from '../data/stored-images.ts'
+import { buildModel, type ModelName } from './index.ts'
+import { initialParameters } from './initialize.ts'
 
 const PER_CLASS = 20
 const [HEIGHT, WIDTH] = [16, 24]

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { coefficient, positiveFraction } from '../algorithms/hyperparameters.ts'
-import { line } from '../algorithms/notation.ts'
+import { line } from '../rules/notation.ts'
+import { coefficient, positiveFraction } from './hyperparameters.ts'
 import { momentumField } from './sgd.ts'
 import type { Optimizer, OptimizerDefinition } from './types.ts'
 

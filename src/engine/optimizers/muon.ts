@@ -1,11 +1,11 @@
 /* Muon (Jordan et al. 2024) orthogonalizes Nesterov's momentum of each weight matrix. Its two forms differ in the length of these steps, and in the optimizer of all other weights. */
 
 import { z } from 'zod'
-import { line } from '../algorithms/notation.ts'
-import { lengthOf } from '../algorithms/vector-algebra.ts'
+import { orthogonalize } from '../base/orthogonal.ts'
+import { lengthOf } from '../base/sums.ts'
 import type { Matrix, Vector } from '../base/vector.ts'
+import { line } from '../rules/notation.ts'
 import { adam, adamFields, adamw } from './adam.ts'
-import { orthogonalize } from './orthogonal.ts'
 import { momentum, momentumField, momentumSgd } from './sgd.ts'
 import type { Optimizer, OptimizerDefinition, OptimizerParts } from './types.ts'
 

@@ -1,10 +1,10 @@
 import { describe, expect, it, vi } from 'vitest'
-import { plainVectors } from '../backends/index.ts'
+import { plainVectors } from '../backends/plain/vector.ts'
 import { openSimd } from '../backends/simd/backend.ts'
 import { Memory, type Remembered } from '../base/memory.ts'
+import { type Matrix, orthogonalize } from '../base/orthogonal.ts'
 import { randomStream } from '../base/random.ts'
 import { localStep, type OptimizerConfig, optimizerSchema } from './index.ts'
-import { type Matrix, orthogonalize } from './orthogonal.ts'
 
 const start = [1, -2, 0.5]
 const gradients = [

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { coefficient } from '../algorithms/hyperparameters.ts'
-import { gradientStep, line } from '../algorithms/notation.ts'
-import { momentumStep } from '../algorithms/vector-algebra.ts'
 import type { Memory } from '../base/memory.ts'
+import type { Vector } from '../base/vector.ts'
+import { gradientStep, line } from '../rules/notation.ts'
+import { coefficient } from './hyperparameters.ts'
 import type { Optimizer, OptimizerDefinition } from './types.ts'
 
 export const momentumField = (usual: number, help = 'How much of the old mean gradient is kept at each step') => coefficient(usual, help)
@@ -25,4 +25,10 @@ export const momentum: OptimizerDefinition<typeof momentumSchema> = {
 export function momentumSgd({ beta, nesterov = false }: { beta: number; nesterov?: boolean }, memory: Memory): Optimizer {
   const m = memory.vector('m')
   return { step: (x, g, eta) => momentumStep(x, m.scale(beta).add(1, g), g, eta, beta, nesterov), restart: () => void m.zero() }
+}
+
+/** Takes one momentum step: x = x - eta m, or with Nesterov x = x - eta (g + beta m), where m is the new momentum. */
+export function momentumStep(x: Vector, m: Vector, g: Vector, eta: number, beta: number, nesterov: boolean): void {
+  if (nesterov) x.add(-eta, g).add(-eta * beta, m)
+  else x.add(-eta, m)
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { parseRunConfig, type RunConfigInput } from '../settings/index.ts'
+import type { RunConfigInput } from '../settings/fields/index.ts'
+import { parseRunConfig } from '../settings/resolve.ts'
 import { resolveStored } from '../settings/versions/stored.ts'
 import { expectedByzantine, taughtExamples, weakenedAggregation, whyDiverged } from './attacks.ts'
 

@@ -5,8 +5,9 @@
 
 import { findAlgorithm } from '../algorithms/index.ts'
 import type { Examples } from '../data/shard.ts'
-import { graphOf, type Topology, type TopologyName, topologyOf } from '../topology/index.ts'
-import { participantsOf, type Sampled } from '../trainer/participation.ts'
+import { graphOf, type Topology, type TopologyName } from '../topology/graphs.ts'
+import { topologyOf } from '../topology/own-graph.ts'
+import { participantsOf, type Sampled } from './sampling.ts'
 
 export const attackNames = ['none', 'sign-flip', 'times-1000', 'nan', 'zeros', 'wrong-labels'] as const
 export const robustAggregationNames = ['none', 'clipping', 'trimmed-mean', 'median', 'krum', 'multi-krum', 'geometric-median'] as const

@@ -56,3 +56,11 @@ export function withCanary(
     images.set(tokens, passage * PASSAGE_BYTES + random.integer(PASSAGE_BYTES - tokens.length + 1))
   return { ...shard, images }
 }
+
+/** How likely a model finds the code of a secret, compared with all codes of as many digits. */
+export interface Exposure {
+  /** 1 if it finds no other code likelier */
+  rank: number
+  /** number of possible codes */
+  codes: number
+}

@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest'
-import { ConfigError, parseRunConfig } from '../settings/index.ts'
+import { ConfigError } from '../settings/errors.ts'
+import { parseRunConfig } from '../settings/resolve.ts'
 import type { MetricEvent } from '../trainer/events.ts'
-import { budgetOf, deltaOf, epsilonOf } from './accountant.ts'
+import { budgetOf } from '../trainer/privacy-budget.ts'
+import { deltaOf, epsilonOf } from './accountant.ts'
 
 describe('the accountant', () => {
   // These values are from the tests of Google's dp_accounting: test_gaussian_get_delta_for_epsilon and, for three rounds with noise sqrt(3),

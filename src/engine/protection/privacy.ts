@@ -2,8 +2,8 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
-import { type Division, hasUnevenShards } from '../data/partition.ts'
-import { modalityOf, userDataOf } from '../modalities/index.ts'
+import type { Division } from '../data/partition.ts'
+import { hasUnevenShards, modalityOf, userDataOf } from '../modalities/index.ts'
 
 const noiseFields = {
   clip: z

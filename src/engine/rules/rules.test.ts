@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
+import { ruleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
+import { tryRule } from '../algorithms/from-rule/trial.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
-import { plainVectors } from '../backends/index.ts'
+import { plainVectors } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
-import { ruleAlgorithm } from './algorithm.ts'
 import { apart, inOneLine, numbersIn, withNumber } from './lines.ts'
 import { ruleOf } from './read.ts'
 import { type Expression, readRule } from './syntax.ts'
-import { tryRule } from './trial.ts'
 
 const problemsOf = (text: string) => {
   const found = ruleOf(text)

@@ -7,12 +7,12 @@
  */
 
 import { chooseBackend, hasSimd, isWgsl } from '../backends/choose.ts'
+import { RELAPSE_MS } from '../backends/gpu.ts'
 import { openBackend } from '../backends/index.ts'
 import type { Backend, BackendChoice } from '../backends/types.ts'
 import { defaultKernels, type Kernels, kernelsText } from '../backends/wgsl/tiles.ts'
 import { LabError } from '../base/errors.ts'
-import type { RunConfig } from '../settings/index.ts'
-import { RELAPSE_MS } from '../trainer/recoverable-device.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
 import { autotune } from './autotune.ts'
 import { GpuTrials, KeptGpu, problemIn } from './gpu-trials.ts'
 import { steadyProgress } from './steady-progress.ts'

@@ -1,6 +1,7 @@
-import type { Backend, Batch, SelfTest } from '../backends/types.ts'
+import type { Backend, SelfTest } from '../backends/types.ts'
 import { yieldToMessages } from '../base/yield.ts'
-import { commonParameters } from '../models/index.ts'
+import type { Batch } from '../data/stored-images.ts'
+import { commonParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 
 /** Every engine computes m = MOMENTUM m + g; x = x - LEARNING_RATE m. */

@@ -2,9 +2,12 @@
 
 import { trialBatch } from '../backends/trial-data.ts'
 import type { Backend } from '../backends/types.ts'
-import { type Model, withGroups } from '../models/index.ts'
+import { withGroups } from '../models/groups.ts'
+import type { Model } from '../models/types.ts'
 import { dpSgdOf } from '../protection/privacy.ts'
-import { hasClients, plainModelOf, type RunConfig } from '../settings/index.ts'
+import { hasClients } from '../settings/fields/clients.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { plainModelOf } from '../settings/fields/model.ts'
 import { type LabLoop, labLoop, stepMsOf } from './training-loop.ts'
 
 export interface Workload {

@@ -1,5 +1,6 @@
 /* Puts layers of settings over each other. A value is that of the highest layer that has one, and that layer is its origin. */
 
+import type { TableLayout } from '../data/layout.ts'
 import { isChoosable, type Values } from './chosen.ts'
 import { type ConfigIssue, issueAt, schemaIssue } from './errors.ts'
 import { hasClients } from './fields/clients.ts'
@@ -84,3 +85,21 @@ export function withDerived(run: RunConfig, { 'algorithm.localSteps': localSteps
 /** What a recipe knows: the run as far as it is decided, what the layers so far have `given`, and what the user has `chosen`. */
 export type StageInput = ResolveOptions & { run: RunConfig; given: Values; chosen: Values; edition: Edition }
 export type Stage = (input: StageInput) => (Layer | false | null | undefined)[]
+
+/** What the settings depend on if users bring their own data. The tabs of a room know this much about each other. */
+export type DataFacts = {
+  /** how many owners there are; 0 if the examples are nobody's, and are dealt */
+  ownerCount: number
+  /** whether the files give a test set that the run keeps; `count` is then that of the training examples */
+  hasTestSet?: boolean
+} & (
+  | { modality: 'images' | 'text'; classNames: string[]; count: number }
+  | {
+      modality: 'tabular'
+      layout: TableLayout
+      /** the rows of the smallest table */
+      minRows: number
+      /** false if a browser lacks Web Crypto */
+      canMask: boolean
+    }
+)

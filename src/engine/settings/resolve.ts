@@ -6,14 +6,23 @@
  */
 
 import { findAlgorithm } from '../algorithms/index.ts'
-import type { DataFacts } from '../pipeline/prepare.ts'
 import { chosenOf, type Values, valuesWhere, writtenName } from './chosen.ts'
 import { judge } from './constraints/index.ts'
 import type { Verdict } from './constraints/row.ts'
 import { ConfigError } from './errors.ts'
 import { type RunConfig, settingAt } from './fields/index.ts'
 import { stepsOf } from './fields/training.ts'
-import { derivedFrom, type Layer, type Merged, merge, type Stage, type StageInput, scriptDefaults, withDerived } from './layers.ts'
+import {
+  type DataFacts,
+  derivedFrom,
+  type Layer,
+  type Merged,
+  merge,
+  type Stage,
+  type StageInput,
+  scriptDefaults,
+  withDerived,
+} from './layers.ts'
 import { dataRecipe, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
 import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'

@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { ConfigError, parseRunConfig } from './index.ts'
+import { ConfigError } from './errors.ts'
+import { parseRunConfig } from './resolve.ts'
 
 const issuesOf = (input: unknown) => {
   try {

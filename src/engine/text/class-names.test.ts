@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { parseRunConfig } from '../settings/index.ts'
+import { parseRunConfig } from '../settings/resolve.ts'
 import { byName, joinNames, MAX_CLASSES, splitNames } from './class-names.ts'
 
 describe('the names of classes as one text', () => {

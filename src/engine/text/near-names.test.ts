@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { algorithms } from '../algorithms/index.ts'
+import { backendNames } from '../backends/types.ts'
 import { modelNames } from '../models/index.ts'
-import { backendNames } from '../settings/index.ts'
-import { topologyNames } from '../topology/index.ts'
+import { topologyNames } from '../topology/graphs.ts'
 import { allowedNames, didYouMean } from './near-names.ts'
 
 const algorithmIds = algorithms.map(({ id }) => id)

@@ -1,9 +1,13 @@
 import fc from 'fast-check'
 import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
 import { describe, expect, it } from 'vitest'
-import { pullOf } from '../algorithms/index.ts'
-import { chosenOf, identityOf, resolve, storedConfig, textsOf, tryResolve } from '../settings/index.ts'
-import { gapPerRound, mixingMatrix, type OwnGraph, readGraph } from './index.ts'
+import { pullOf } from '../algorithms/pull.ts'
+import { chosenOf } from '../settings/chosen.ts'
+import { resolve, textsOf, tryResolve } from '../settings/resolve.ts'
+import { identityOf, storedConfig } from '../settings/versions/stored.ts'
+import { mixingMatrix, type OwnGraph } from './graphs.ts'
+import { readGraph } from './own-graph.ts'
+import { gapPerRound } from './spectral-gap.ts'
 
 function read(text: string): OwnGraph {
   const graph = readGraph(text)

@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { Matrix } from 'ml-matrix'
 import { describe, expect, it } from 'vitest'
-import { everyLink, gapPerRound, graphOf, mixingMatrix, periodOf, spectralGap, type TopologyName, topologyNames } from './index.ts'
+import { everyLink, graphOf, mixingMatrix, periodOf, type TopologyName, topologyNames } from './graphs.ts'
+import { gapPerRound, spectralGap } from './spectral-gap.ts'
 
 const anyTopology = fc
   .record({ topology: fc.constantFrom(...topologyNames), n: fc.integer({ min: 1, max: 64 }), seed: fc.nat(), round: fc.nat(1_000) })

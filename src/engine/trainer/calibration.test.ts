@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest'
-import { chooseBackend, openBackend } from '../backends/index.ts'
+import { chooseBackend } from '../backends/choose.ts'
+import { openBackend } from '../backends/index.ts'
 import { randomStream } from '../base/random.ts'
-import { buildModel, initialParameters } from '../models/index.ts'
+import { buildModel } from '../models/index.ts'
+import { initialParameters } from '../models/initialize.ts'
 import { calibrate } from './calibration.ts'
 
 it.each([

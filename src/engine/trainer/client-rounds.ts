@@ -8,16 +8,15 @@
  */
 
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
+import { scalarCount, type VectorKind } from '../base/message.ts'
 import { normal } from '../base/random.ts'
 import { meanOf } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { createCompressor } from '../compression/index.ts'
-import { scalarCount } from '../compression/message.ts'
 import { type ClientBatches, type Turn, turnsOf } from '../data/clients.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
 import type { RoundArray } from './communicator.ts'
-import type { VectorKind } from './events.ts'
 import type { Losses } from './losses.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { StepContexts } from './step-contexts.ts'

@@ -3,9 +3,9 @@
  */
 
 import type { Counted, Exchanged } from '../algorithms/types.ts'
+import type { Averaging, Message, VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
-import type { Averaging, Message } from '../compression/message.ts'
-import type { PayloadByKind, VectorKind } from './events.ts'
+import type { PayloadByKind } from './events.ts'
 
 /** An array on the host that takes part in a round, and the kind of vector in it, by which bytes are counted. */
 export interface RoundArray {

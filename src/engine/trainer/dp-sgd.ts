@@ -1,8 +1,9 @@
 import { partOf } from '../backends/parts.ts'
 import { countOf } from '../backends/plans.ts'
-import type { Batch, ModelRunner } from '../backends/types.ts'
+import type { ModelRunner } from '../backends/types.ts'
 import { normal, type RandomSource } from '../base/random.ts'
 import type { Vector } from '../base/vector.ts'
+import type { Batch } from '../data/stored-images.ts'
 
 /*
  * Differential privacy for each image (Abadi et al. 2016, DP-SGD). The gradient of each image is clipped to at most `clip`, and the sum

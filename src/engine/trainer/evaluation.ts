@@ -6,7 +6,6 @@ import { sum } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import type { ClientSample } from '../data/clients.ts'
 import { type Examples, examplesAt } from '../data/shard.ts'
-import { joinedWeights } from '../trained/trained-model.ts'
 import type { Communicator, RoundArray, SentBytes } from './communicator.ts'
 import { Drift, type EvaluatedModels } from './drift.ts'
 import type { EvaluationEvent } from './events.ts'
@@ -16,6 +15,7 @@ import { balancedAccuracyOf, explainedIn, regressionMetrics, reweightedAccuracy 
 import type { OwnTensors } from './own-tensors.ts'
 import { RIGHT, type Score, type ScoringParts, scoreOf } from './scoring.ts'
 import { averageWhatDiffers, toAverage } from './sparing-average.ts'
+import { joinedWeights } from './trained-model.ts'
 import type { Snapshot } from './worker-state.ts'
 
 /** The result of an evaluation that all workers do together. */

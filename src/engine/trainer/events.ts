@@ -4,13 +4,7 @@
  */
 
 import { z } from 'zod'
-
-/** What an exchanged vector holds. `state` is what a model keeps beside its parameters, such as the running statistics of batch normalization. */
-export type VectorKind = PayloadKind | 'evaluation'
-
-/** Vectors for training count as payload. Those exchanged only to evaluate count as control bytes. */
-export const payloadKinds = ['model', 'momentum', 'tracker', 'gradient', 'residual', 'state'] as const
-export type PayloadKind = (typeof payloadKinds)[number]
+import { type PayloadKind, payloadKinds } from '../base/message.ts'
 
 /** A number that can be missing. JSON has neither NaN nor infinity, so both are written as null, and null is read as NaN. */
 export const measured = z

@@ -1,11 +1,11 @@
 /* What happens to a gradient before an optimizer gets it. */
 
 import { optimizerOf } from '../algorithms/index.ts'
-import { lengthOf } from '../algorithms/vector-algebra.ts'
+import { lengthOf } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
-import type { Model } from '../models/index.ts'
+import type { Model } from '../models/types.ts'
 import { decayOfGradients } from '../optimizers/index.ts'
-import type { RunConfig } from '../settings/index.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
 
 /** Clips the gradient at a point, scales the parts that learn faster or more slowly, and adds the weight decay. */
 export async function finishGradient(gradient: Vector, at: Vector, model: Model, config: RunConfig): Promise<void> {

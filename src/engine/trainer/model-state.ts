@@ -5,10 +5,11 @@
 
 import { findAlgorithm, optimizerOf, partnersOf } from '../algorithms/index.ts'
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
+import type { ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
-import { whitenTogether } from '../models/whitening.ts'
-import type { RunConfig } from '../settings/index.ts'
-import { exchangeVectors, type RoundArray } from './communicator.ts'
+import { filtersFrom } from '../models/whitening.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { type Communicator, exchangeVectors, type RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerParts } from './trainer.ts'
 import type { OnDevice, Snapshot } from './worker-state.ts'
@@ -97,4 +98,25 @@ export class ModelState {
     const state = (own && isFrozenAt(config, step - 1) ? own : averaged)?.state ?? this.whitened
     return { parameters: (own ?? averaged)?.parameters, state }
   }
+}
+
+/**
+ * Gives a model that whitens its images the filters for them: those for the mean products of pixel values over all workers. A model that has learned
+ * before keeps its own. All workers must call this before their first step.
+ * @param products what `productsOf` returns for this worker's images
+ * @returns the model's state
+ */
+async function whitenTogether(runner: ModelRunner, communicator: Communicator, products: Float32Array): Promise<Float32Array | null> {
+  const { model, state } = runner
+  const layer = model.nodes.map((node) => node.layer).find((layer) => layer.op === 'whiten')
+  if (!state || !layer) return null
+  const mean = products.slice()
+  await communicator.average([{ kind: 'state', values: mean }])
+  const { offset, size } = layer.filters
+  const values = await state.read()
+  if (values.subarray(offset, offset + size).every((value) => value === 0)) {
+    values.set(await filtersFrom(mean), offset)
+    state.write(values)
+  }
+  return values
 }

@@ -1,35 +1,7 @@
-import { type AlgorithmConfig, findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
+import { partnersOf, stepsPerRound } from '../algorithms/index.ts'
 import { randomStream, shuffle } from '../base/random.ts'
-import { hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS } from '../protection/privacy.ts'
-import type { RunConfig } from '../settings/index.ts'
-
-/** What decides who takes part in a round. */
-export interface Sampled {
-  participation: number
-  seed: number
-  algorithm: AlgorithmConfig
-  privacy?: RunConfig['privacy']
-}
-
-/**
- * The ranks of the workers that take part in a round, ascending. All workers draw the same ones from the run's seed. At least one takes part, and in
- * gossip two, because nobody can gossip alone. A secure sum needs three.
- */
-export function participantsOf({ participation, seed, algorithm, privacy }: Sampled, size: number, round: number): number[] {
-  const ranks = Array.from({ length: size }, (_, rank) => rank)
-  const least =
-    privacy && hasSecureAggregation({ privacy })
-      ? MIN_SECURE_AGGREGATION_WORKERS
-      : findAlgorithm(algorithm)?.partners === 'neighbors'
-        ? 2
-        : 1
-  const count = Math.min(size, Math.max(least, Math.round(participation * size)))
-  return count === size
-    ? ranks
-    : shuffle(ranks, randomStream(seed, 'participation', round))
-        .slice(0, count)
-        .sort((a, b) => a - b)
-}
+import { participantsOf, type Sampled } from '../protection/sampling.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
 
 /** Who takes part in a round, as one worker sees it. */
 export interface Participation {

@@ -1,9 +1,8 @@
+import { RELAPSE_MS } from '../backends/gpu.ts'
 import { LabError } from '../base/errors.ts'
 import type { Vector } from '../base/vector.ts'
 import type { OnDevice, Recovery, Snapshot } from './worker-state.ts'
 
-/** If a device is lost again within this time, another one is not asked to do the same. */
-export const RELAPSE_MS = 60_000
 /** Time between copies of the model to the host when no round brings it there. Steps since the last copy are lost with a device. */
 export const SNAPSHOT_MS = 1_000
 

@@ -1,7 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
-import { hasClients } from '../settings/index.ts'
+import { hasClients } from '../settings/fields/clients.ts'
 import type { JointEvaluation } from './evaluation.ts'
 import { shareOfSteps } from './participation.ts'
 import { learningRateAt } from './schedule.ts'

@@ -1,5 +1,5 @@
 import cos from '@stdlib/math-base-special-cos'
-import type { RunConfig } from '../settings/index.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
 
 const HIGHEST_AT = 0.23
 

@@ -5,10 +5,11 @@ import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { stretchesIn, wholePassages } from '../data/passages.ts'
 import type { Examples } from '../data/shard.ts'
+import type { ViewCount } from '../data/stored-images.ts'
 import { charactersIn } from '../data/vocabulary.ts'
 import type { Predictions } from './insight.ts'
 import { errorSums } from './metrics.ts'
-import { evaluateViews, type ViewCount } from './test-time-augmentation.ts'
+import { evaluateViews } from './test-time-augmentation.ts'
 
 export interface ScoringParts {
   runner: ModelRunner

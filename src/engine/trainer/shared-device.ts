@@ -4,9 +4,9 @@
  */
 
 import type { Exchanged } from '../algorithms/types.ts'
+import type { VectorKind } from '../base/message.ts'
 import type { Vector } from '../base/vector.ts'
 import type { DryRounds, VectorShape } from './communicator.ts'
-import type { VectorKind } from './events.ts'
 
 interface Post {
   copies: Vector[]

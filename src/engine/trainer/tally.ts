@@ -1,5 +1,6 @@
+import { payloadKinds } from '../base/message.ts'
 import type { Communicator, SentBytes } from './communicator.ts'
-import { type PayloadByKind, payloadKinds } from './events.ts'
+import type { PayloadByKind } from './events.ts'
 
 /** What a worker has counted since the run began. This is plain data that can be saved. */
 export interface Totals {

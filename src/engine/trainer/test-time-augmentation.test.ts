@@ -1,10 +1,11 @@
 import { expect, it, onTestFinished } from 'vitest'
+import { batchOf } from '../../extras/measure/device/device-speed.ts'
 import { openSimd } from '../backends/simd/backend.ts'
 import { sum } from '../base/sums.ts'
 import { shapes10 } from '../data/shapes10.ts'
 import type { StoredImages } from '../data/stored-images.ts'
-import { buildModel, initialParameters } from '../models/index.ts'
-import { batchOf } from '../speed/index.ts'
+import { buildModel } from '../models/index.ts'
+import { initialParameters } from '../models/initialize.ts'
 import { evaluateViews } from './test-time-augmentation.ts'
 
 const views = [

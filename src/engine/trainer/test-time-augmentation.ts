@@ -3,11 +3,7 @@ import exp from '@stdlib/math-base-special-exp'
 import ln from '@stdlib/math-base-special-ln'
 import type { EvaluationResult, ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
-import type { StoredImages } from '../data/stored-images.ts'
-
-/** Test-time augmentation: how often the network can see each test image: as it is, with its mirror image, or both of them shifted too. */
-export const viewCounts = [1, 2, 6] as const
-export type ViewCount = (typeof viewCounts)[number]
+import type { StoredImages, ViewCount } from '../data/stored-images.ts'
 
 /** How an image is shown: shifted down and to the right, whether mirrored (1) and over its own reflection (2), and how much that counts. */
 interface View {

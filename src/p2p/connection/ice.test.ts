@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import type { Room, RoomState } from '../room/index.ts'
+import type { Room } from '../room/room.ts'
+import type { RoomState } from '../room/room-state.ts'
 import { renewIceServers } from './ice.ts'
 
 const HOUR_MS = 3_600_000

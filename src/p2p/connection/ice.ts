@@ -1,4 +1,4 @@
-import type { Room } from '../room/index.ts'
+import type { Room } from '../room/room.ts'
 
 /** A host or [IPv6], with an optional port. */
 const PLACE = String.raw`(?<host>[A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\])(?::(?<port>\d{1,5}))?`

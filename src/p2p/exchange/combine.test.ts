@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { decode, type Message } from '../../engine/index.ts'
+import { decode } from '../../engine/base/message.ts'
+import type { Message } from '../../engine/index.ts'
 import { anyMessage, dense, MESSAGE_KINDS, randomMessage, uniformFrom, valueBits } from '../wire/messages.fixture.ts'
 import { combine, mean } from './combine.ts'
 

@@ -15,7 +15,7 @@
  * all-reduce is the one exception (ring-all-reduce.ts): its order of summation differs from chunk to chunk.
  */
 
-import { isCoded, lazyDense } from '../../engine/compression/codes.ts'
+import { isCoded, lazyDense } from '../../engine/base/codes.ts'
 import type { Message } from '../../engine/index.ts'
 
 /**

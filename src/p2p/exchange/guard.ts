@@ -1,6 +1,6 @@
 /* Refuses vectors that cannot be right before they are mixed into a model. */
 
-import { isCoded, squaredNormOfCodes } from '../../engine/compression/codes.ts'
+import { isCoded, squaredNormOfCodes } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { FrameArray } from '../wire/frame.ts'
 import type { RobustAggregator } from './robust-aggregation.ts'

@@ -1,4 +1,4 @@
-import { timesSign } from '../../engine/compression/codes.ts'
+import { timesSign } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import type { Frame, FrameArray, RoundFrame } from '../wire/frame.ts'
 import type { RoundOperation } from '../wire/frame-layout.ts'

@@ -135,7 +135,7 @@ export class Host {
   }
 
   /** Sends the changes to all tabs. Tabs that have not heard from this host yet receive the whole document. */
-  private sendChanges(all = false): void {
+  sendChanges(all = false): void {
     const next = { ...this.currentDocument, number: this.currentDocument.number + 1 }
     const changes = changesOf(this.sentDocument, next)
     if (changes) this.currentDocument = next

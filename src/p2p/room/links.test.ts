@@ -29,6 +29,7 @@ it('two pages that dial each other at once lose nothing that they send meanwhile
         onUp: () => {},
         onDown: () => {},
         onMessage: () => {},
+        admit: () => ({}),
         onData: (_, _kind, frame) => got[peer].push(frame.byteLength),
         onOffense: () => {},
       })

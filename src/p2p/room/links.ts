@@ -1,9 +1,8 @@
 /* The channels of this page to other tabs, at most one to each. Wanted tabs are dialed until a channel opens, with longer and longer pauses. */
 
-import type { DataKind } from '../wire/chunks.ts'
 import type { PeerId } from '../wire/types.ts'
 import type { RoomMessage } from './messages.ts'
-import { PeerSession } from './session.ts'
+import { PeerSession, type SessionHandlers } from './session.ts'
 import type { Connection, Registration, Signaling, SignalingState } from './signaling.ts'
 
 /** If forty tabs of one machine dial all their partners at once, none of them succeeds in time. */
@@ -15,7 +14,7 @@ const RETIRING_MS = 5_000
 const MAX_RETRY_S = 16
 const STRANGER_LIMIT_MS = 15_000
 
-export interface LinksOptions {
+export interface LinksOptions extends Pick<SessionHandlers, 'admit' | 'onData'> {
   signaling: Signaling
   self: PeerId
   key: Uint8Array
@@ -29,7 +28,6 @@ export interface LinksOptions {
   /** Called when a channel is lost or could not be opened. The reason is part of a sentence. */
   onDown(session: PeerSession, reason: string): void
   onMessage(session: PeerSession, message: RoomMessage): void
-  onData(session: PeerSession, kind: DataKind, message: ArrayBuffer): void
   /** Called when a peer has done what no tab of this version does. It has been disconnected already. */
   onOffense(peer: PeerId, what: string): void
 }
@@ -150,7 +148,7 @@ export class Links {
   }
 
   private startSession(connection: Connection, expected: PeerId | null, outgoing: boolean): PeerSession {
-    const { self, onMessage, onData } = this.options
+    const { self, onMessage, admit, onData } = this.options
     const session = new PeerSession(connection, {
       self,
       key: this.key,
@@ -159,6 +157,7 @@ export class Links {
       handlers: {
         onOpen: (session) => this.opened(session),
         onMessage: (session, message) => this.retiring.has(session) || onMessage(session, message),
+        admit,
         onData,
         onEnd: (session, reason, offense) => this.ended(session, reason, offense),
       },

@@ -22,7 +22,7 @@ describe('messages', () => {
     const frames: [string, number][] = []
     const bodies: unknown[] = []
     for (const room of [host, a, b]) room.onMessage((from, body) => bodies.push([world.rooms.indexOf(room), from, body]))
-    b.onData('frame', (from, message) => frames.push([from, message.byteLength]))
+    b.receive('frame', { allowedBytes: () => 100_000, onArrival: (from, message) => frames.push([from, message.byteLength]) })
     a.send(host.selfId, { hello: [1, 2] })
     await run(10)
     host.broadcast('all')

@@ -104,7 +104,7 @@ export class Forger {
       key: this.key,
       expected: to.selfId,
       outgoing: true,
-      handlers: { onOpen: () => {}, onMessage: (_, message) => heard.push(message), onData: () => {}, onEnd: () => {} },
+      handlers: { onOpen: () => {}, onMessage: (_, message) => heard.push(message), admit: () => null, onData: () => {}, onEnd: () => {} },
     })
     this.sessions.set(to.selfId, session)
     await run(50)

@@ -35,6 +35,7 @@ import { type RoomState, stateOf } from './room-state.ts'
 import { type PeerSession, type RoomKey, roomKey } from './session.ts'
 import type { Measurement, Signaling, SignalingState } from './signaling.ts'
 import { Signpost } from './signpost.ts'
+import { type Receiver, Transfers } from './transfers.ts'
 
 /** While the page is busy, ticks wait and then come all at once. They count as one, so that a page that was asleep blames nobody. */
 const MIN_TICK_MS = 500
@@ -71,8 +72,6 @@ export class RoomError extends Error {
   readonly kind = 'room'
 }
 
-type DataListener = (from: PeerId, message: ArrayBuffer) => void
-
 export class Room {
   readonly selfId: PeerId
   private readonly channels: Links
@@ -89,16 +88,12 @@ export class Room {
   private readonly nameStore: { storage: TabStorage | undefined; key: string }
   private readonly listeners = {
     state: new Set<(state: RoomState) => void>(),
-    frame: new Set<DataListener>(),
-    worker: new Set<DataListener>(),
-    model: new Set<DataListener>(),
-    sums: new Set<DataListener>(),
-    weights: new Set<DataListener>(),
     message: new Set<(from: PeerId, body: unknown) => void>(),
     loss: new Set<(id: PeerId, reason: string) => void>(),
     offense: new Set<(sentence: string) => void>(),
   }
 
+  private readonly transfers = new Transfers((peer, what) => this.accuse(peer, what))
   private readonly named = new NamedChannels(this)
 
   constructor({ room, secret, name = '', signaling, storage, signal, maxTabs = MAX_TABS, maxDialing = MAX_DIALING }: RoomOptions) {
@@ -123,9 +118,8 @@ export class Room {
         this.changed()
       },
       onMessage: (session, message) => this.membership.onMessage(session, message),
-      onData: ({ peer }, kind, message) => {
-        if (this.document.tabs[peer]) this.listeners[kind].forEach((listener) => listener(peer, message))
-      },
+      admit: ({ peer }, kind, bytes) => (this.document.tabs[peer] ? this.transfers.admit(peer, kind, bytes) : null),
+      onData: ({ peer }, kind, message) => this.document.tabs[peer] && this.transfers.deliver(peer, kind, message),
       onOffense: (peer, what) => this.reportOffense(peer, what),
     })
     this.membership = new Membership({
@@ -246,11 +240,19 @@ export class Room {
 
   /** Sends a message and takes ownership of its buffer. A peer that is gone is no error. */
   sendData(to: PeerId, kind: DataKind, message: ArrayBuffer): void {
+    // A tab admits only what the host's decisions entitle to, so these must arrive first. Frames come long after them.
+    if (kind !== 'frame') this.membership.host?.sendChanges()
     this.channels.get(to)?.sendData(kind, message)
   }
 
-  onData(kind: DataKind, handler: DataListener): () => void {
-    return added(this.listeners[kind], handler)
+  /** Sets who takes the messages of this kind. Without a receiver, they are skipped. */
+  receive(kind: DataKind, receiver: Receiver): void {
+    this.transfers.receive(kind, receiver)
+  }
+
+  /** The announced size of all large messages that are on their way to this tab. */
+  get unfinishedBytes(): number {
+    return this.transfers.unfinishedBytes
   }
 
   /** Disconnects a peer that has sent something that no tab of this version sends. */

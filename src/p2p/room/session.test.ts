@@ -31,6 +31,7 @@ async function listener(certificates: Certificates | null = null) {
       handlers: {
         onOpen: ({ peer }) => own.push(`open ${peer}`),
         onMessage: (_, message) => own.push(`message ${JSON.stringify(message)}`),
+        admit: () => ({}),
         onData: (_, _kind, message) => own.push(`frame ${message.byteLength}`),
         onEnd: (_, reason, offense) => own.push(`end ${reason}${offense ? '!' : ''}`),
       },

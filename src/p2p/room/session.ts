@@ -6,11 +6,20 @@
 import { hmac } from '@noble/hashes/hmac.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, randomBytes, utf8ToBytes } from '@noble/hashes/utils.js'
-import type { DataKind } from '../wire/chunks.ts'
+import type { Arrival, DataKind, TrafficKind } from '../wire/chunks.ts'
 import type { LinkCounts } from '../wire/ledger.ts'
 import { Link, type LinkChannel } from '../wire/link.ts'
 import type { PeerId } from '../wire/types.ts'
-import { decodeMessage, encodeMessage, isOfNewKind, MAX_HELLO_BYTES, protocolOf, ROOM_PROTOCOL, type RoomMessage } from './messages.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  isOfNewKind,
+  MAX_HELLO_BYTES,
+  MAX_MESSAGE_TEXT_BYTES,
+  protocolOf,
+  ROOM_PROTOCOL,
+  type RoomMessage,
+} from './messages.ts'
 import { Ration } from './ration.ts'
 import { reasons } from './reach.ts'
 import type { Certificates, Connection, Measurement } from './signaling.ts'
@@ -31,6 +40,8 @@ export interface SessionHandlers {
   /** Called when both sides have proved that they know the secret. */
   onOpen(session: PeerSession): void
   onMessage(session: PeerSession, message: RoomMessage): void
+  /** Asked when a message of data begins, as in ReassemblerOptions. */
+  admit(session: PeerSession, kind: DataKind, bytes: number): Arrival | null
   onData(session: PeerSession, kind: DataKind, message: ArrayBuffer): void
   /** Not called after `close`. The reason is part of a sentence. `offense` is true if the other side has done what no tab of this version does. */
   onEnd(session: PeerSession, reason: string, offense: boolean): void
@@ -144,7 +155,8 @@ export class PeerSession {
     if (this.state !== 'opening' || this.link) return
     this.link = new Link(channel, {
       maxMessageBytes: () => (this.state === 'open' ? undefined : MAX_HELLO_BYTES),
-      onMessage: (kind, message) => (kind === 'control' ? this.onControl(message) : this.onData(kind, message)),
+      onMessage: (kind, message) => (kind === 'control' ? this.onControl(message) : this.options.handlers.onData(this, kind, message)),
+      admit: (kind, bytes) => this.admit(kind, bytes),
       onError: (error) => this.end(error.message),
     })
     this.say({ type: 'hello', protocol: ROOM_PROTOCOL, id: this.options.self, nonce: this.nonce })
@@ -154,11 +166,13 @@ export class PeerSession {
     this.link?.send('control', encodeMessage(message))
   }
 
-  private onData(kind: DataKind, message: ArrayBuffer): void {
-    if (this.state === 'opening') this.end('it sent data before proving that it knows the secret of the room')
-    if (this.state !== 'open') return
-    if (!this.frames.take()) return this.end('it flooded this tab with data', true)
-    this.options.handlers.onData(this, kind, message)
+  private admit(kind: TrafficKind, bytes: number): Arrival | null {
+    if (kind === 'control' && bytes <= MAX_MESSAGE_TEXT_BYTES) return {}
+    if (kind === 'control') this.end('it sent a message that makes no sense', true)
+    else if (this.state !== 'open') this.end('it sent data before proving that it knows the secret of the room')
+    else if (!this.frames.take()) this.end('it flooded this tab with data', true)
+    else return this.options.handlers.admit(this, kind, bytes)
+    return null
   }
 
   private onControl(data: ArrayBuffer): void {

@@ -15,7 +15,7 @@ import { MAX_MESSAGE_BYTES } from './frame-layout.ts'
 /** What a message carries, with its number in the header: membership and metrics, a frame of a round, a worker that moves, a trained model, sums of tables, or a piece of imported weights. */
 const kindCodes = { control: 1, frame: 2, worker: 3, model: 4, sums: 5, weights: 6 } as const
 export type TrafficKind = keyof typeof kindCodes
-/** Everything large. The layers above take each kind with a handler of its own. */
+/** Everything large. The layers above take each kind with a receiver of its own (room/transfers.ts). */
 export type DataKind = Exclude<TrafficKind, 'control'>
 
 /** Length of a chunk with its header, unless the channel's limit is lower. Every WebRTC implementation supports this length. */
@@ -76,7 +76,15 @@ export function* cutIntoChunks(
   } while (offset < message.byteLength)
 }
 
+/** Follows a message that has been admitted. */
+export interface Arrival {
+  onProgress?(receivedBytes: number): void
+  /** Called once, when the message is complete or lost. */
+  onEnd?(): void
+}
+
 interface Transfer {
+  arrival: Arrival
   kind: TrafficKind
   id: number
   length: number
@@ -96,6 +104,9 @@ interface Chunk {
 export interface ReassemblerOptions {
   /** Longest message accepted, checked when a message begins; default MAX_MESSAGE_BYTES. */
   maxMessageBytes?: () => number | undefined
+  /** Asked when a message begins. With null, its chunks are skipped, which is no fault. By default, all are admitted. */
+  admit?: (kind: TrafficKind, bytes: number) => Arrival | null
+  /** Milliseconds after its last chunk when an incomplete message is given up. */
   deadlineMs?: number
   /** Milliseconds on any clock that never jumps. */
   now?: () => number
@@ -104,18 +115,21 @@ export interface ReassemblerOptions {
 /** Puts the messages of one channel together again. Never throws, whatever arrives. */
 export class Reassembler {
   private transfer: Transfer | null = null
-  /** Id of a message that was reported as lost. Its remaining chunks need no further report. */
+  /** Id of a message that was skipped or reported as lost. Its remaining chunks need no further report. */
   private lostId: number | null = null
   private readonly maxMessageBytes: () => number | undefined
+  private readonly admit: NonNullable<ReassemblerOptions['admit']>
   private readonly deadlineMs: number
   private readonly now: () => number
 
   constructor({
     maxMessageBytes = () => undefined,
+    admit = () => ({}),
     deadlineMs = TRANSFER_DEADLINE_MS,
     now = () => performance.now(),
   }: ReassemblerOptions = {}) {
     this.maxMessageBytes = maxMessageBytes
+    this.admit = admit
     this.deadlineMs = deadlineMs
     this.now = now
   }
@@ -139,6 +153,7 @@ export class Reassembler {
 
   /** Releases the memory of the current message. */
   forget(): void {
+    this.transfer?.arrival.onEnd?.()
     this.transfer = null
   }
 
@@ -149,7 +164,12 @@ export class Reassembler {
       const fault = this.transfer ? this.drop('interrupted') : undefined
       this.lostId = null
       if (chunk.length > (this.maxMessageBytes() ?? MAX_MESSAGE_BYTES)) return { fault: this.lose(chunk.id, 'too-large') }
-      this.transfer = { ...chunk, bytes: new Uint8Array(Math.min(chunk.length, TRUSTED_BYTES)), received: 0, lastChunkMs: 0 }
+      const arrival = this.admit(chunk.kind, chunk.length)
+      if (!arrival) {
+        this.lostId = chunk.id
+        return { fault }
+      }
+      this.transfer = { ...chunk, arrival, bytes: new Uint8Array(Math.min(chunk.length, TRUSTED_BYTES)), received: 0, lastChunkMs: 0 }
       return { fault, ...this.append(this.transfer, chunk) }
     }
     if (!this.transfer && chunk.id === this.lostId) return {}
@@ -171,8 +191,11 @@ export class Reassembler {
     transfer.bytes.set(chunk.bytes, transfer.received)
     transfer.received = end
     transfer.lastChunkMs = this.now()
-    if (end < transfer.length) return {}
-    this.transfer = null
+    if (end < transfer.length) {
+      transfer.arrival.onProgress?.(end)
+      return {}
+    }
+    this.forget()
     return { message: { kind: transfer.kind, bytes: transfer.bytes.buffer } }
   }
 
@@ -182,7 +205,7 @@ export class Reassembler {
   }
 
   private lose(id: number, fault: ChunkFault): ChunkFault {
-    this.transfer = null
+    this.forget()
     this.lostId = id
     return fault
   }

@@ -1,10 +1,9 @@
 /* Writes the numbers of a vector in as few bytes as possible, and reads them again. Each kind of compression has its own form. */
 
-import { codedMessage, isCoded, readValues, valuesLength } from '../../engine/compression/codes.ts'
+import { codedMessage, isCoded, readValues, valuesLength } from '../../engine/base/codes.ts'
 import type { FewerBits, Message } from '../../engine/index.ts'
 import { fromFloat16, toFloat16 } from './float16.ts'
-import type { Codec } from './frame-layout.ts'
-import { FrameError } from './frame-layout.ts'
+import { type Codec, FrameError } from './frame-layout.ts'
 import { type PositionCoding, positionCodingOf, readPositions, writePositions } from './positions.ts'
 import { readVarints, varintsLength, writeVarints } from './varint.ts'
 

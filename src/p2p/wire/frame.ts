@@ -3,7 +3,7 @@
  * must do no harm.
  */
 
-import { isFewerBits } from '../../engine/compression/codes.ts'
+import { isFewerBits } from '../../engine/base/codes.ts'
 import type { Message, VectorKind } from '../../engine/index.ts'
 import { type ArrayCoding, codingOf, readMessage, writeMessage } from './codec.ts'
 import { crc32 } from './crc32.ts'

@@ -7,6 +7,7 @@ import {
   DEFAULT_CHUNK_BYTES,
   framingBytes,
   Reassembler,
+  type ReassemblerOptions,
   type TrafficKind,
 } from './chunks.ts'
 import { countByKind, countFrame } from './frame-count.ts'
@@ -41,18 +42,12 @@ export class LinkError extends Error {
   }
 }
 
-export interface LinkOptions {
+export interface LinkOptions extends ReassemblerOptions {
   /** Called when a message is complete. The checksum of a frame has not been checked yet. */
   onMessage(kind: TrafficKind, message: ArrayBuffer): void
   onError(error: LinkError): void
-  /** Longest message accepted now; undefined stands for MAX_MESSAGE_BYTES. */
-  maxMessageBytes?: () => number | undefined
   /** Largest message of the channel including the chunk header: its maxMessageSize. At most DEFAULT_CHUNK_BYTES are used. */
   maxChunkBytes?: number
-  /** Milliseconds after its last chunk when an incomplete message is given up. */
-  deadlineMs?: number
-  /** Milliseconds on any clock that never jumps. */
-  now?: () => number
 }
 
 /** Enough to keep the channel busy until it reports that its buffer runs low, and far below the size that channels refuse. */
@@ -95,7 +90,7 @@ export class Link {
     this.chunkBytes = Math.min(options.maxChunkBytes ?? DEFAULT_CHUNK_BYTES, DEFAULT_CHUNK_BYTES)
     if (!(this.chunkBytes > CHUNK_HEADER_BYTES))
       throw new RangeError(`maxChunkBytes must exceed the ${CHUNK_HEADER_BYTES} bytes of a chunk header, got ${options.maxChunkBytes}`)
-    this.reassembler = new Reassembler({ maxMessageBytes: options.maxMessageBytes, deadlineMs: options.deadlineMs, now: options.now })
+    this.reassembler = new Reassembler(options)
     channel.bufferedAmountLowThreshold = LOW_WATER_BYTES
     channel.addEventListener('open', this.pump)
     channel.addEventListener('bufferedamountlow', this.pump)

@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { uniformFloat64 } from 'pure-rand/distribution/uniformFloat64'
 import { xoroshiro128plus } from 'pure-rand/generator/xoroshiro128plus'
-import type { Message, MessageKind } from '../../engine/index.ts'
+import type { MessageKind } from '../../engine/base/message.ts'
+import type { Message } from '../../engine/index.ts'
 import { countIn } from './codec.ts'
 
 /** Returns a small random number generator for one case, so that thousands of choices shrink as one number. */

@@ -2,6 +2,8 @@ import { isolated } from '../format.ts'
 import type { RoomPhase, ShownPhase } from '../state.ts'
 
 export const headerTexts = {
+  teacherSteers: 'the teacher is in control',
+  toDashboard: 'Dashboard',
   brand: 'Tabswarm',
   home: 'First screen',
   tabCount: (count: number) => `${count} ${count === 1 ? 'tab' : 'tabs'}`,
@@ -47,6 +49,7 @@ export const headerTexts = {
   } satisfies Record<ShownPhase, string>,
   /** what a tab does before training, by the stage it reports */
   stages: {
+    checkpoint: 'receiving the checkpoint',
     weights: 'receiving the weights',
     data: 'loading data',
     photos: 'looking at the images',

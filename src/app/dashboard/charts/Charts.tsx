@@ -1,31 +1,23 @@
 import { useEffect } from 'react'
-import { Part } from '../../base/widgets/Part.tsx'
-import { stepAt } from '../../lab/lessons/place.ts'
-import { tableTexts } from '../../lab/own-data/table-texts.ts'
-import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
-import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
-import { swarmTexts } from '../../lab/room/texts.ts'
-import { resetAxes } from '../../record/charts/drawing/shared-axis.ts'
-import { Cluster } from '../room/Cluster.tsx'
-import { Topology } from '../room/Topology.tsx'
-import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
-import './charts.css'
-import { Button, Group, Stack } from '@mantine/core'
-import { DownloadIcon } from 'lucide-react'
-import { useMemo } from 'react'
-import { hasClients, isPersonalized, isText, nounsOf, type Task, taskOf } from '../../../engine/index.ts'
-import { isActive } from '../../base/state.ts'
-import { axisNames } from '../../base/texts/index.ts'
+import { hasClients, isPersonalized, nounsOf, type Task, taskOf } from '../../../engine/index.ts'
+import { axisNames } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
+import { Part } from '../../base/widgets/Part.tsx'
+import { stepAt } from '../../lab/lessons/place.ts'
+import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
+import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
-import { savePage, useTrained } from '../../lab/predictions/insight-store.ts'
+import { shownEnd } from '../../lab/past-runs/replay.ts'
+import { swarmTexts } from '../../lab/room/texts.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { partitionChoiceOf, usePlannedShards } from '../../lab/run/planned-shards.ts'
+import { Slot } from '../../lab/Slot.tsx'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { axisFor } from '../../record/charts/chart.ts'
 import type { ChartLine } from '../../record/charts/drawing/props.ts'
+import { resetAxes } from '../../record/charts/drawing/shared-axis.ts'
 import { chartsFor, namedChartsFor } from '../../record/charts/index.ts'
 import type { XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
@@ -34,12 +26,17 @@ import { conclusion } from '../../record/conclusion.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../../record/metrics/smoothing.ts'
 import { type NamedRun, namedRuns } from '../../record/past-runs/earlier-runs.ts'
-import { endOf } from '../../record/past-runs/kept-run.ts'
 import { RunSample } from '../../record/past-runs/RunSample.tsx'
+import { Cluster } from '../room/Cluster.tsx'
+import { Topology } from '../room/Topology.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { OwnPart } from '../shards/OwnPart.tsx'
 import { Shards } from '../shards/Shards.tsx'
+import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import { Numbers } from './Numbers.tsx'
+import './charts.css'
+import { Group, Stack } from '@mantine/core'
+import { useMemo } from 'react'
 
 /**
  * The charts and the latest numbers, over a common x axis. Accuracy and bytes come first, or what a lesson speaks of.
@@ -92,7 +89,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
           <Topology />
         </Part>
       </div>
-      <TakeAlong />
+      <Slot name="belowCharts" />
       <div className="chart-grid">
         {drawn.slice(2)}
         <Numbers />
@@ -150,13 +147,6 @@ function ChartBar({ workers }: { workers: ChartLine[] }) {
 
 const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
 
-/** How the run on screen ended. Null during a run, and in a recording before its end. */
-function shownEnd({ run, replay }: LabState) {
-  if (replay) return replay.seconds < replay.cursor.recording.duration ? null : replay.kept.end
-  const phase = run?.phase
-  return phase && !isActive(run) ? endOf(phase) : null
-}
-
 /** What a run has shown, once it is over. The element is always there, because screen readers only announce what changes inside it. */
 function Conclusion() {
   const run = useLab((state) => state.run)
@@ -175,21 +165,6 @@ function Conclusion() {
     <p className="conclusion" role="status">
       {text}
     </p>
-  )
-}
-
-/** Offers what has been learned as a page, when a run with images has finished. */
-function TakeAlong() {
-  const finished = useLab((state) => (shownEnd(state) === 'finished' ? state.run : null))
-  const model = useTrained(finished && !isText(finished.config.dataset) ? finished : null)
-  if (!model) return null
-  return (
-    <Group gap="6px 12px">
-      <Button size="sm" variant="light" leftSection={<DownloadIcon />} onClick={() => void savePage(model.name, model.trained)}>
-        {chartTexts.takeAlong(nounsOf(finished?.config.dataset))}
-      </Button>
-      <span className="dim">{model.trained.layout ? tableTexts.takeAlongHint : chartTexts.takeAlongHint}</span>
-    </Group>
   )
 }
 

@@ -1,7 +1,7 @@
 import { memo, useMemo } from 'react'
 import { countedIn, nextEvaluation } from '../../../engine/index.ts'
 import { isActive, isSteered, type ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/index.ts'
+import { atStep } from '../../base/texts/labels.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { simulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics, useStaleSeconds } from '../../lab/run/live-metrics.ts'

@@ -1,21 +1,30 @@
-import { testedOn } from '../../../cluster/index.ts'
-import { budgetOf, caveatsOf } from '../../../engine/index.ts'
-import { chartTexts, spectralGapName } from '../../record/charts/texts.ts'
-import { emptyText } from './LiveChart.tsx'
-import './numbers.css'
-import { Fragment } from 'react'
-import { spectralGapOf } from '../../../cluster/index.ts'
-import { hasClients, imagesOf, meanOf, named, partnersOf, payloadKinds, privacyUnitOf, sum, taskOf } from '../../../engine/index.ts'
+import { spectralGapOf, testedOn } from '../../../cluster/index.ts'
+import {
+  budgetOf,
+  caveatsOf,
+  hasClients,
+  imagesOf,
+  meanOf,
+  named,
+  partnersOf,
+  payloadKinds,
+  privacyUnitOf,
+  sum,
+  taskOf,
+} from '../../../engine/index.ts'
 import { capitalized, formatBytes, formatCount, formatNumber } from '../../base/format.ts'
 import type { ShownRun } from '../../base/state.ts'
-import { atStep } from '../../base/texts/index.ts'
+import { atStep } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
+import { chartTexts, spectralGapName } from '../../record/charts/texts.ts'
 import { isAgreement, latestResult } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { figuresOf, moreMetrics, resultText } from '../../record/past-runs/kept-run.ts'
-import { reportTexts } from '../../record/past-runs/report/texts.ts'
+import { emptyText } from './LiveChart.tsx'
+import './numbers.css'
+import { Fragment } from 'react'
 
 /** The latest figures of the run. */
 export function Numbers() {
@@ -85,7 +94,7 @@ function factsOf(run: ShownRun, metrics: MetricsStore): Fact[] {
   const budget = budgetOf(run.config, run.simulation !== null, metrics.lastEvents())
   if (budget)
     facts.push({
-      name: reportTexts.facts.epsilon(privacyUnitOf(run.config)),
+      name: chartTexts.epsilon(privacyUnitOf(run.config)),
       value: formatNumber(budget.epsilon),
       note: caveatsOf(run.config, budget.isPublic),
     })

@@ -1,22 +1,16 @@
 import { Box, Menu } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
-import { hasClients, isPersonalized, messageOf, taskOf } from '../../../engine/index.ts'
-import { commandOf, repetitionOf, sweepOf } from '../../../form/index.ts'
+import { hasClients, isPersonalized, messageOf, type TrainedModel, taskOf } from '../../../engine/index.ts'
+import { commandOf, repetitionOf, sweepOf } from '../../../library/index.ts'
 import { fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
-import { askForRecord } from '../../lab/records/shown-record.ts'
+import type { Exportable, Places, RunExports } from '../../lab/extras.ts'
+import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { chartsFor } from '../../record/charts/index.ts'
-import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import type { KeptRun } from '../../record/past-runs/kept-run.ts'
-import { reportTexts } from '../../record/past-runs/report/texts.ts'
 import { SheetForms } from './SheetForms.tsx'
-
-/** A run to export, with all its metrics. */
-export interface Exportable {
-  run: KeptRun
-  metrics: MetricsStore
-}
+import { exportTexts } from './texts.ts'
 
 interface ExportItemsProps {
   /** Returns the run without its metrics. */
@@ -31,7 +25,7 @@ interface ExportItemsProps {
 export function ExportItems({ find, load, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
   const titles = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(({ title }) => title)
-  const save = async (write: (exported: Exportable, name: string) => void | Promise<void>) => {
+  const save: RunExports['save'] = async (write) => {
     try {
       const exported = await load()
       await write(exported, fileNameOf(exported.run.name, exported.run.endedAtMs))
@@ -43,33 +37,29 @@ export function ExportItems({ find, load, children }: ExportItemsProps) {
     save(async (exported, name) => (await import('./export-files.ts'))[format](exported, name, title))
   return (
     <>
-      <Menu.Label>{reportTexts.exports.commandLine}</Menu.Label>
+      <Menu.Label>{exportTexts.commandLine}</Menu.Label>
       <CopyItems find={find} />
       {children}
-      <Menu.Label>{reportTexts.exports.data}</Menu.Label>
-      <Menu.Item onClick={() => void saveAs('saveSpreadsheet')}>{reportTexts.exports.spreadsheet}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveWorkers')}>{reportTexts.exports.workers}</Menu.Item>
+      <Menu.Label>{exportTexts.data}</Menu.Label>
+      <Menu.Item onClick={() => void saveAs('saveSpreadsheet')}>{exportTexts.spreadsheet}</Menu.Item>
+      <Menu.Item onClick={() => void saveAs('saveWorkers')}>{exportTexts.workers}</Menu.Item>
       <Menu.Sub floatingStrategy="fixed">
         <Menu.Sub.Target>
-          <Menu.Sub.Item>{reportTexts.exports.sheetForm}</Menu.Sub.Item>
+          <Menu.Sub.Item>{exportTexts.sheetForm}</Menu.Sub.Item>
         </Menu.Sub.Target>
         <Menu.Sub.Dropdown>
           <SheetForms />
         </Menu.Sub.Dropdown>
       </Menu.Sub>
-      <Menu.Item onClick={() => void saveAs('saveLines')}>{reportTexts.exports.lines}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveCsv')}>{reportTexts.exports.csv}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveNotebook')}>{reportTexts.exports.notebook}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveTrace')}>{reportTexts.exports.trace}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveEvents')}>{reportTexts.exports.tensorBoard}</Menu.Item>
-      <Menu.Label>{reportTexts.exports.pictures}</Menu.Label>
-      <Pictures titles={titles} label={reportTexts.exports.svg} save={(title) => void saveAs('saveSvg', title)} />
-      <Pictures titles={titles} label={reportTexts.exports.png} save={(title) => void saveAs('savePng', title)} />
-      <Menu.Label>{reportTexts.exports.report}</Menu.Label>
-      <Menu.Item onClick={() => void saveAs('saveReport')}>{reportTexts.exports.html}</Menu.Item>
-      <Menu.Item onClick={() => void save(({ run, metrics }, name) => askForRecord(run, metrics, name))}>
-        {reportTexts.exports.record}
-      </Menu.Item>
+      <Menu.Item onClick={() => void saveAs('saveLines')}>{exportTexts.lines}</Menu.Item>
+      <Menu.Item onClick={() => void saveAs('saveCsv')}>{exportTexts.csv}</Menu.Item>
+      <Slot name="dataExports" given={{ save }} />
+      <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
+      <Menu.Item onClick={() => void saveAs('saveEvents')}>{exportTexts.tensorBoard}</Menu.Item>
+      <Menu.Label>{exportTexts.pictures}</Menu.Label>
+      <Pictures titles={titles} label={exportTexts.svg} save={(title) => void saveAs('saveSvg', title)} />
+      <Pictures titles={titles} label={exportTexts.png} save={(title) => void saveAs('savePng', title)} />
+      <Slot name="reportExports" given={{ save }} />
     </>
   )
 }
@@ -89,7 +79,7 @@ function Pictures({ titles, label, save }: PicturesProps) {
         <Menu.Sub.Item>{label}</Menu.Sub.Item>
       </Menu.Sub.Target>
       <Menu.Sub.Dropdown>
-        <Menu.Item onClick={() => save(null)}>{reportTexts.exports.all}</Menu.Item>
+        <Menu.Item onClick={() => save(null)}>{exportTexts.all}</Menu.Item>
         {titles.map((title) => (
           <Menu.Item key={title} onClick={() => save(title)}>
             {title}
@@ -106,7 +96,6 @@ function CopyItems({ find }: { find(): KeptRun }) {
     const repetition = repetitionOf(find())
     return { command: commandOf(repetition, useLab.getState().meeting.command), sweep: sweepOf(find()), note: repetition.note }
   })
-  const { exports: words } = reportTexts
   const item = (text: string, label: string, done: string, hint: string | null) => (
     <CopyButton value={text}>
       {({ copied, copy }) => (
@@ -123,8 +112,26 @@ function CopyItems({ find }: { find(): KeptRun }) {
   )
   return (
     <>
-      {item(command, words.command, words.copied, note)}
-      {item(sweep, words.sweep, words.sweepCopied, words.sweepHint)}
+      {item(command, exportTexts.command, exportTexts.copied, note)}
+      {item(sweep, exportTexts.sweep, exportTexts.sweepCopied, exportTexts.sweepHint)}
     </>
+  )
+}
+
+interface ModelItemProps extends Pick<Places['modelExports'], 'model'> {
+  save(name: string, trained: TrainedModel): unknown
+  children: ReactNode
+}
+
+/** A menu item that saves a run's model in some format, or says why it cannot. */
+export function ModelItem({ model, save, children }: ModelItemProps) {
+  return (
+    <Menu.Item
+      disabled={!model}
+      title={model ? undefined : exportTexts.noModel}
+      onClick={() => model && void save(model.name, model.trained)}
+    >
+      {children}
+    </Menu.Item>
   )
 }

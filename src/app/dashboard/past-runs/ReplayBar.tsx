@@ -1,17 +1,17 @@
-import { takeSettings } from '../../lab/page-actions.ts'
-import './replay-bar.css'
-import { Button, Group, Tooltip } from '@mantine/core'
-import { PauseIcon, PlayIcon, SkipForwardIcon } from 'lucide-react'
-import { useEffect, useRef } from 'react'
 import { formatDateTime, formatDuration } from '../../base/format.ts'
 import { headerTexts } from '../../base/texts/header.ts'
-import { atStep } from '../../base/texts/index.ts'
+import { atStep } from '../../base/texts/labels.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
+import { takeSettings } from '../../lab/page-actions.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { leaveReplay, playReplay, seekReplay, setReplaySpeed } from '../../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { type Replay, type Speed, speeds } from '../../record/past-runs/recording.ts'
+import './replay-bar.css'
+import { Button, Group, Tooltip } from '@mantine/core'
+import { PauseIcon, PlayIcon, SkipForwardIcon } from 'lucide-react'
+import { useEffect, useRef } from 'react'
 
 /** Time between two updates of a playing recording. */
 const TICK_MS = 100

@@ -1,18 +1,18 @@
 import { ActionIcon, Group, Menu, Tooltip } from '@mantine/core'
-import { ChartSplineIcon, DownloadIcon, GitCompareArrowsIcon, PlayIcon, Trash2Icon } from 'lucide-react'
+import { ChartSplineIcon, DownloadIcon, PlayIcon, Trash2Icon } from 'lucide-react'
 import { useState } from 'react'
 import { messageOf } from '../../../engine/index.ts'
 import { formatCount, formatDateTime } from '../../base/format.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
-import { stepsText } from '../../base/texts/index.ts'
+import { stepsText } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { typedKey } from '../../base/widgets/typed-key.ts'
-import { varyRun } from '../../lab/comparison/store.ts'
 import { toggleComparison } from '../../lab/past-runs/compare.ts'
 import { deleteRun, metricsOf, recordingOf, renameRun } from '../../lab/past-runs/kept-runs.ts'
 import { watchReplay } from '../../lab/past-runs/replay.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
+import { Slot } from '../../lab/Slot.tsx'
 import { addToLog, useLab } from '../../lab/store.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
@@ -89,24 +89,22 @@ function Buttons({ run }: { run: ArchivedRun }) {
   }
   return (
     <Group className="run-buttons" gap={2} justify="flex-end" wrap="nowrap">
-      <Action
+      <RunAction
         label={active ? pastRunTexts.replay.busy : pastRunTexts.keptRuns.replay(name)}
         disabled={active}
         onClick={() => logFailure(replay())}
       >
         <PlayIcon size={15} />
-      </Action>
-      <Action
+      </RunAction>
+      <RunAction
         label={onScreen ? pastRunTexts.keptRuns.onScreen(name) : full ? chartTexts.runs.fullFor(name) : pastRunTexts.keptRuns.compare(name)}
         disabled={onScreen || full}
         pressed={compared && !onScreen}
         onClick={() => logFailure(toggleComparison(run))}
       >
         <ChartSplineIcon size={15} />
-      </Action>
-      <Action label={pastRunTexts.keptRuns.vary(name)} onClick={() => varyRun(run.config)}>
-        <GitCompareArrowsIcon size={15} />
-      </Action>
+      </RunAction>
+      <Slot name="runButtons" given={{ config: run.config, name }} />
       <Menu position="bottom-end">
         <Menu.Target>
           <ActionIcon variant="subtle" color="gray" size="sm" aria-label={pastRunTexts.keptRuns.export(name)}>
@@ -117,9 +115,9 @@ function Buttons({ run }: { run: ArchivedRun }) {
           <ExportItems find={() => run} load={async () => ({ run, metrics: await metricsOf(run) })} />
         </Menu.Dropdown>
       </Menu>
-      <Action label={pastRunTexts.keptRuns.delete(name)} onClick={() => logFailure(deleteRun(run))}>
+      <RunAction label={pastRunTexts.keptRuns.delete(name)} onClick={() => logFailure(deleteRun(run))}>
         <Trash2Icon size={15} />
-      </Action>
+      </RunAction>
     </Group>
   )
 }
@@ -134,7 +132,7 @@ interface ActionProps {
 }
 
 /** A button that can still get the focus while it is disabled, so that its tooltip can say why. */
-function Action({ label, disabled = false, pressed, onClick, children }: ActionProps) {
+export function RunAction({ label, disabled = false, pressed, onClick, children }: ActionProps) {
   return (
     <Tooltip label={label}>
       <ActionIcon

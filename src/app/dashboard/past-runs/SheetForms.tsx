@@ -1,9 +1,9 @@
 import { Menu } from '@mantine/core'
 import { create } from 'zustand'
-import { forSpreadsheets, type SheetForm, sheetForms, usualSheetForm } from '../../../export/index.ts'
+import { forSpreadsheets, type SheetForm, sheetForms, usualSheetForm } from '../../../library/index.ts'
 import { download } from '../../base/download.ts'
 import { browserStorage } from '../../base/storage.ts'
-import { reportTexts } from '../../record/past-runs/report/texts.ts'
+import { exportTexts } from './texts.ts'
 
 const KEY = 'tabswarm-spreadsheets'
 
@@ -28,7 +28,7 @@ export function SheetForms() {
     <Menu.RadioGroup value={chosen} onChange={(form) => choose(form as SheetForm)}>
       {sheetForms.map((form) => (
         <Menu.RadioItem key={form} value={form}>
-          {reportTexts.exports.sheetForms[form]}
+          {exportTexts.sheetForms[form]}
         </Menu.RadioItem>
       ))}
     </Menu.RadioGroup>

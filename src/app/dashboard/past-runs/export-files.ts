@@ -1,20 +1,16 @@
 /* Writes a run in each format of the export menu. The menu loads this when one is chosen. */
 
 import { metricLines } from '../../../cluster/index.ts'
-import { taskOf } from '../../../engine/index.ts'
-import { eventTable, notebookOfRun, toCsv, traceOf, workerTable } from '../../../export/index.ts'
+import { eventTable, toCsv, traceOf, workerTable } from '../../../library/index.ts'
 import { download } from '../../base/download.ts'
-import { useLab } from '../../lab/store.ts'
+import type { Exportable } from '../../lab/extras.ts'
 import type { DrawnFile } from '../../record/charts/drawing/chart-file.tsx'
 import { loadDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
-import { namedRuns } from '../../record/past-runs/earlier-runs.ts'
-import { headerOf, methodOf } from '../../record/past-runs/kept-run.ts'
-import { chartPicturesOf } from '../../record/past-runs/report/pictures.ts'
-import { reportHtml } from '../../record/past-runs/report/report.ts'
-import { reportTexts } from '../../record/past-runs/report/texts.ts'
+import { headerOf } from '../../record/past-runs/kept-run.ts'
 import { saveTensorBoard } from '../../record/past-runs/tensorboard.ts'
-import type { Exportable } from './ExportItems.tsx'
+import { lastingNameOf, picturesAsShown } from './as-shown.ts'
 import { saveSheet } from './SheetForms.tsx'
+import { exportTexts } from './texts.ts'
 
 export const saveEvents = ({ run, metrics }: Exportable, name: string): Promise<void> =>
   saveTensorBoard(name, [{ ...run, read: () => metrics }])
@@ -41,15 +37,6 @@ export function saveWorkers({ run, metrics }: Exportable, name: string): void {
   saveSheet(`${name} workers`, workerTable(run.config, metrics.evaluationEvents()))
 }
 
-export function saveNotebook({ run, metrics }: Exportable, name: string): void {
-  const parametersSha256 = metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
-  const notebook = notebookOfRun(
-    { ...run, method: methodOf(run.config.algorithm), parametersSha256 },
-    { title: run.name, start: useLab.getState().meeting.command },
-  )
-  download(`${name}.ipynb`, new Blob([notebook], { type: 'application/x-ipynb+json' }))
-}
-
 export async function saveSvg(exported: Exportable, name: string, title: string | null): Promise<void> {
   const { svg } = await drawn(exported, title)
   download(`${name}${suffixOf(title)}.svg`, new Blob([svg], { type: 'image/svg+xml' }))
@@ -59,35 +46,15 @@ export async function savePng(exported: Exportable, name: string, title: string 
   download(`${name}${suffixOf(title)}.png`, await pngOf(await drawn(exported, title)))
 }
 
-export async function saveReport(exported: Exportable): Promise<void> {
-  const { run, metrics } = exported
-  const { drawnFile } = await loadDrawing()
-  const charts = picturesAsShown(exported).map((picture) => ({ title: picture.title, svg: drawnFile([picture]).svg }))
-  download(`${lastingNameOf(run)}.html`, new Blob([reportHtml(run, metrics, charts)], { type: 'text/html' }))
-}
-
-/** Scripts find the CSV with settings and the report of a run by this name, so it must stay as it is. */
-const lastingNameOf = (run: Exportable['run']) => `tabswarm-${run.id.replace(/[^A-Za-z0-9_-]/g, '-')}`
-
 const suffixOf = (title: string | null) => (title === null ? '' : ` ${title}`)
 
 /** Draws one chart, or all of them if `title` is null. @throws Error if there is nothing to draw */
 async function drawn(exported: Exportable, title: string | null): Promise<DrawnFile> {
   const pictures = picturesAsShown(exported)
   const chosen = title === null ? pictures : pictures.filter((picture) => picture.title === title)
-  if (chosen.length === 0) throw new Error(reportTexts.exports.empty)
+  if (chosen.length === 0) throw new Error(exportTexts.empty)
   const { drawnFile } = await loadDrawing()
   return drawnFile(chosen, title === null ? exported.run.name : undefined)
-}
-
-/** The charts with the axis and the smoothing of the screen. Lines of other runs are included only if the run itself is on screen. */
-function picturesAsShown({ run, metrics }: Exportable) {
-  const { xAxis: axis, smoothing, earlier, run: onScreen } = useLab.getState()
-  return chartPicturesOf(run, metrics, {
-    axis,
-    smoothing,
-    earlier: onScreen?.id === run.id ? namedRuns(earlier, run, taskOf(run.config)) : [],
-  })
 }
 
 /** Pixels per unit of the drawing, for sharp pictures on paper and dense screens. */

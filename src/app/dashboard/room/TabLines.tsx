@@ -2,7 +2,6 @@ import './tab-lines.css'
 import type { ReactNode } from 'react'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Marker } from '../../base/widgets/Marker.tsx'
-import { classTexts } from '../../lab/class/texts.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import type { Status } from '../../lab/status.ts'
 
@@ -51,7 +50,7 @@ const tags = {
   headless: { text: pageTexts.tags.headless, hint: pageTexts.headlessHint },
   attacks: { text: swarmTexts.attacks, tone: 'warn', hint: swarmTexts.attacksHint },
   hidden: { text: pageTexts.tags.hidden, tone: 'warn', hint: pageTexts.hiddenWarning },
-  busy: { text: classTexts.busy, tone: 'warn', hint: pageTexts.status.busy },
+  busy: { text: swarmTexts.busy, tone: 'warn', hint: pageTexts.status.busy },
 } satisfies Record<string, { text: string; tone?: 'you' | 'warn'; hint?: string }>
 
 type TagName = keyof typeof tags

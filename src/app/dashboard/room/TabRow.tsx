@@ -7,12 +7,11 @@ import { formatBytes, isolated } from '../../base/format.ts'
 import { isRelayed } from '../../base/reach.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { stageText } from '../../base/texts/header.ts'
-import { atStep } from '../../base/texts/index.ts'
+import { atStep } from '../../base/texts/labels.ts'
 import { workerColor } from '../../base/theme.ts'
 import { webGpuAdvice } from '../../base/webgpu-advice.ts'
 import { typedKey } from '../../base/widgets/typed-key.ts'
 import { useActions } from '../../lab/actions.ts'
-import { classTexts } from '../../lab/class/texts.ts'
 import { showWhy } from '../../lab/page-actions.ts'
 import { invitationTo } from '../../lab/room/invitation.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
@@ -72,7 +71,7 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
         }
         place={
           <span className="tile-rank">
-            {rank !== null ? detailed && classTexts.rank(rank) : isActive(run) && !run.simulation ? classTexts.watching : ''}
+            {rank !== null ? detailed && swarmTexts.rank(rank) : isActive(run) && !run.simulation ? swarmTexts.watching : ''}
           </span>
         }
         status={status}

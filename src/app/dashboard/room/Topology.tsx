@@ -1,13 +1,10 @@
 import { Box } from '@mantine/core'
-import { plannedIn } from '../../../form/index.ts'
-import { shortName } from '../../record/cluster-view.ts'
-import './topology.css'
-import { useEffect, useMemo, useRef, useState } from 'react'
 import { exchangeGraph, isChanging, partnersOf, type RunConfig } from '../../../engine/index.ts'
+import { plannedIn } from '../../../library/index.ts'
 import { totalBytes } from '../../../p2p/index.ts'
 import { formatBytes, formatNumber, isolated } from '../../base/format.ts'
 import type { LinkBytes, ShownRun, ShownTab } from '../../base/state.ts'
-import { optionLabel } from '../../base/texts/index.ts'
+import { optionLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
@@ -15,10 +12,20 @@ import { swarmTexts } from '../../lab/room/texts.ts'
 import { simulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
-import { type ExchangeGraph, edgesOf, isNextRunDifferent, type Participant, roundAfter, workersOf } from '../../record/cluster-view.ts'
+import {
+  type ExchangeGraph,
+  edgesOf,
+  isNextRunDifferent,
+  type Participant,
+  roundAfter,
+  shortName,
+  workersOf,
+} from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { stepTimes } from '../../record/metrics/step-times.ts'
 import { type GraphPoint, nameLength, nodePositions } from './topology-layout.ts'
+import './topology.css'
+import { useEffect, useMemo, useRef, useState } from 'react'
 
 const WIDTH = 300
 const HEIGHT = 176

@@ -7,21 +7,21 @@ import {
   Switch,
   TextInput,
 } from '@mantine/core'
+import { countedIn, describeRange, isImported, modalities, nounsOf, settings } from '../../../engine/index.ts'
+import { type FieldSpec, fieldAdvice, fieldNote } from '../../../library/index.ts'
+import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/labels.ts'
+import { HelpMark } from '../../base/widgets/HelpMark.tsx'
+import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { setField } from '../../lab/page-actions.ts'
-import { ImportedModel } from './ImportedModel.tsx'
+import { algorithmChoices, goodForOf, isFound } from '../../lab/run/algorithm-choices.ts'
+import { runTexts } from '../../lab/run/texts.ts'
+import { Slot } from '../../lab/Slot.tsx'
+import { useLab } from '../../lab/store.ts'
+import { RuleEditor } from '../update-rule/RuleEditor.tsx'
 import { FieldOrigin } from './Origins.tsx'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
 import { memo } from 'react'
-import { countedIn, describeRange, isImported, modalities, nounsOf, settings } from '../../../engine/index.ts'
-import { type FieldSpec, fieldAdvice, fieldNote } from '../../../form/index.ts'
-import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/index.ts'
-import { HelpMark } from '../../base/widgets/HelpMark.tsx'
-import { LazySelect } from '../../base/widgets/LazySelect.tsx'
-import { algorithmChoices, goodForOf, isFound } from '../../lab/run/algorithm-choices.ts'
-import { runTexts } from '../../lab/run/texts.ts'
-import { useLab } from '../../lab/store.ts'
-import { RuleEditor } from '../update-rule/RuleEditor.tsx'
 
 interface Props {
   field: FieldSpec
@@ -54,7 +54,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     onChange: (option: string | null) => option !== null && setField(path, option),
   }
   if (path === 'layers' && !issue && isImported({ model: 'own-layers', layers: String(value) }))
-    return <ImportedModel layers={String(value)} />
+    return <Slot name="importedModel" given={{ layers: String(value) }} />
   switch (field.kind) {
     case 'switch':
       return (

@@ -1,7 +1,7 @@
 import { Button, Tooltip } from '@mantine/core'
 import { useLayoutEffect, useRef } from 'react'
 import { isActive } from '../../base/state.ts'
-import { atStep } from '../../base/texts/index.ts'
+import { atStep } from '../../base/texts/labels.ts'
 import { useActions } from '../../lab/actions.ts'
 import { discardInterrupted, type InterruptedRun, useInterrupted } from '../../lab/past-runs/interrupted.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'

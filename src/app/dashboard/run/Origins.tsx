@@ -2,7 +2,7 @@
 
 import { type MouseEvent, useMemo } from 'react'
 import { shortened, tryResolve } from '../../../engine/index.ts'
-import { chosenIn, type FieldSpec, fieldValue, resolvedDraft, without } from '../../../form/index.ts'
+import { chosenIn, type FieldSpec, fieldValue, resolvedDraft, without } from '../../../library/index.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
 import { draftsAt } from '../../lab/lessons/place.ts'
 import { resetField } from '../../lab/page-actions.ts'

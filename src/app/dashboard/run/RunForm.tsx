@@ -1,16 +1,20 @@
 import { Button, Group, Progress, Stack, TextInput } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon, SearchIcon } from 'lucide-react'
 import { useEffect, useMemo, useState } from 'react'
-import { isSameConfig } from '../../../engine/index.ts'
-import { askedFields, fieldAt, plannedIn, recipeField } from '../../../form/index.ts'
-import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
-import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
-import { SettingsNotes } from './Origins.tsx'
-import './form.css'
-import { datasetFormats, groupNames, isFormatName, publishedFilesOf, settings } from '../../../engine/index.ts'
-import { type FieldSpec, fieldAdvice, fieldValue, isAsked, issueText } from '../../../form/index.ts'
+import { datasetFormats, groupNames, isFormatName, isSameConfig, publishedFilesOf, settings } from '../../../engine/index.ts'
+import {
+  askedFields,
+  type FieldSpec,
+  fieldAdvice,
+  fieldAt,
+  fieldValue,
+  isAsked,
+  issueText,
+  plannedIn,
+  recipeField,
+} from '../../../library/index.ts'
 import { isActive } from '../../base/state.ts'
-import { fieldLabel } from '../../base/texts/index.ts'
+import { fieldLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
@@ -18,11 +22,15 @@ import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import type { ControlName } from '../../lab/lessons/schema.ts'
 import { lessonTexts } from '../../lab/lessons/texts.ts'
+import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
 import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
+import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { FieldInput } from './FieldInput.tsx'
+import { SettingsNotes } from './Origins.tsx'
 import { RunLength } from './RunLength.tsx'
+import './form.css'
 
 /** The form for the next run, generated from the run schema: a few settings, or those of the lesson, and all others on demand. */
 export function RunForm() {

@@ -1,13 +1,14 @@
 import { useRef } from 'react'
-import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS, wireCost } from '../../../cluster/index.ts'
-import { asSentence, hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
-import { lengthIn, lengthsOf, withLength } from '../../../form/index.ts'
+import { wireCost } from '../../../cluster/index.ts'
+import { hasClients, modalityOf, type RunConfig, userDataOf } from '../../../engine/index.ts'
+import { lengthIn, lengthsOf, withLength } from '../../../library/index.ts'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { setDraft, setField } from '../../lab/page-actions.ts'
 import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useEstimate } from '../../lab/run/use-estimate.ts'
+import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 
 const words = runTexts.length
@@ -15,13 +16,20 @@ const words = runTexts.length
 export function RunLength() {
   const draft = useLab((state) => state.draft)
   const tabs = useLab(tabWorkers)
-  const hasLesson = useLab(({ lesson }) => lesson !== null)
   const { config } = checkRun(draft, tabs)
-  const cores = useLab((state) => Math.min(state.cores, MAX_EMBEDDING_THREADS))
-  // Own images have their embeddings already.
-  if (config && modalityOf(config).needsBackbone && !userDataOf(config))
-    return <p className="wide small dim">{asSentence(embeddingLine(imagesToEmbed(config), cores))}</p>
-  if (!config || hasLesson || !modalityOf(config).isSlow) return null
+  return (
+    config && (
+      <Slot name="runLength" given={{ config }}>
+        <Length config={config} isSimulated={tabs === null} />
+      </Slot>
+    )
+  )
+}
+
+function Length({ config, isSimulated }: { config: RunConfig; isSimulated: boolean }) {
+  const draft = useLab((state) => state.draft)
+  const hasLesson = useLab(({ lesson }) => lesson !== null)
+  if (hasLesson || !modalityOf(config).isSlow) return null
   const hasLengths = !userDataOf(config) && modalityOf(config).countsEpochs && !hasClients(config)
   return (
     <>
@@ -36,7 +44,7 @@ export function RunLength() {
           <HelpMark label={words.label} help={words.help(lengthsOf(draft).fullEpochs)} />
         </div>
       )}
-      <Duration config={config} isSimulated={tabs === null} />
+      <Duration config={config} isSimulated={isSimulated} />
     </>
   )
 }

@@ -1,28 +1,27 @@
 import { hasClients, isText, taskOf } from '../../../engine/index.ts'
-import { plannedIn } from '../../../form/index.ts'
-import { shortName } from '../../record/cluster-view.ts'
-import './shards.css'
-import { Slider } from '@mantine/core'
-import { useEffect, useState } from 'react'
+import { plannedIn } from '../../../library/index.ts'
 import { classNamesOf } from '../../base/datasets.ts'
 import { formatCount, formatNumber, formatPercent } from '../../base/format.ts'
-import { atStep, shortLabel } from '../../base/texts/index.ts'
+import { atStep, shortLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { type Column, HeatTable, MAX_NUMBERED } from '../../base/widgets/HeatTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { type PlannedPartition, sampledTexts } from '../../lab/run/planned-shards.ts'
+import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
-import { showsText } from '../../record/cluster-view.ts'
+import { shortName, showsText } from '../../record/cluster-view.ts'
 import { latestByClass } from '../../record/metrics/latest.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { passageTexts, shardTextsOf, shardTexts as words } from '../../record/shard-texts.ts'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { ClientShards } from './ClientShards.tsx'
-import { OwnTextsCard } from './OwnTextsCard.tsx'
 import { Samples, useSamples } from './Samples.tsx'
 import { type Deal, useDeal } from './use-deal.ts'
+import './shards.css'
+import { Slider } from '@mantine/core'
+import { useEffect, useState } from 'react'
 
 /** With more classes than this, there is no room for images. */
 const MAX_PICTURED = 12
@@ -36,12 +35,26 @@ const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
  */
 export function Shards() {
   const deal = useDeal()
+  const drafted = useLab(({ draft }) => plannedIn(draft).dataset)
+  return (
+    <Slot name="shards" given={{ deal, dataset: deal.config?.dataset ?? drafted }}>
+      <ShardsCard deal={deal} drafted={drafted} />
+    </Slot>
+  )
+}
+
+declare module '../../lab/extras.ts' {
+  interface Places {
+    /** in place of this card */
+    shards: { deal: Deal; dataset: unknown }
+  }
+}
+
+function ShardsCard({ deal, drafted }: { deal: Deal; drafted: ReturnType<typeof plannedIn>['dataset'] }) {
   const { metrics } = useLiveMetrics(evaluationsOf)
   const [wish, setWish] = useState<'has' | 'names'>('names')
   const { shards, run, config, problem, deals } = deal
   const plannedText = useLab(showsText)
-  const drafted = useLab(({ draft }) => plannedIn(draft).dataset)
-  if ((config?.dataset ?? drafted) === 'own-texts') return <OwnTextsCard deal={deal} />
   const hasText = config ? isText(config.dataset) : plannedText
   const { title, help, perWorker, wholeOwners, empty, emptyOver, namedUnit } = shardTextsOf(config ?? { dataset: drafted })
   // What has been trained may be on the same screen, and have other pictures.

@@ -8,7 +8,7 @@ import {
   type TopologyName,
   topologyNames,
 } from '../../../engine/index.ts'
-import { plannedIn } from '../../../form/index.ts'
+import { plannedIn } from '../../../library/index.ts'
 import { formatNumber } from '../../base/format.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'

@@ -1,29 +1,22 @@
-import { optimizers } from '../../../engine/index.ts'
-import { changeMethod } from '../../lab/page-actions.ts'
-import './update-rule.css'
-import 'katex/dist/katex.min.css'
-import { Button, Group } from '@mantine/core'
-import katex from 'katex'
-import { ArrowLeftRightIcon, PencilIcon } from 'lucide-react'
-import { useEffect, useMemo, useState } from 'react'
-import { flushSync } from 'react-dom'
 import {
   type Equation,
   equationsOf,
   findAlgorithm,
   hasClients,
   optimizerOf,
+  optimizers,
   pullOf,
   type RunConfig,
   resetCompressorOf,
   ruleOf,
   stepsPerRound,
 } from '../../../engine/index.ts'
-import { allFields, type Draft, type FieldSpec, fieldsOf, fieldValue, runFields } from '../../../form/index.ts'
+import { allFields, type Draft, type FieldSpec, fieldsOf, fieldValue, runFields } from '../../../library/index.ts'
 import { formatPercent } from '../../base/format.ts'
-import { optionLabel } from '../../base/texts/index.ts'
+import { optionLabel } from '../../base/texts/labels.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
+import { changeMethod } from '../../lab/page-actions.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
 import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
@@ -35,6 +28,13 @@ import { setRule } from './RuleEditor.tsx'
 import { letterMacros, numberMacros, ownLetters, ownNumbersOf, symbols, symbolValues, texNumber } from './symbols.ts'
 import { updateRuleTexts } from './texts.ts'
 import { ruleFrom } from './trial.ts'
+import './update-rule.css'
+import 'katex/dist/katex.min.css'
+import { Button, Group } from '@mantine/core'
+import katex from 'katex'
+import { ArrowLeftRightIcon, PencilIcon } from 'lucide-react'
+import { useEffect, useMemo, useState } from 'react'
+import { flushSync } from 'react-dom'
 
 type Notation = 'letters' | 'numbers'
 

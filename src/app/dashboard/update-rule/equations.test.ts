@@ -1,7 +1,8 @@
 import katex from 'katex'
 import { describe, expect, it } from 'vitest'
-import { type AlgorithmId, algorithms, equationsOf, findAlgorithm, parseRunConfig } from '../../../engine/index.ts'
-import { fieldsOf } from '../../../form/index.ts'
+import type { AlgorithmId } from '../../../engine/algorithms/index.ts'
+import { algorithms, equationsOf, findAlgorithm, parseRunConfig } from '../../../engine/index.ts'
+import { fieldsOf } from '../../../library/index.ts'
 import { letterMacros, numberMacros, ownLetters, symbolValues, texNumber } from './symbols.ts'
 
 const configOf = (id: string) => parseRunConfig({ algorithm: { id }, ...(id === 'relay-sgd' && { topology: 'chain' }), workers: 1 })

@@ -1,5 +1,5 @@
 import type { ShownLesson } from '../../../cluster/index.ts'
-import { type Draft, draftFor } from '../../../form/index.ts'
+import { type Draft, draftFor } from '../../../library/index.ts'
 import { isHost, isSteered } from '../../base/state.ts'
 import type { LabState } from '../store.ts'
 import { decodeLesson } from './code.ts'

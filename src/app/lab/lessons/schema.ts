@@ -13,9 +13,9 @@ import {
   shown,
   sum,
 } from '../../../engine/index.ts'
-import { issueText, withNumbers } from '../../../form/index.ts'
+import { issueText, withNumbers } from '../../../library/index.ts'
+import { viewNames } from '../../base/state.ts'
 import { xAxes } from '../../record/charts/rows.ts'
-import { viewNames } from '../store.ts'
 
 function text(most: number) {
   const allowed = `allowed: 1 to ${most} characters`

@@ -1,6 +1,6 @@
 import { isActive } from '../../base/state.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { type KeptRun, replayedRun } from '../../record/past-runs/kept-run.ts'
+import { endOf, type KeptRun, replayedRun } from '../../record/past-runs/kept-run.ts'
 import { Recording, ReplayCursor, type Speed, speeds } from '../../record/past-runs/recording.ts'
 import type { RecordedInsight } from '../../record/predictions/recorded-insight.ts'
 import { hasOwnData, type LabState, useLab } from '../store.ts'
@@ -81,4 +81,11 @@ export function playReplay(playing: boolean): void {
 
 export function setReplaySpeed(speed: Speed): void {
   useLab.setState(({ replay }) => ({ replay: replay && { ...replay, speed } }))
+}
+
+/** How the run on screen ended. Null during a run, and in a recording before its end. */
+export function shownEnd({ run, replay }: LabState) {
+  if (replay) return replay.seconds < replay.cursor.recording.duration ? null : replay.kept.end
+  const phase = run?.phase
+  return phase && !isActive(run) ? endOf(phase) : null
 }

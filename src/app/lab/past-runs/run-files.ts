@@ -7,7 +7,7 @@ import {
   writeCheckpoint,
 } from '../../../cluster/index.ts'
 import { chosenOf, countedIn, isComplete, messageOf, readPastConfig, resolveStored, textsOf } from '../../../engine/index.ts'
-import { draftFor } from '../../../form/index.ts'
+import { draftFor } from '../../../library/index.ts'
 import { download, fileNameOf } from '../../base/download.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { headerOf, importedRun, keptRunOf, runTitle } from '../../record/past-runs/kept-run.ts'

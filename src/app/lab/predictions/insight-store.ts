@@ -1,21 +1,11 @@
 import { create } from 'zustand'
-import { fetchBackbone, modelOfRun, writePage } from '../../../cluster/index.ts'
-import {
-  budgetOf,
-  type Insight,
-  isPersonalized,
-  type LearningClients,
-  messageOf,
-  type TrainedModel,
-  usesBackbone,
-} from '../../../engine/index.ts'
-import { download, fileNameOf } from '../../base/download.ts'
+import { modelOfRun } from '../../../cluster/index.ts'
+import { budgetOf, type Insight, isPersonalized, type LearningClients, type TrainedModel } from '../../../engine/index.ts'
+import { fileNameOf } from '../../base/download.ts'
 import type { ShownRun } from '../../base/state.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
 import { noInsight, type RecordedInsight, type TextSample, withInsight, withText } from '../../record/predictions/recorded-insight.ts'
-import { datasetsUrl } from '../own-data/photo-rows.ts'
-import { teachTexts } from '../own-data/teach-texts.ts'
-import { addToLog, useLab } from '../store.ts'
+import { useLab } from '../store.ts'
 
 /** What this tab's training worker has shown of its last run: its own worker's insight, or that of all workers that it simulates. */
 interface InsightState {
@@ -90,19 +80,3 @@ export function useTrained(run: ShownRun | null): { trained: TrainedModel; name:
       }
     : null
 }
-
-/** Saves a page that uses a model offline. The log says why if that is not possible. */
-export async function savePage(name: string, trained: TrainedModel): Promise<void> {
-  try {
-    const answer = await fetch(new URL('classifier.html', document.baseURI))
-    if (!answer.ok) throw new Error(`${answer.status} ${answer.statusText}`)
-    const network = usesBackbone(trained) ? await fetchBackbone(datasetsUrl()) : undefined
-    download(`${name}.html`, new Blob([writePage(await answer.text(), trained, network)]))
-  } catch (error) {
-    addToLog('error', teachTexts.noPage(messageOf(error)))
-  }
-}
-
-/** Saves a model for onnxruntime. The log says why if that is not possible. */
-export const saveOnnx = (name: string, trained: TrainedModel): Promise<void> =>
-  import('./save-onnx.ts').then((files) => files.saveOnnx(name, trained)).catch((error: unknown) => addToLog('error', messageOf(error)))

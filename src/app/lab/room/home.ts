@@ -15,10 +15,10 @@ import {
   isSomebodysHome,
   type Presence,
 } from '../../../p2p/index.ts'
-import { isActive, isSteered, type ShownRoom } from '../../base/state.ts'
+import { isActive, type ShownRoom } from '../../base/state.ts'
 import { browserStorage, type SmallStorage } from '../../base/storage.ts'
 import { isForAll } from '../lessons/place.ts'
-import { addToLog, hasOwnData, type LabState, useLab } from '../store.ts'
+import { addToLog, hasExtraBegun, type LabState, screensOf, useLab } from '../store.ts'
 import { type UrlState, writeUrl } from '../url-state.ts'
 import { LOOPBACK } from './invitation.ts'
 import { keepEqual } from './room-view.ts'
@@ -70,22 +70,16 @@ export function enterLink(link: URL): void {
 }
 
 /** What a person is doing that a stranger must not interrupt. */
-function occupationOf({ screen, lesson, room, replay, composing, view }: LabState): About['keepsTo'] {
-  if (hasOwnData(screen)) return screen === 'teach' ? 'pictures' : 'table'
+function occupationOf(state: LabState): About['keepsTo'] {
+  const { screen, lesson, room, replay, extras } = state
   const isInLesson = lesson?.lesson.simulated && !isForAll(lesson, room)
-  return isInLesson || composing || view === 'assignment' || (replay && !replay.unasked) ? 'itself' : null
+  const isOccupied = isInLesson || (replay && !replay.unasked) || extras.some((extra) => extra.isOccupied?.(state))
+  return screensOf(state).find(({ name }) => name === screen)?.keepsTo ?? (isOccupied ? 'itself' : null)
 }
 
 /** What this tab keeps to while strangers are in its room. Whoever has entered a class, or a room with a name, has chosen to be taken along. */
 export const keepsTo = (state: LabState): ReturnType<typeof occupationOf> =>
   isSomebodysHome(state.room.name) && state.room.tabs.some(({ browser }) => browser === 'other') ? occupationOf(state) : null
-
-/** Whether this tab may follow others who begin to collect pictures, texts or tables: if nothing would be lost from its screen, or its teacher leads. */
-export function mayBeTakenAlong(state: LabState): boolean {
-  const { room, run, replay, lesson, composing, screen } = state
-  const isFree = !isActive(run) && (!replay || replay.example) && !lesson && !composing && !hasOwnData(screen)
-  return !keepsTo(state) && (isFree || isSteered(room))
-}
 
 /** Tells the room which browser this tab is in, and when it keeps out of what others start. */
 export function keepApart({ coordinator }: Tab): void {
@@ -100,9 +94,8 @@ export function keepApart({ coordinator }: Tab): void {
 }
 
 function doingOf(state: LabState): Presence['doing'] {
-  const { screen, room, draft, run, lesson } = state
-  if (screen === 'front' || room.locked || lesson || room.classes.length > 0 || draft.dataset === 'own-texts' || occupationOf(state))
-    return 'wants no company'
+  const { screen, room, run, lesson } = state
+  if (screen === 'front' || room.locked || lesson || hasExtraBegun(state) || occupationOf(state)) return 'wants no company'
   return isActive(run) ? 'training' : 'waiting'
 }
 

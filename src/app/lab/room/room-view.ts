@@ -1,4 +1,4 @@
-import { byPlace, type CoordinatorState, type TabLink } from '../../../cluster/index.ts'
+import { type About, byPlace, type CoordinatorState, type TabLink } from '../../../cluster/index.ts'
 import type { Room } from '../../../p2p/index.ts'
 import type { LinkBytes, ShownRoom, ShownTab } from '../../base/state.ts'
 
@@ -6,35 +6,17 @@ type RoomSnapshot = ReturnType<Room['getState']>
 
 /** The room as the dashboard shows it. */
 export function roomView(room: RoomSnapshot, runs: CoordinatorState, place: Pick<ShownRoom, 'name' | 'secret' | 'isHome'>): ShownRoom {
-  const { run, assignment, latecomers, classes, lesson, sharedRows, tabs: abouts } = runs
+  const { run, roster, participates, until, assignment, tabs: abouts, ...decided } = runs
   const coming = new Set(run?.workers.filter((worker) => worker.coming).map(({ id }) => id))
   const places = byPlace(room.tabs, assignment).map(({ id }) => id)
+  // The coordinator hears of a change of the room first, so it knows each of these tabs.
   const tabs = room.tabs.map(({ about: _, ...tab }): ShownTab => {
-    const {
-      backend = null,
-      busy = false,
-      preparing = null,
-      pictures = [],
-      passages = null,
-      largePicturesSeconds = null,
-      photos,
-      headless = false,
-      row = null,
-      browser = null,
-      keepsTo = null,
-    } = abouts.get(tab.id) ?? {}
+    const { before, hasShard, preparing, browser, keepsTo, ...said } = abouts.get(tab.id) as About
     return {
+      ...said,
       ...tab,
       // Whoever stands in for the teacher has no more rights than the others.
       host: tab.host && !(tab.self && room.standsIn),
-      backend,
-      busy,
-      pictures,
-      passages,
-      largePicturesSeconds,
-      photos,
-      headless,
-      row,
       browser: browser === null ? null : tab.self || browser === abouts.get(room.selfId)?.browser ? 'this' : 'other',
       isOccupied: keepsTo !== null && !tab.self,
       preparing: run?.phase === 'preparing' || coming.has(tab.id) ? preparing : null,
@@ -47,10 +29,7 @@ export function roomView(room: RoomSnapshot, runs: CoordinatorState, place: Pick
     phase: phaseOf(room),
     message: room.errors.join(' '),
     locked: room.locked,
-    latecomers,
-    classes,
-    lesson,
-    sharedRows,
+    ...decided,
     tabs,
   }
 }

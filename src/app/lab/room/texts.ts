@@ -3,6 +3,9 @@ import type { Company } from '../../../p2p/index.ts'
 import { formatCount } from '../../base/format.ts'
 
 export const swarmTexts = {
+  rank: (rank: number) => `rank ${rank}`,
+  watching: 'watching',
+  busy: 'busy',
   topology: 'Topology',
   title: 'Swarm',
   cardHelp: {

@@ -1,5 +1,5 @@
 import { hasClients, imagesPerWorker, nounsOf } from '../../../engine/index.ts'
-import { type CheckedDraft, checkDraft, type Draft, plannedIn } from '../../../form/index.ts'
+import { type CheckedDraft, checkDraft, type Draft, plannedIn } from '../../../library/index.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
 import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest'
 import { idxFiles } from '../../../engine/data/sets/idx.fixture.ts'
-import { idxFormats } from '../../../engine/index.ts'
+import { idxFormats } from '../../../engine/data/sets/index.ts'
 import { useLab } from '../store.ts'
 import { prepareFiles } from './data-sets.ts'
 

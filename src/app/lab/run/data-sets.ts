@@ -10,8 +10,7 @@ import {
   missingIdxFiles,
   type OpfsProgress,
 } from '../../../engine/index.ts'
-import type { DatasetStatus } from '../../../form/index.ts'
-import { plannedIn } from '../../../form/index.ts'
+import { type DatasetStatus, plannedIn } from '../../../library/index.ts'
 import { followDatasets } from '../../base/datasets.ts'
 import { addToLog, useLab } from '../store.ts'
 import { inThread } from '../threads/job-thread.ts'

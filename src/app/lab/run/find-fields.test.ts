@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { askedFields, flagOf } from '../../../form/index.ts'
+import { askedFields, flagOf } from '../../../library/index.ts'
 import { fieldLabel } from '../../base/texts/labels.ts'
 import { findFields } from './find-fields.ts'
 

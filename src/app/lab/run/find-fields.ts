@@ -1,5 +1,5 @@
 import { settings } from '../../../engine/index.ts'
-import { asFlag, type FieldSpec, flagOf, nameOf } from '../../../form/index.ts'
+import { asFlag, type FieldSpec, flagOf, nameOf } from '../../../library/index.ts'
 import { fieldLabel } from '../../base/texts/labels.ts'
 import { hasWords } from '../../base/words.ts'
 

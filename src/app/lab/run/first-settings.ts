@@ -1,5 +1,5 @@
 import type { RunConfig } from '../../../engine/index.ts'
-import { type Draft, draftFor } from '../../../form/index.ts'
+import { type Draft, draftFor } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
 import { leaveReplay } from '../past-runs/replay.ts'

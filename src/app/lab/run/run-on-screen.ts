@@ -1,16 +1,15 @@
 import { keepsOut, type RunCoordinator, type RunState, watchForWarnings } from '../../../cluster/index.ts'
 import { isSameConfig, type MetricEvent, modalityOf, type RefusedEvent, type RunConfig, textsOf } from '../../../engine/index.ts'
-import { draftFor, draftOf, resolvedDraft, without } from '../../../form/index.ts'
+import { draftFor, draftOf, resolvedDraft, without } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { screenOf } from '../own-data/own-images.ts'
 import { compareWithNext } from '../past-runs/compare.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { takeInsight } from '../predictions/insight-store.ts'
 import { keepsTo } from '../room/home.ts'
 import { keepEqual } from '../room/room-view.ts'
 import { swarmTexts } from '../room/texts.ts'
-import { addToLog, useLab } from '../store.ts'
+import { addToLog, screensOf, useLab } from '../store.ts'
 import { checkRun } from './check-run.ts'
 import { drawNext } from './live-metrics.ts'
 import { isRace } from './race.ts'
@@ -73,14 +72,17 @@ export function keepRunOnScreen(coordinator: RunCoordinator, simulated: Simulate
 
 /** Takes this tab along when somebody starts another activity, wherever in the page it is. */
 function showItsScreen({ config, simulation }: ShownRun): void {
-  const own = screenOf(config)
-  if (simulation || own === 'teach') return
-  if (own === 'table') return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: 'table' }))
-  useLab.setState(({ view, screen }) => ({
-    screen: 'dashboard',
-    view: screen === 'teach' && modalityOf(config).showsEachModel ? 'predictions' : view,
-  }))
+  const own = screenFor(config)
+  if (simulation || own?.hasOwnSettings) return
+  if (own) return useLab.setState(({ screen }) => (screen === 'dashboard' ? {} : { screen: own.name }))
+  useLab.setState(({ view, screen }) => {
+    const wasSimple = screensOf().some(({ name, hasOwnSettings }) => name === screen && hasOwnSettings)
+    return { screen: 'dashboard', view: wasSimple && modalityOf(config).showsEachModel ? 'predictions' : view }
+  })
 }
+
+/** The screen of an extra on which such a run is followed; undefined for the dashboard. */
+const screenFor = (config: RunConfig) => screensOf().find(({ follows }) => follows?.(config))
 
 /** The room's run. Null if it ended before this tab came, because this tab has no metrics of it. */
 function runOfRoom(coordinator: RunCoordinator): RunState | null {
@@ -108,9 +110,10 @@ function showLater(view: RunState | null): void {
 
 /** Puts the settings of the current run into the form, whoever started it. What was typed stays if it means the same. Returns their notes. */
 function showInForm({ config, simulation }: ShownRun): string[] {
-  // The first screen and “Teach it together” choose their own settings, which do not belong in the form.
+  // The first screen and some of extras choose their own settings, which do not belong in the form.
   if (simulation && isRace(config)) return []
-  if (screenOf(config) === 'teach' && (!simulation || useLab.getState().screen === 'teach')) return []
+  const own = screenFor(config)
+  if (own?.hasOwnSettings && (!simulation || useLab.getState().screen === own.name)) return []
   const { draft, settingsNotes } = useLab.getState()
   const simulated = simulation !== null
   const typed = checkRun(draft, simulated ? null : config.workers).config

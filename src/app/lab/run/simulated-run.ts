@@ -4,7 +4,6 @@ import { type Insight, isOnGpu, type MetricEvent, type RunConfig } from '../../.
 import { takeRun } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { simulatedWorkers } from '../../record/cluster-view.ts'
-import { dealtShards } from '../own-data/own-images.ts'
 import { forgetStored, type InterruptedRun } from '../past-runs/interrupted.ts'
 import { pastRunTexts } from '../past-runs/texts.ts'
 import { addToLog } from '../store.ts'
@@ -57,12 +56,12 @@ export class SimulatedRun implements Run {
 
   /**
    * Starts `config.workers` workers in place of the last run.
-   * @param userExamples what each worker learns from in a run with own data; by default, they share what this tab has
+   * @param brought what each worker learns from in a run with user data
    * @throws RunRefused while the training worker is in a run
    */
-  start(config: RunConfig, saved?: SimulatedWorkerState[], userExamples?: SimulateCommand['userExamples']): void {
+  start(config: RunConfig, saved?: SimulatedWorkerState[], brought?: SimulateCommand['brought']): void {
     const id = bytesToHex(randomBytes(16))
-    this.begin(id, config, { config, saved, userExamples: userExamples ?? dealtShards(config) })
+    this.begin(id, config, { config, saved, brought })
     // Nobody else knows this run, so the lock is free.
     void takeRun(id).then((release) => {
       if (this.active && this.state?.id === id) this.release = release
@@ -75,15 +74,15 @@ export class SimulatedRun implements Run {
    * @param release ends this tab's claim on the run
    * @throws RunRefused while the training worker is in a run
    */
-  continue({ run, step }: InterruptedRun, release: () => void): void {
+  continue({ run, step }: InterruptedRun, release: () => void, brought?: SimulateCommand['brought']): void {
     const [before] = run.backends
     // The CPU gives bitwise equal results, but `auto` might choose a GPU this time. Such a device may be gone, so it is chosen anew.
     const backend = run.config.backend === 'auto' && before && !isOnGpu(before.name) ? before.name : run.config.backend
-    this.begin(run.id, run.config, { config: { ...run.config, backend }, saved: step, userExamples: dealtShards(run.config) })
+    this.begin(run.id, run.config, { config: { ...run.config, backend }, saved: step, brought })
     this.release = release
   }
 
-  private begin(id: string, config: RunConfig, order: Pick<SimulateCommand, 'config' | 'saved' | 'userExamples'>): void {
+  private begin(id: string, config: RunConfig, order: Pick<SimulateCommand, 'config' | 'saved' | 'brought'>): void {
     if (this.active) throw new RunRefused('A run is under way. Stop it first.')
     this.page.setBusy?.(true)
     if (this.state) this.page.worker.leave(this.state.id)

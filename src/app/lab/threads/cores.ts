@@ -1,5 +1,5 @@
-import { type Cores, fetchBackbone, type StartThread, serveThread } from '../../../cluster/index.ts'
-import { browserDatasets, type ThreadPort } from '../../../engine/index.ts'
+import { type Cores, type DataSource, filesAt, type StartThread, serveThread } from '../../../cluster/index.ts'
+import { type ThreadPort } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 
 const LOCK = 'tabswarm core'
@@ -54,7 +54,9 @@ export const threadsOf =
   }
 
 /** Makes this thread serve the one that has started it with `threadsOf`. */
-export function serveStarter(): void {
-  self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) =>
-    serveThread(self as ThreadPort, browserDatasets(datasetsUrl), () => fetchBackbone(datasetsUrl))
+export function serveStarter(sources: readonly DataSource[]): void {
+  self.onmessage = ({ data: datasetsUrl }: MessageEvent<string>) => {
+    self.onmessage = null
+    serveThread(self as ThreadPort, { ...filesAt(datasetsUrl), sources })
+  }
 }

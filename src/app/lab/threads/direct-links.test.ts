@@ -1,5 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { DirectLinks, encodeFrame, Ledger, Link, type LinkChannel, type LinkCounts, type PeerId } from '../../../p2p/index.ts'
+import { DirectLinks, Ledger, type LinkCounts, type PeerId } from '../../../p2p/index.ts'
+import { encodeFrame } from '../../../p2p/wire/frame.ts'
+import { Link, type LinkChannel } from '../../../p2p/wire/link.ts'
 import { connect } from './switchboard.ts'
 
 /** Waits until all messages have arrived: each turn of the event loop delivers those of the turn before, however busy the machine is. */

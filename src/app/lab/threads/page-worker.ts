@@ -1,6 +1,6 @@
-import { fetchBackbone, type WorkerAlive, type WorkerCommand, type WorkerEvent } from '../../../cluster/index.ts'
-import type { Environment } from '../../../library/index.ts'
+import { type WorkerAlive, type WorkerCommand, type WorkerEvent } from '../../../cluster/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
+import { startScript } from './job-thread.ts'
 
 /** A worker that dies again within this time is not replaced, because its replacement would die as well. */
 const RELAPSE_MS = 60_000
@@ -65,7 +65,7 @@ export class PageWorker {
   restart = (): void => this.onDeath(this.worker, 'it did not answer', true)
 
   private start(): Worker {
-    const worker = new Worker(new URL('./entry.ts', import.meta.url), { type: 'module' })
+    const worker = startScript('training')
     let isAlive = false
     this.looks = Number.NEGATIVE_INFINITY
     worker.onmessage = ({ data }: MessageEvent<WorkerEvent | WorkerAlive>) => {
@@ -101,14 +101,4 @@ export class PageWorker {
     this.listener.onDeath(message, replaced)
     for (const [run, take] of this.followers) take({ type: 'failed', run, message })
   }
-}
-
-/** Lets this page use the library, for runs that the dashboard does not show. They take one core, and leave the others to the run that it does show. */
-export const inThisPage: Environment = {
-  cores: 1,
-  get lab() {
-    return new URL('.', location.href)
-  },
-  loadBackbone: () => fetchBackbone(new URL('datasets/', location.href).href),
-  startWorker: (onEvent, onDeath) => new PageWorker({ onEvent, onDeath }),
 }

@@ -1,6 +1,5 @@
 import { openDB } from 'idb'
-import type { TuningStore } from '../../../engine/index.ts'
-import { TURN_PATIENCE_MS } from '../../../engine/index.ts'
+import { TURN_PATIENCE_MS, type TuningStore } from '../../../engine/index.ts'
 import { answered, reopened } from '../../base/database.ts'
 import { usableLocks } from '../../base/locks.ts'
 

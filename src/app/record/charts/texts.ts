@@ -49,8 +49,7 @@ export const chartTexts = {
     same: 'same settings',
     switch: { true: 'on', false: 'off' },
   },
-  takeAlong: ({ examples }: Nouns) => `Try it on your own ${examples}`,
-  takeAlongHint: 'Saves the model as a page. Open it, and it says what is in an image, also offline.',
+  epsilon: (unit: string) => `Privacy loss per ${unit} (ε)`,
   agreement: '0, within rounding',
   spectralGap: 'spectral gap',
   /** of links that change from round to round */

@@ -9,9 +9,9 @@ import {
   ruleLabel,
   shortened,
 } from '../../../engine/index.ts'
-import { activeFields, draftOf, fieldValue, isAsked, isFileContent } from '../../../form/index.ts'
+import { activeFields, draftOf, fieldValue, isAsked, isFileContent } from '../../../library/index.ts'
 import { formatCount } from '../../base/format.ts'
-import { fieldLabel, optionLabel } from '../../base/texts/index.ts'
+import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
 import { methodOf } from './kept-run.ts'
 

@@ -27,7 +27,7 @@ import {
 } from '../../../engine/index.ts'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
-import { shortLabel } from '../../base/texts/index.ts'
+import { shortLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'
 import { latestResult } from '../metrics/latest.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'

@@ -1,5 +1,5 @@
 import { type Zippable, zipSync } from 'fflate'
-import { EVENT_FILE, eventFolders, eventRecords } from '../../../export/index.ts'
+import { EVENT_FILE, eventFolders, eventRecords } from '../../../library/index.ts'
 import { download } from '../../base/download.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 

@@ -1,5 +1,4 @@
-import type { Exposure, Insight, JointPredictions, Predictions } from '../../../engine/index.ts'
-import { sum } from '../../../engine/index.ts'
+import { type Exposure, type Insight, type JointPredictions, type Predictions, sum } from '../../../engine/index.ts'
 
 export type ShownPictures = Extract<Insight, { type: 'pictures' }>
 /** Insight that is recorded. Models are too large for that, and the progress of a round is soon over. */

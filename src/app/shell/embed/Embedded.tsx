@@ -19,9 +19,8 @@ import { isAssignment } from '../../lab/lessons/schema.ts'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { LessonPanel } from '../../lessons/LessonPanel.tsx'
 import { chartsFor } from '../../record/charts/index.ts'
-import { showsText } from '../../record/cluster-view.ts'
 import { Notices } from '../Notices.tsx'
-import { viewOf } from '../Views.tsx'
+import { useViews } from '../Views.tsx'
 import { tellHeight, tellResults } from './messages.ts'
 import './embed.css'
 
@@ -88,14 +87,14 @@ function Lesson() {
   const place = useLab((state) => state.lesson)
   const isRefused = useLab(needsLab)
   const view = useLab((state) => state.view)
-  const { Content } = viewOf(view, useLab(showsText))
+  const Content = useViews().find(({ name }) => name === view)?.Content
   if (!place) return null
   if (isRefused) return <p className="note">{words.needsLab(place.lesson.title)}</p>
   return (
     <div className="embedded-lesson">
       <LessonPanel />
       <Stack gap={10}>
-        <Suspense>{view !== 'charts' && <Content />}</Suspense>
+        <Suspense>{view !== 'charts' && Content && <Content />}</Suspense>
         <Charts only={stepAt(place).charts ?? usualCharts} />
         <details>
           <summary>{words.more}</summary>

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
-import { type ConvShape, tapsOf } from '../../plan/index.ts'
+import { type ConvShape, tapsOf } from '../../plan/operations.ts'
 import { isWgsl } from '../choose.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'

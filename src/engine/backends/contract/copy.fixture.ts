@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Box, cropped, reversed, transposed } from '../../plan/index.ts'
+import { type Box, cropped, reversed, transposed } from '../../plan/boxes.ts'
 import type { Target } from './target.fixture.ts'
 import { Trial } from './trial.fixture.ts'
 

@@ -1,4 +1,4 @@
-import { textModelNames } from '../../models/index.ts'
+import { textModelNames } from '../../models/gpt.ts'
 import { attentionContract } from './attention.fixture.ts'
 import { convContract } from './conv.fixture.ts'
 import { copyContract } from './copy.fixture.ts'

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
-import type { Norm } from '../../plan/index.ts'
+import type { Norm } from '../../plan/operations.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

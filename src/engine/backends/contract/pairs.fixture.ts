@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
-import { type ConvShape, type Norm, type Operation, pairUp, type Region } from '../../plan/index.ts'
+import type { ConvShape, Norm, Operation, Region } from '../../plan/operations.ts'
+import { pairUp } from '../../plan/pairs.ts'
 import { expectCloseOn } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

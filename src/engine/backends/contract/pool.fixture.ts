@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
 import { sum } from '../../base/sums.ts'
-import { tapsOf, type WindowShape } from '../../plan/index.ts'
+import { tapsOf, type WindowShape } from '../../plan/operations.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

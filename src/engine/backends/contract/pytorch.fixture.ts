@@ -1,6 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { buildModel, type Model } from '../../models/index.ts'
-import type { Backend, BackendName, Batch } from '../index.ts'
+import type { Batch } from '../../data/stored-images.ts'
+import { buildModel } from '../../models/index.ts'
+import type { Model } from '../../models/types.ts'
+import type { Backend, BackendName } from '../types.ts'
 import references from './pytorch-reference.fixture.json'
 import { backendOf } from './target.fixture.ts'
 

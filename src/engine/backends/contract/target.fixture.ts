@@ -1,5 +1,8 @@
-import type { NetworkPlan, Region } from '../../plan/index.ts'
-import { type Backend, type BackendName, type CompiledName, chooseBackend, openBackend } from '../index.ts'
+import type { NetworkPlan } from '../../plan/compile.ts'
+import type { Region } from '../../plan/operations.ts'
+import { chooseBackend } from '../choose.ts'
+import { openBackend } from '../index.ts'
+import type { Backend, BackendName, CompiledName } from '../types.ts'
 
 /** The memory of a plan, before or after it runs. */
 export interface Contents {

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest'
 import { randomStream } from '../../base/random.ts'
-import type { SquaresShape } from '../../plan/index.ts'
+import type { SquaresShape } from '../../plan/operations.ts'
 import { expectCloseOn, slopes } from './float64.fixture.ts'
 import type { Target } from './target.fixture.ts'
 import { noise, Trial } from './trial.fixture.ts'

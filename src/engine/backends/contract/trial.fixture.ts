@@ -2,7 +2,8 @@
 
 import type { RandomSource } from '../../base/random.ts'
 import type { Parameter, StateSlot } from '../../models/types.ts'
-import type { NetworkPlan, Operation, Region } from '../../plan/index.ts'
+import type { NetworkPlan } from '../../plan/compile.ts'
+import type { Operation, Region } from '../../plan/operations.ts'
 import { halfBits, halfOf } from './half.fixture.ts'
 import type { Contents, Target } from './target.fixture.ts'
 

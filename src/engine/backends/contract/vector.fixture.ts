@@ -2,10 +2,11 @@
 
 import fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
+import type { Message } from '../../base/message.ts'
 import { randomStream } from '../../base/random.ts'
 import type { Vector, VectorSpace } from '../../base/vector.ts'
-import type { Message } from '../../compression/message.ts'
-import { type Backend, plainVectors } from '../index.ts'
+import { plainVectors } from '../plain/vector.ts'
+import type { Backend } from '../types.ts'
 import { expectClose } from './float64.fixture.ts'
 import { backendOf, type Target } from './target.fixture.ts'
 import { noise } from './trial.fixture.ts'

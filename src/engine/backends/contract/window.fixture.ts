@@ -1,4 +1,4 @@
-import type { WindowShape } from '../../plan/index.ts'
+import type { WindowShape } from '../../plan/operations.ts'
 
 /** A window over an image, with as much padding behind as in front, and `more` pixels. */
 export type WindowCase = Omit<WindowShape, 'outHeight' | 'outWidth'> & { more?: number }

@@ -1,9 +1,10 @@
 import fc from 'fast-check'
 import { beforeAll, describe, expect, it } from 'vitest'
+import type { Message } from '../../base/message.ts'
 import type { Vector, VectorSpace } from '../../base/vector.ts'
-import type { Message } from '../../compression/message.ts'
+import { chooseBackend } from '../choose.ts'
 import { adapt, adaptiveSteps } from '../contract/vector.fixture.ts'
-import { chooseBackend, openBackend } from '../index.ts'
+import { openBackend } from '../index.ts'
 import { tfjsVectors } from '../tfjs/vector.ts'
 import { plainVectors } from './vector.ts'
 

@@ -1,7 +1,7 @@
 /* Vectors in ordinary arrays, and what other backends do with values that they have on the host. */
 
+import { eachValue, type Message } from '../../base/message.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
-import { eachValue, type Message } from '../../compression/message.ts'
 
 /**
  * A vector in a plain array, with the roundings of float32 arithmetic. It is for vectors of a few values, for which a device costs more time

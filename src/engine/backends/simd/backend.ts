@@ -1,4 +1,4 @@
-import type { NetworkPlan } from '../../plan/index.ts'
+import type { NetworkPlan } from '../../plan/compile.ts'
 import { Plans } from '../plans.ts'
 import type { Backend, BackendChoice, BackendName } from '../types.ts'
 import { compileForCpu, type PlanInMemory } from './compiled.ts'

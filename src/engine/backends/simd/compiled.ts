@@ -1,5 +1,6 @@
 import type { Base } from '../../models/types.ts'
-import type { NetworkPlan, Operation } from '../../plan/index.ts'
+import type { NetworkPlan } from '../../plan/compile.ts'
+import type { Operation } from '../../plan/operations.ts'
 import { holdBase, valuesOfBase } from '../base-weights.ts'
 import type { Heap } from './heap.ts'
 import { type BoundOperation, type Layout, stepOf } from './steps.ts'

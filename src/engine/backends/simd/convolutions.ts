@@ -1,6 +1,6 @@
 /* The CPU has four ways to compute a convolution. This file chooses one for a shape, and says how to call its kernels. */
 
-import { type ConvShape, isDepthwise, isPlain, tapsOf, type WindowShape } from '../../plan/index.ts'
+import { type ConvShape, isDepthwise, isPlain, tapsOf, type WindowShape } from '../../plan/operations.ts'
 import type { Kernels } from './heap.ts'
 
 /** The three passes over addresses, of which 0 stands for none, and the number of floats of scratch that each needs. */

@@ -3,10 +3,11 @@
  * with any number of helpers.
  */
 
+import type { Batch } from '../../data/stored-images.ts'
 import type { Model } from '../../models/types.ts'
 import { type BatchPart, partOf } from '../parts.ts'
 import { Plans } from '../plans.ts'
-import type { BackendName, Batch, ThreadPort } from '../types.ts'
+import type { BackendName, ThreadPort } from '../types.ts'
 import { compileForCpu } from './compiled.ts'
 import { openHeap } from './heap.ts'
 import { PartComputer } from './part-computer.ts'
@@ -107,7 +108,7 @@ export function shareOut(
   return shared
 }
 
-/** Runs in another thread: reports that it is ready, and from then on computes what a `Helper` asks for. */
+/** Runs in another thread: resolves when it is ready, and from then on computes what a `Helper` asks for. */
 export async function helpWithBatches(port: ThreadPort, backend: BackendName): Promise<void> {
   const heap = await openHeap(backend)
   const plans = new Plans((plan) => compileForCpu(plan, heap))
@@ -163,7 +164,6 @@ export async function helpWithBatches(port: ThreadPort, backend: BackendName): P
       port.postMessage({ number: data.number, found } satisfies Answer, buffers)
     })
   }
-  port.postMessage('ready')
 }
 
 function copyOf({ images, labels, targets, seeds, isFrozen }: Batch): Batch {

@@ -1,7 +1,7 @@
 /* What the kernels do for Muon's orthogonalization (optimizers/orthogonal.ts). */
 
+import { NEWTON_SCHULZ } from '../../base/orthogonal.ts'
 import type { GpuMath, NewtonSchulz, Products } from '../../base/vector.ts'
-import { NEWTON_SCHULZ } from '../../optimizers/orthogonal.ts'
 import type { Heap } from './heap.ts'
 
 /** Does `GpuMath.orthogonalize` with the vector at an address. */

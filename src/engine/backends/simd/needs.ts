@@ -1,5 +1,5 @@
 import type { Model } from '../../models/types.ts'
-import { compilePlan } from '../../plan/index.ts'
+import { compilePlan } from '../../plan/compile.ts'
 import { EVALUATED_TOGETHER, learnedParts } from '../parts.ts'
 
 /** Largest memory that WebAssembly can have. Each thread has one of its own. */

@@ -5,7 +5,7 @@
  */
 
 import type { Parameter } from '../../models/types.ts'
-import { convFlops, type Operation, type OperationOf, type Region } from '../../plan/index.ts'
+import { convFlops, type Operation, type OperationOf, type Region } from '../../plan/operations.ts'
 import type { PlanInMemory } from './compiled.ts'
 import type { Heap } from './heap.ts'
 import { type Layout, type Places, stepOf } from './steps.ts'

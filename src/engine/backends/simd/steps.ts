@@ -2,7 +2,8 @@
 
 import { dropoutOf } from '../../models/dropout.ts'
 import type { AttentionMask } from '../../models/types.ts'
-import { mergedAxes, type Norm, type Operation, type OperationOf, type Region, readsBase, volumeOf } from '../../plan/index.ts'
+import { mergedAxes, volumeOf } from '../../plan/boxes.ts'
+import { type Norm, type Operation, type OperationOf, type Region, readsBase } from '../../plan/operations.ts'
 import { activationOf } from './activation.ts'
 import { convolutionFor, inWindow } from './convolutions.ts'
 import type { Kernels } from './heap.ts'

@@ -1,6 +1,6 @@
+import { codesStart, GROUP, isCoded, valuesLength } from '../../base/codes.ts'
+import { type Coded, eachValue, type FewerBits, type Message } from '../../base/message.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
-import { codesStart, GROUP, isCoded, valuesLength } from '../../compression/codes.ts'
-import { type Coded, eachValue, type FewerBits, type Message } from '../../compression/message.ts'
 import { sampleOf } from '../plain/vector.ts'
 import type { Heap } from './heap.ts'
 import { int16NewtonSchulz, orthogonalizeIn, productsIn } from './matrices.ts'

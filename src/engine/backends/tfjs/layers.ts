@@ -1,5 +1,5 @@
 import * as tf from '@tensorflow/tfjs'
-import { tapsOf } from '../../backbone/resized.ts'
+import { tapsOf } from '../../data/resized.ts'
 import { dropoutFactors } from '../../models/dropout.ts'
 import { type Node, WHITENED } from '../../models/types.ts'
 import { activation } from './activation.ts'

@@ -1,9 +1,12 @@
 import { describe, expect, it, vi } from 'vitest'
-import { algorithms, Memory } from '../../algorithms/index.ts'
-import { exactTopK } from '../../compression/index.ts'
+import { algorithms } from '../../algorithms/index.ts'
+import { Memory } from '../../base/memory.ts'
+import { exactTopK } from '../../compression/top-k.ts'
 import { ModelBuilder } from '../../models/builder.ts'
-import { initialParameters } from '../../models/index.ts'
-import { type BackendName, chooseBackend, openBackend } from '../index.ts'
+import { initialParameters } from '../../models/initialize.ts'
+import { chooseBackend } from '../choose.ts'
+import { openBackend } from '../index.ts'
+import type { BackendName } from '../types.ts'
 
 /** Builds a model with the layers of `cnn`, but fewer channels. */
 function smallCnn() {

@@ -1,9 +1,11 @@
 import * as tf from '@tensorflow/tfjs'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
-import { buildModel, initialParameters } from '../../models/index.ts'
+import { buildModel } from '../../models/index.ts'
+import { initialParameters } from '../../models/initialize.ts'
+import { chooseBackend } from '../choose.ts'
 import { pytorchContract } from '../contract/pytorch.fixture.ts'
-import { chooseBackend, openBackend } from '../index.ts'
+import { openBackend } from '../index.ts'
 import type { Backend } from '../types.ts'
 import { groupNorm } from './group-norm.ts'
 

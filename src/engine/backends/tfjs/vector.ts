@@ -1,6 +1,6 @@
 import * as tf from '@tensorflow/tfjs'
+import { decode, eachValue, type Message } from '../../base/message.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
-import { decode, eachValue, type Message } from '../../compression/message.ts'
 import { reachingOf, sampleOf } from '../plain/vector.ts'
 
 /** A vector in a tfjs tensor. Every operation replaces the tensor and disposes of the old one. */

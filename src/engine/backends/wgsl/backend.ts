@@ -2,7 +2,7 @@
 
 import { LabError, messageOf } from '../../base/errors.ts'
 import type { Model } from '../../models/types.ts'
-import { compilePlan, type NetworkPlan } from '../../plan/index.ts'
+import { compilePlan, type NetworkPlan } from '../../plan/compile.ts'
 import { Deadline } from '../deadline.ts'
 import { openDevice } from '../gpu.ts'
 import { Plans } from '../plans.ts'

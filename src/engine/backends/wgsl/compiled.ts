@@ -1,7 +1,7 @@
 /* Prepares a plan for the GPU: memory for its values, and a compiled program for each of its operations. */
 
 import { LabError } from '../../base/errors.ts'
-import type { NetworkPlan } from '../../plan/index.ts'
+import type { NetworkPlan } from '../../plan/compile.ts'
 import { sizeOf } from '../step-profile.ts'
 import type { Commands, Place } from './commands.ts'
 import { gridOf, integersOf, type Kernel, type KernelMemory } from './kernel.ts'

@@ -1,6 +1,7 @@
 import { parametersIn } from '../../models/groups.ts'
 import type { Model } from '../../models/types.ts'
-import { compilePlan, type Operation } from '../../plan/index.ts'
+import { compilePlan } from '../../plan/compile.ts'
+import type { Operation } from '../../plan/operations.ts'
 import { openDevice } from '../gpu.ts'
 import type { WgslName } from '../types.ts'
 import { type Kernel, shaderOf, WORKGROUP } from './kernel.ts'

@@ -3,7 +3,7 @@
  * shader.
  */
 
-import type { Region } from '../../plan/index.ts'
+import type { Region } from '../../plan/operations.ts'
 import { accessTo, isHalf, storedType } from './storage.ts'
 
 /** Memory that a kernel reads or writes: a region of the plan, or a buffer that the whole plan shares. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'
-import { compilePlan } from '../../plan/index.ts'
+import { compilePlan } from '../../plan/compile.ts'
 import { kernelsOf } from './kernels/index.ts'
 import { BufferMemory } from './memory.ts'
 import { hardwareTiles } from './tiles.ts'

@@ -1,4 +1,5 @@
-import { type NetworkPlan, regionsOf } from '../../plan/index.ts'
+import type { NetworkPlan } from '../../plan/compile.ts'
+import { regionsOf } from '../../plan/operations.ts'
 import { type Held, holdBase, valuesOfBase } from '../base-weights.ts'
 import type { Commands, Place } from './commands.ts'
 import type { Kernel, KernelMemory } from './kernel.ts'

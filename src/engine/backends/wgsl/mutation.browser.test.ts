@@ -1,10 +1,11 @@
 /* Mutation tests of the self-test: each shader is corrupted in turn, as a wrong driver might, and the self-test must notice. */
 
 import { beforeAll, describe, expect, it } from 'vitest'
-import { shapes10 } from '../../data/index.ts'
+import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel, type ModelName } from '../../models/index.ts'
 import type { Mode } from '../../models/types.ts'
-import { compilePlan, type Purpose } from '../../plan/index.ts'
+import { compilePlan } from '../../plan/compile.ts'
+import type { Purpose } from '../../plan/writer.ts'
 import { Gpu } from './backend.ts'
 import { compileForDevice } from './compiled.ts'
 import { Pipelines, type Shader } from './pipelines.ts'

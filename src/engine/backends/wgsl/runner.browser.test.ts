@@ -1,12 +1,19 @@
 import { beforeAll, describe, expect, it } from 'vitest'
+import { batchOf } from '../../../extras/measure/device/device-speed.ts'
 import { randomStream } from '../../base/random.ts'
-import { type ImageShape, idxFormats, imageBytes, normalize, type StoredImages, shapes10 } from '../../data/index.ts'
+import { type ImageShape, imageBytes } from '../../data/dataset.ts'
+import { idxFormats } from '../../data/sets/index.ts'
+import { shapes10 } from '../../data/shapes10.ts'
+import { normalize, type StoredImages } from '../../data/stored-images.ts'
 import { ModelBuilder } from '../../models/builder.ts'
 import { modelsWithEveryLayer } from '../../models/every-layer.fixture.ts'
-import { buildModel, type DataShape, initialParameters, type ModelName } from '../../models/index.ts'
-import { batchOf } from '../../speed/index.ts'
+import { buildModel, type ModelName } from '../../models/index.ts'
+import { initialParameters } from '../../models/initialize.ts'
+import type { DataShape } from '../../models/types.ts'
+import { chooseBackend } from '../choose.ts'
 import { hasHalves } from '../gpu.ts'
-import { type Backend, chooseBackend, openBackend } from '../index.ts'
+import { openBackend } from '../index.ts'
+import type { Backend } from '../types.ts'
 
 const batch = { images: Float32Array.from({ length: 3072 }, (_, i) => Math.sin(i)), labels: Uint8Array.of(3) }
 

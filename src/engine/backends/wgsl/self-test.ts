@@ -4,14 +4,15 @@
  * computes only these, which gives the same mean loss and batch statistics.
  */
 
-import { lengthOf, relativeError } from '../../algorithms/vector-algebra.ts'
+import { lengthOf, relativeError } from '../../base/sums.ts'
+import type { Batch } from '../../data/stored-images.ts'
 import type { Mode, Model } from '../../models/types.ts'
-import type { Purpose } from '../../plan/index.ts'
+import type { Purpose } from '../../plan/writer.ts'
 import { hasSimd } from '../choose.ts'
 import { divisorUpTo } from '../parts.ts'
 import { countOf, resultsOf } from '../plans.ts'
 import { batchStatistics, trialBatch, trialParameters, trialState } from '../trial-data.ts'
-import type { Backend, Batch, EvaluationResult, ModelRunner, SelfTest, WgslName } from '../types.ts'
+import type { Backend, EvaluationResult, ModelRunner, SelfTest, WgslName } from '../types.ts'
 import type { PlanOnDevice } from './compiled.ts'
 import type { KernelMemory } from './kernel.ts'
 import { recordNetworks, resultsLater } from './training-steps.ts'

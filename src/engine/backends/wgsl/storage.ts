@@ -3,7 +3,7 @@
  * and sums stay float32. Each kernel exists once, and reads and writes through functions that this file writes for either type.
  */
 
-import { type Operation, type Region, regionsOf } from '../../plan/index.ts'
+import { type Operation, type Region, regionsOf } from '../../plan/operations.ts'
 import type { Binding, ElementType, Kernel } from './kernel.ts'
 
 /**

@@ -1,5 +1,5 @@
 import { randomStream } from '../../base/random.ts'
-import type { Region } from '../../plan/index.ts'
+import type { Region } from '../../plan/operations.ts'
 import { halfBits, halfOf } from '../contract/half.fixture.ts'
 import type { Contents, Target } from '../contract/target.fixture.ts'
 import { openDevice } from '../gpu.ts'

@@ -4,9 +4,9 @@
  */
 
 import { yieldToMessages } from '../../base/yield.ts'
-import { RESULTS } from '../../plan/index.ts'
+import type { Batch } from '../../data/stored-images.ts'
+import { RESULTS } from '../../plan/compile.ts'
 import { seedsFor } from '../plans.ts'
-import type { Batch } from '../types.ts'
 import type { Commands, Place, Reading } from './commands.ts'
 import type { PlanOnDevice } from './compiled.ts'
 

@@ -1,7 +1,7 @@
 import { createTar } from 'nanotar'
 import { imageBytes } from '../dataset.ts'
 import { recordBytesOf } from './cifar.ts'
-import { type CifarFormat, cifarFormats } from './index.ts'
+import { type CifarFormat, cifarFormats } from './cifar-formats.ts'
 
 export const IMAGE_BYTES = imageBytes(cifarFormats.cifar10.imageShape)
 

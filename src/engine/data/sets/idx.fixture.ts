@@ -1,5 +1,5 @@
 import { imageBytes, type NamedBytes, type OfficialFiles } from '../dataset.ts'
-import type { IdxFormat } from './index.ts'
+import type { IdxFormat } from './idx.ts'
 
 /** Returns an IDX file of bytes with these dimensions. */
 export function idxFile(sizes: number[], numbers: Uint8Array): Uint8Array<ArrayBuffer> {

@@ -1,12 +1,12 @@
 /* Constraints on what workers send, and to whom. */
 
+import { takesDownlink } from '../../algorithms/compressed/updates.ts'
 import { stepsPerRound } from '../../algorithms/index.ts'
-import { takesDownlink } from '../../compression/updates.ts'
-import { hasUnevenShards } from '../../data/partition.ts'
+import { hasUnevenShards } from '../../modalities/index.ts'
 import { isChanging, twoWayTopologies } from '../../topology/graphs.ts'
 import { ownGraphOf } from '../../topology/own-graph.ts'
-import { exchangeGraph, isCompressed } from '../../trainer/rounds.ts'
 import { hasClients } from '../fields/clients.ts'
+import { exchangeGraph, isCompressed } from '../rounds.ts'
 import {
   algorithmsWith,
   type Constraint,

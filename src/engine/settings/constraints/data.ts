@@ -2,9 +2,9 @@
 
 import { shown } from '../../base/errors.ts'
 import { readLayout } from '../../data/layout.ts'
-import { dealtImages, ownIndicesOf } from '../../data/own-indices.ts'
+import { ownIndicesOf } from '../../data/own-indices.ts'
 import { partitionNames } from '../../data/partition.ts'
-import { userDataOf, WHY_NO_CLIENTS } from '../../modalities/index.ts'
+import { dealtImages, userDataOf, WHY_NO_CLIENTS } from '../../modalities/index.ts'
 import type { UserSetting } from '../../modalities/modality.ts'
 import { canHoldCanary } from '../../modalities/text-runs.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'

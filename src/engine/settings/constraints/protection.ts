@@ -10,9 +10,9 @@ import {
   MIN_SECURE_AGGREGATION_WORKERS,
   shareOfNoise,
 } from '../../protection/privacy.ts'
-import { isCompressed } from '../../trainer/rounds.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
+import { isCompressed } from '../rounds.ts'
 import { type Constraint, doubtful, inert, type Judged, refused, tolerated } from './row.ts'
 
 const isAttacked = (run: Judged) => run.attack !== 'none'

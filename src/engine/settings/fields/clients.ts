@@ -1,7 +1,7 @@
 /* Client sampling: many clients, of which a few take part in each round, as in federated learning with phones. The run's workers play them. */
 
 import { z } from 'zod'
-import { dealtImages } from '../../data/own-indices.ts'
+import { dealtImages } from '../../modalities/index.ts'
 import { MAX_WORKERS } from './communication.ts'
 import type { Setting } from './setting.ts'
 

@@ -2,7 +2,8 @@
 
 import { z } from 'zod'
 import { type AlgorithmConfig, algorithms } from '../../algorithms/index.ts'
-import { readGraph, topologyNames } from '../../topology/index.ts'
+import { topologyNames } from '../../topology/graphs.ts'
+import { readGraph } from '../../topology/own-graph.ts'
 import { compression } from './compression.ts'
 import { fileContent, type Setting } from './setting.ts'
 

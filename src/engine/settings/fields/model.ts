@@ -2,21 +2,13 @@ import { z } from 'zod'
 import { pictureSizes } from '../../data/dataset.ts'
 import { imagesOf } from '../../data/images-of-run.ts'
 import { headOf, readLayout } from '../../data/layout.ts'
-import { type DataChoice, modalityOf } from '../../modalities/index.ts'
-import {
-  buildModel,
-  type DataShape,
-  IMPORT_LIMITS,
-  isImported,
-  isPretrained,
-  type Lora,
-  loraOf,
-  type Model,
-  type ModelExtras,
-  type ModelName,
-  modelNames,
-} from '../../models/index.ts'
+import { modalityOf } from '../../modalities/index.ts'
+import type { DataChoice } from '../../modalities/modality.ts'
+import { isPretrained, loraOf } from '../../models/dinov2.ts'
+import { IMPORT_LIMITS, isImported } from '../../models/imported.ts'
+import { buildModel, type ModelName, modelNames } from '../../models/index.ts'
 import { DEFAULT_LAYERS } from '../../models/own-layers.ts'
+import type { DataShape, Lora, Model, ModelExtras } from '../../models/types.ts'
 import type { datasetNames } from './data.ts'
 import type { Setting } from './setting.ts'
 

@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import { readProvenance } from '../../data/provenance.ts'
 import { attackNames, byzantineBoundNames, robustAggregationNames } from '../../protection/attacks.ts'
 import { privacySchema } from '../../protection/privacy.ts'
-import { readProvenance } from '../../trained/provenance.ts'
 import type { Setting } from './setting.ts'
 
 /* Byzantine attacks, robust aggregation against them, and privacy. */

@@ -1,15 +1,15 @@
 /* How long and how each worker trains, when it is evaluated, and what computes. */
 
 import { z } from 'zod'
-import { dealtImages } from '../../data/own-indices.ts'
+import { backendNames } from '../../backends/types.ts'
+import { viewCounts } from '../../data/stored-images.ts'
+import { dealtImages } from '../../modalities/index.ts'
 import { optimizerSchema } from '../../optimizers/index.ts'
-import { viewCounts } from '../../trainer/test-time-augmentation.ts'
 import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
 import type { Setting } from './setting.ts'
 
 export const MAX_STEPS = 1_000_000
 const averagedChoices = ['sparing', 'always'] as const
-export const backendNames = ['auto', 'wgsl', 'wgsl-f16', 'simd', 'fma', 'int16', 'wasm', 'webgpu', 'webgl', 'cpu'] as const
 
 interface Length extends Clients {
   rounds: number

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { modalities } from '../../modalities/index.ts'
-import { parseRunConfig, type RunConfig } from '../index.ts'
+import type { RunConfig } from '../fields/index.ts'
+import { parseRunConfig } from '../resolve.ts'
 import { resolveStored, storedConfig } from '../versions/stored.ts'
 import { modelsWithRecipe } from './model.ts'
 

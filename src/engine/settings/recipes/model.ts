@@ -9,12 +9,13 @@
 import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
 import { cifarFormats } from '../../data/sets/cifar-formats.ts'
 import { modalityOf, userDataOf } from '../../modalities/index.ts'
-import { isImported, type ModelName } from '../../models/index.ts'
+import { isImported } from '../../models/imported.ts'
+import type { ModelName } from '../../models/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import type { OptimizerFamily } from '../../optimizers/types.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { hasClients } from '../fields/clients.ts'
-import type { RunConfig } from '../index.ts'
+import type { RunConfig } from '../fields/index.ts'
 import type { Stage } from '../layers.ts'
 
 type Recipe = Partial<RunConfig>

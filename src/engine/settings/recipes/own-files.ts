@@ -2,11 +2,11 @@
 
 import { ownIndicesOf } from '../../data/own-indices.ts'
 import { userDataOf } from '../../modalities/index.ts'
-import { epochOf } from '../../pipeline/epoch.ts'
-import { ownGraphOf } from '../../topology/index.ts'
+import { ownGraphOf } from '../../topology/own-graph.ts'
 import { hasClients } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import type { Stage } from '../layers.ts'
+import { epochOf } from './epoch.ts'
 
 /** There is a worker for each node, and for each shard. */
 export const ownWorkers: Stage = ({ run, chosen }) => {

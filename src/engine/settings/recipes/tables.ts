@@ -2,10 +2,10 @@
 
 import { batchesPerPass } from '../../data/batches.ts'
 import type { TableLayout } from '../../data/layout.ts'
-import { epochOf, learnedOf } from '../../pipeline/epoch.ts'
 import { noiseFor } from '../../protection/accountant.ts'
 import { MIN_SECURE_AGGREGATION_WORKERS } from '../../protection/privacy.ts'
-import type { RunConfigInput } from '../index.ts'
+import type { RunConfigInput } from '../fields/index.ts'
+import { epochOf, learnedOf } from './epoch.ts'
 
 /** With many rows, the data say more than a short run with small batches can find out. */
 const MANY_ROWS = 5_000

@@ -1,9 +1,9 @@
 /* Reads and writes settings that say their version. */
 
 import { shortened } from '../../base/errors.ts'
-import { hasUnevenShards, MIN_ALPHA } from '../../data/partition.ts'
-import { userDataOf } from '../../modalities/index.ts'
-import { isImported } from '../../models/index.ts'
+import { MIN_ALPHA } from '../../data/partition.ts'
+import { hasUnevenShards, userDataOf } from '../../modalities/index.ts'
+import { isImported } from '../../models/imported.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { differences, isSameConfig } from '../choices.ts'
 import { chosenOf, pathOfName, type Values, valuesWhere, writtenName } from '../chosen.ts'

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
-import { ConfigError, parseRunConfig } from '../index.ts'
-import { resolve } from '../resolve.ts'
+import { ConfigError } from '../errors.ts'
+import { parseRunConfig, resolve } from '../resolve.ts'
 import { readPastConfig, resolveStored, storedConfig } from './stored.ts'
 import { CONFIG_VERSION } from './versions.ts'
 
@@ -17,7 +17,7 @@ interface Field {
   max?: number
 }
 
-const read = (name: string) => JSON.parse(readFileSync(new URL(`../../../released/${name}`, import.meta.url), 'utf8'))
+const read = (name: string) => JSON.parse(readFileSync(new URL(`../../../cluster/results/released/${name}`, import.meta.url), 'utf8'))
 const fields: Field[] = read('41407ff/fields.json')
 const fieldAt = (path: string) => fields.find((field) => field.path === path) as Field
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseRunConfig, scores, type Task } from '../../../../engine/index.ts'
-import { compositionOf, lessonOf } from '../../../lessons/composition.ts'
+import { compositionOf, lessonOf } from '../../../../extras/classroom/composer/composition.ts'
 import { namedChartsFor } from '../../../record/charts/index.ts'
 import { configsOf, isAssignment, type Lesson, minutesOf, parseLesson } from '../schema.ts'
 import { allLessons, cifarEditions, editionOf, findLesson, storyLesson } from './index.ts'

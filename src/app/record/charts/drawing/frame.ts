@@ -1,4 +1,4 @@
-import { type AxisTicks, niceTicks, placeOn } from '../../../../export/index.ts'
+import { type AxisTicks, niceTicks, placeOn } from '../../../../library/index.ts'
 import { roundPixels } from '../../../base/format.ts'
 import { type ChartRow, highKey, lowKey, rawKey } from '../rows.ts'
 import type { ChartProps, EarlierLine } from './props.ts'

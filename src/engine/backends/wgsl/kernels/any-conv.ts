@@ -3,7 +3,7 @@
  * depthwise convolution, the inputs are vectors of the same channels.
  */
 
-import { type ConvShape, convFlops, isDepthwise, type OperationOf, tapsOf } from '../../../plan/index.ts'
+import { type ConvShape, convFlops, isDepthwise, type OperationOf, tapsOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 import { sumSlices } from './filter-gradient.ts'
 import { AT_INPUT, AT_OUTPUT, atTap, overInputs, overOutputs, sidesOf } from './window.ts'

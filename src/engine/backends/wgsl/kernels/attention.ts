@@ -3,7 +3,7 @@
  * adapters.
  */
 
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import { divisorUpTo } from '../../parts.ts'
 import { type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 

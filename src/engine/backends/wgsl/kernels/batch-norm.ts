@@ -1,4 +1,4 @@
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 import { type Chunking, channelMoments, channelProducts, chunkingOf, normalize, normGradient } from './channel-norm.ts'
 

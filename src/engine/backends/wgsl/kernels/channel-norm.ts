@@ -3,7 +3,7 @@
  * the work.
  */
 
-import type { ChannelShape, Norm, OperationOf } from '../../../plan/index.ts'
+import type { ChannelShape, Norm, OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
 /** Returns WGSL for what a normalization divides by the standard deviation: x - mean, or hardswish(x) for EvoNorm. */

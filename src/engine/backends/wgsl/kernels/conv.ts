@@ -1,6 +1,6 @@
 /* Convolutions on the GPU, in which each thread works alone. GPUs whose threads can share memory use faster ones (workgroups/conv.ts). */
 
-import { type ConvShape, convFlops, type OperationOf } from '../../../plan/index.ts'
+import { type ConvShape, convFlops, type OperationOf } from '../../../plan/operations.ts'
 import { divisorUpTo } from '../../parts.ts'
 import { component, type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 import type { ConvTile } from '../tiles.ts'

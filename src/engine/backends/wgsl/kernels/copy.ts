@@ -1,4 +1,5 @@
-import { mergedAxes, type OperationOf, volumeOf } from '../../../plan/index.ts'
+import { mergedAxes, volumeOf } from '../../../plan/boxes.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 
 /** Each thread writes one vector. A copy that clears has a thread for all of y, which finds out whether it is in the box. */

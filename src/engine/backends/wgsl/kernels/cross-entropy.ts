@@ -1,4 +1,4 @@
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 
 /** Uses one thread for each row, because there are few classes. If several logits are the largest, the first is the prediction. */

@@ -1,4 +1,4 @@
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
 export function embedding({ shape, token, position, x, y }: OperationOf<'embedding'>): Kernel {

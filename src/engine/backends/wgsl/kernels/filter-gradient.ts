@@ -1,4 +1,4 @@
-import { convFlops, type OperationOf } from '../../../plan/index.ts'
+import { convFlops, type OperationOf } from '../../../plan/operations.ts'
 import { divisorUpTo } from '../../parts.ts'
 import { arrayOf, component, type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 import type { FilterTile } from '../tiles.ts'

@@ -1,4 +1,4 @@
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, lines } from '../kernel.ts'
 
 /** Each thread creates one pixel. A word of `pixels` has four bytes. `crops` has row, column and flags of each image (stored-images.ts). */

@@ -1,6 +1,7 @@
 /* Which program of the GPU computes which operation. There may be two: one that runs everywhere, and a faster one for real GPUs. */
 
-import { type ConvShape, isPlain, type Operation, type OperationOf, pairUp, readsBase, regionsOf } from '../../../plan/index.ts'
+import { type ConvShape, isPlain, type Operation, type OperationOf, readsBase, regionsOf } from '../../../plan/operations.ts'
+import { pairUp } from '../../../plan/pairs.ts'
 import type { Kernel } from '../kernel.ts'
 import { scaleLoss } from '../storage.ts'
 import type { Tiles } from '../tiles.ts'

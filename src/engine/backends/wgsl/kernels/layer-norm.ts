@@ -1,4 +1,4 @@
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
 /** Each thread normalizes a row. */

@@ -1,6 +1,6 @@
 import { activate, arithmeticOf } from '../../../models/activations.ts'
 import { dropoutOf } from '../../../models/dropout.ts'
-import type { OperationOf, Region } from '../../../plan/index.ts'
+import type { OperationOf, Region } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
 export const relu = ({ x, y }: OperationOf<'relu'>): Kernel => pointwise('relu', { x }, y, (type) => `max(x, ${type}())`)

@@ -1,6 +1,6 @@
 /* Pooling on the GPU, over windows and over whole images. */
 
-import { type OperationOf, type Region, tapsOf, type WindowShape } from '../../../plan/index.ts'
+import { type OperationOf, type Region, tapsOf, type WindowShape } from '../../../plan/operations.ts'
 import { divisorUpTo } from '../../parts.ts'
 import { type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 import { AT_INPUT, AT_OUTPUT, atTap, overInputs, overOutputs, sidesOf } from './window.ts'

@@ -1,5 +1,5 @@
 import type { Parameter } from '../../../models/types.ts'
-import type { Region } from '../../../plan/index.ts'
+import type { Region } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 import { sumSlices } from './filter-gradient.ts'
 

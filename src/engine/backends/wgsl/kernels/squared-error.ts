@@ -1,4 +1,4 @@
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import type { Kernel } from '../kernel.ts'
 
 /** The loss of a regression. Its targets are where other models have their labels. */

@@ -1,6 +1,6 @@
 /* How an image becomes a row of tokens for a transformer, and back for the gradients, on the GPU. */
 
-import type { OperationOf } from '../../../plan/index.ts'
+import type { OperationOf } from '../../../plan/operations.ts'
 import { type Kernel, typeOf, widthFor } from '../kernel.ts'
 
 /** rows and columns by which the content of each stacked image is moved, in multiples of the shift */

@@ -1,6 +1,6 @@
 /* WGSL for kernels in which each thread has one pixel of an image, and goes through the taps of a window: pooling, and convolutions of any shape. */
 
-import { tapsOf, type WindowShape } from '../../../plan/index.ts'
+import { tapsOf, type WindowShape } from '../../../plan/operations.ts'
 
 /** The integers that the code below reads. Kernels add `channels`, the number of vectors that their threads write for each pixel. */
 export const sidesOf = ({ height, width, outHeight, outWidth }: WindowShape) => ({ height, width, outHeight, outWidth })

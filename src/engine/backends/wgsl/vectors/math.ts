@@ -1,8 +1,8 @@
 /* Clipping, Muon's orthogonalization, top-k and quantization on the GPU, so that no whole vector has to be read back for them. */
 
+import type { Message } from '../../../base/message.ts'
+import { NEWTON_SCHULZ } from '../../../base/orthogonal.ts'
 import type { Entries, GpuMath, Matrix, Sampling, Vector } from '../../../base/vector.ts'
-import type { Message } from '../../../compression/message.ts'
-import { NEWTON_SCHULZ } from '../../../optimizers/orthogonal.ts'
 import type { Place } from '../commands.ts'
 import type { VectorKernels } from './kernels.ts'
 import { DIGIT_BITS, DIGITS, FOLDED, TILE } from './shaders.ts'

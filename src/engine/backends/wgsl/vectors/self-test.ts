@@ -1,13 +1,13 @@
 /* Compares every shader for vectors with plain arrays, through the functions that training calls. */
 
-import { lengthOf, relativeError } from '../../../algorithms/vector-algebra.ts'
+import { decode, type Message } from '../../../base/message.ts'
+import { orthogonalize } from '../../../base/orthogonal.ts'
 import { randomStream } from '../../../base/random.ts'
+import { lengthOf, relativeError } from '../../../base/sums.ts'
 import type { Matrix, Vector } from '../../../base/vector.ts'
 import { createCompressor } from '../../../compression/index.ts'
-import { decode, type Message } from '../../../compression/message.ts'
 import { quantizer } from '../../../compression/quantizer.ts'
 import { largestEntries } from '../../../compression/select.ts'
-import { orthogonalize } from '../../../optimizers/orthogonal.ts'
 import { plainVectors } from '../../plain/vector.ts'
 import type { VectorKernels } from './kernels.ts'
 import { GpuVector } from './vector.ts'

@@ -3,7 +3,7 @@
  * kernels. `i` is the thread, and `g` the uniform block.
  */
 
-import { GROUP } from '../../../compression/codes.ts'
+import { GROUP } from '../../../base/codes.ts'
 import { LLOYD_ITERATIONS } from '../../../compression/quantizer.ts'
 import { lines, WORKGROUP } from '../kernel.ts'
 

@@ -1,8 +1,8 @@
 /* Flat vectors that stay on the GPU, such as all weights of a model, and the arithmetic that algorithms do with them. */
 
+import { codesStart, GROUP, isCoded, largestCode } from '../../../base/codes.ts'
+import { type Coded, decode, type FewerBits, type Message, positionsIn } from '../../../base/message.ts'
 import type { Entries, Vector } from '../../../base/vector.ts'
-import { codesStart, GROUP, isCoded, largestCode } from '../../../compression/codes.ts'
-import { type Coded, decode, type FewerBits, type Message, positionsIn } from '../../../compression/message.ts'
 import { MAX_UPLOADED, type VectorKernels } from './kernels.ts'
 import { BufferMath } from './math.ts'
 import type { VectorShader } from './shaders.ts'

@@ -1,6 +1,6 @@
 /* Fast convolutions for real GPUs: threads work in groups, which load pixels and weights once and share them. */
 
-import { type ConvShape, convFlops, isPlain, type OperationOf, type Region } from '../../../../plan/index.ts'
+import { type ConvShape, convFlops, isPlain, type OperationOf, type Region } from '../../../../plan/operations.ts'
 import { arrayOf, type Kernel, lines, widthFor } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
 import { geluOf, geluSlope } from '../pointwise.ts'

@@ -3,7 +3,7 @@
  * sum.
  */
 
-import type { Norm, OperationOf } from '../../../../plan/index.ts'
+import type { Norm, OperationOf } from '../../../../plan/operations.ts'
 import { divisorUpTo } from '../../../parts.ts'
 import { arrayOf, type Kernel, lines, typeOf, widthFor } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'

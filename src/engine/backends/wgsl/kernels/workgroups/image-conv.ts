@@ -3,7 +3,7 @@
  * reading it again.
  */
 
-import { type ConvShape, convFlops, isPlain, type Region } from '../../../../plan/index.ts'
+import { type ConvShape, convFlops, isPlain, type Region } from '../../../../plan/operations.ts'
 import { arrayOf, type Kernel, lines } from '../../kernel.ts'
 
 /** number of neighboring pixels in a column that a lane computes; the rows that they are in are a band */

@@ -1,6 +1,6 @@
 /* Fast layer normalization for real GPUs, in which a group of threads shares the sums of a row. */
 
-import type { OperationOf } from '../../../../plan/index.ts'
+import type { OperationOf } from '../../../../plan/operations.ts'
 import { arrayOf, type Kernel, lines, typeOf, widthFor } from '../../kernel.ts'
 import type { Tiles } from '../../tiles.ts'
 import { addRows, ROWS } from './reduce.ts'

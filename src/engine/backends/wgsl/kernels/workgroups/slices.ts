@@ -1,5 +1,5 @@
 import type { Parameter } from '../../../../models/types.ts'
-import type { Region } from '../../../../plan/index.ts'
+import type { Region } from '../../../../plan/operations.ts'
 import { arrayOf, type Kernel } from '../../kernel.ts'
 
 /** In the final sum, a workgroup takes COLUMNS vectors of four floats, and several lanes share each. */

@@ -1,0 +1,126 @@
+/*
+ * The seam through which extras join the page. main.tsx puts their list into the store, and nothing else here imports an extra. An extra lists what it
+ * has, and loads the code with `lazy` or `import()` when it is first used; extras/experiments/page/index.tsx is a short example.
+ */
+
+import type { ComponentType } from 'react'
+import type { SimulatedWorkerState, Tab } from '../../cluster/index.ts'
+import type { Examples, RunConfig, RunConfigInput, TrainedModel } from '../../engine/index.ts'
+import type { ViewName } from '../base/state.ts'
+import { MetricsStore } from '../record/metrics/metrics-store.ts'
+import type { KeptRun } from '../record/past-runs/kept-run.ts'
+import type { LabActions } from './actions.ts'
+import type { LessonPlace } from './lessons/place.ts'
+import { SimulatedRun } from './run/simulated-run.ts'
+import type { LabState, ScreenName } from './store.ts'
+
+export interface PageExtra {
+  screens?: readonly ExtraScreen[]
+  views?: readonly ExtraView[]
+  /** What it adds to screens of the core, by place. */
+  parts?: { [Place in keyof Places]?: ExtraPart<Places[Place]> }
+  fileTypes?: readonly FileType[]
+  /** Called once, when the page has a tab. */
+  start?(session: Session): void
+  /** Adds what a run needs of this extra. Returns undefined for a run that needs nothing. */
+  beforeRun?(launch: Launch, tab: Tab): Promise<Launch> | undefined
+  /** Whether the user is doing something here that strangers must not interrupt. */
+  isOccupied?(state: LabState): boolean
+  /** Whether the room has begun something of this extra, so that the page offers nothing else by itself. */
+  hasBegun?(state: LabState): boolean
+}
+
+export interface Session {
+  actions: LabActions
+  tab: Tab
+  /** Makes a simulated run that the dashboard does not show. */
+  runAside(): SimulatedRun
+}
+
+/** Fills the page between header and dialogs. */
+export interface ExtraScreen {
+  name: ScreenName
+  title: string
+  Content: ComponentType
+  /** Set if people work with their own data here, which nothing else may take away. It is what the tab tells its room. */
+  keepsTo?: string
+  /** Whether such a run is followed here. */
+  follows?(config: RunConfig): boolean
+  /** Whether it chooses the settings of its runs, which then stay out of the form. */
+  hasOwnSettings?: boolean
+}
+
+/** A view in the middle of the dashboard. It takes the place of the core's view with its name. */
+export interface ExtraView {
+  name: ViewName
+  label: string
+  Content: ComponentType
+  when?(state: LabState): boolean
+}
+
+export interface ExtraPart<Props> {
+  Content: ComponentType<Props>
+  /** Without it, the part is always there. */
+  when?(state: LabState, props: Props): boolean
+}
+
+/** The places of `Slot`, with what their parts are given. */
+export interface Places {
+  belowHeader: object
+  headerButtons: object
+  frontButtons: object
+  firstDoors: object
+  lastDoors: object
+  dialogs: object
+  aboveForm: object
+  belowForm: object
+  /** in place of the field with the layers of an imported model, which are nothing to type in */
+  importedModel: { layers: string }
+  /** in place of the estimate of a run's duration */
+  runLength: { config: RunConfig }
+  aboveViews: object
+  belowCharts: object
+  runButtons: { config: RunConfig; name: string }
+  lessonMenu: object
+  lessonStep: { place: LessonPlace }
+  /** in place of the button that ends a lesson */
+  lessonEnd: { place: LessonPlace; variant: string }
+  /** `model` is null where this page does not have it. */
+  modelExports: { config: RunConfig; model: { name: string; trained: TrainedModel } | null }
+  dataExports: RunExports
+  reportExports: RunExports
+}
+
+/** A run to export, with all its metrics. */
+export interface Exportable {
+  run: KeptRun
+  metrics: MetricsStore
+}
+
+export interface RunExports {
+  /** Loads the run, and passes it on with the name for its file. Errors appear in the log. */
+  save(write: (exported: Exportable, name: string) => void | Promise<void>): Promise<void>
+}
+
+/** Files that somebody has dropped or chosen. Errors appear in the log. */
+export interface FileType {
+  /** The type with the highest one is asked first. Those of the core are in shell/open-files.ts. */
+  priority: number
+  takes(files: File[], state: LabState): boolean
+  open(files: File[]): unknown
+}
+
+/** A run that is about to begin. */
+export interface Launch {
+  config: RunConfigInput
+  simulated: boolean
+  /** `agreed`: the tabs have agreed on its data already. `continued`: it continues saved workers. */
+  kind: 'new' | 'agreed' | 'continued'
+  saved?: SimulatedWorkerState[]
+  /** what each simulated worker brings */
+  brought?: Examples[]
+  /** the numbers of examples with which a continued run was trained, if they are known */
+  earlierShards?: number[][] | null
+  /** Starts it in the room, in place of the usual request to the host. */
+  startInRoom?(): Promise<void>
+}

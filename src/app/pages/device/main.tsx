@@ -1,5 +1,0 @@
-import { showPage } from '../../base/widgets/page.tsx'
-import { DeviceApp } from './DeviceApp.tsx'
-import { texts } from './texts.ts'
-
-showPage(texts.title, <DeviceApp />)

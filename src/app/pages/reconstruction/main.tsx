@@ -1,5 +1,0 @@
-import { showPage } from '../../base/widgets/page.tsx'
-import { ReconstructionApp } from './ReconstructionApp.tsx'
-import { texts } from './texts.ts'
-
-showPage(texts.title, <ReconstructionApp />)

@@ -1,0 +1,34 @@
+import { countedIn, hasClients, isPersonalized, taskOf } from '../../../engine/index.ts'
+import { drawnAs, workerLines } from '../charts/chart.ts'
+import type { ChartPicture } from '../charts/drawing/chart-file.tsx'
+import { chartsFor } from '../charts/index.ts'
+import type { XAxis } from '../charts/rows.ts'
+import type { MetricsStore } from '../metrics/metrics-store.ts'
+import type { Smoothing } from '../metrics/smoothing.ts'
+import { curveOf, type NamedRun } from './earlier-runs.ts'
+import type { KeptRun } from './kept-run.ts'
+
+interface Shown {
+  axis: XAxis
+  smoothing: Smoothing
+  /** runs whose lines are drawn for comparison */
+  earlier: readonly NamedRun[]
+}
+
+/** The charts of a run, drawn as on the screen. Empty charts are left out. */
+export function chartPicturesOf({ seats, config }: KeptRun, metrics: MetricsStore, { earlier, ...chosen }: Shown): ChartPicture[] {
+  const workers = workerLines(seats.map(({ name }) => name))
+  const pictures = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map((chart): ChartPicture => {
+    const { axis, smoothing, unit, xUnit } = drawnAs(chart, chosen, countedIn(config))
+    return {
+      ...chart,
+      unit,
+      xUnit,
+      references: chart.referencesFor?.(config),
+      rows: chart.rows(metrics, axis, smoothing),
+      lines: chart.lines(workers),
+      earlier: earlier.map((run) => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
+    }
+  })
+  return pictures.filter(({ rows, lines }) => rows.some((row) => lines.some(({ key }) => row[key] !== undefined)))
+}

@@ -1,1 +1,0 @@
-export { runOfTexts } from './run-of-texts.ts'

@@ -1,7 +1,0 @@
-export { importedIn, trainedIn, workersFrom } from './models-of-runs.ts'
-export { writeOnnx } from './onnx.ts'
-export { base64Of, type PageModel, writePage } from './page.ts'
-export { hasAdapters, peftFiles, peftZip } from './peft.ts'
-export { readSafetensors, writeSafetensors } from './safetensors.ts'
-export { STATE_DICT_FILE, writeStateDict } from './state-dict.ts'
-export { torchFiles } from './torch.ts'

@@ -1,5 +1,0 @@
-export { type ModelCaseFiles, verifyModelCase } from './model-case.ts'
-export { meanEvaluationPoint, runQuadratic } from './quadratic-run.ts'
-export type { HandedCase, VerifyPort } from './result.ts'
-export { type CaseResult, resultOf } from './result.ts'
-export { verifyTrajectory } from './trajectory.ts'

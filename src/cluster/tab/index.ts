@@ -1,8 +1,0 @@
-export type { Platform } from './platform.ts'
-export type { WorkerAlive, WorkerCommand, WorkerEvent } from './protocol.ts'
-export { MAX_RECORDING_BYTES, shareRecordings } from './relays.ts'
-export { bytesIn, type CheckpointStore } from './stored-simulation.ts'
-export { Tab, type TabLink, type TrainingPort } from './tab.ts'
-export type { RoomTables } from './table-sums.ts'
-export { TrainingWorker } from './training-worker.ts'
-export type { KeptState, StateStore } from './worker-states.ts'

@@ -1,0 +1,103 @@
+/*
+ * The seam between a worker and its data. A worker gets one loader, and does not know what kind of data it has. The core loads published data sets.
+ * An extra adds a `DataSource` to the list in extras/data.ts, and is asked first.
+ *
+ *     await withData({ config, backend }, { openDataset, sources }, ({ load }) => createRunWorker({ ...options, load }))
+ */
+
+import type { Backend, ClientShards, DataShape, Examples, OpenDataset, RunConfig, WorkerState } from '../../engine/index.ts'
+import type { Cores } from '../simulation/placement.ts'
+import type { StartThread } from '../threads/thread-link.ts'
+import { datasetLoader } from './worker-data.ts'
+
+/** What a worker learns from and is evaluated on. */
+export interface WorkerData extends DataShape {
+  /** As in StoredImages. */
+  table: Float32Array
+  /** As in ImageFormat. */
+  canFlip?: boolean
+  /** With clients, the images of all of them, or only some to show if they stay in their file. */
+  shard: Examples
+  /** The images of all clients, if the run has any. */
+  clients?: ClientShards
+  /** Number of images in an epoch, which is the same for all workers. */
+  shardSize: number
+  test: Examples
+  /** As in EvaluatorParts. */
+  targetDeviation?: number
+  /** False if all workers have the same test images. */
+  testIsOwn: boolean
+  /** counts[worker][class]. A worker that knows only its own counts has 0 for the others. */
+  counts: number[][]
+  /** As in EvaluatorParts. */
+  local?: { counts: number[]; test?: Examples }
+  /** Checksum of what must be the same for all workers. */
+  checksum: number
+  /** What a page shows in place of `shard` and `test`; null if it may show nothing. */
+  shown?: Pick<WorkerData, 'shard' | 'test'> | null
+  /** What a checkpoint records of data that could change until it is continued. */
+  identity?: WorkerState['examples']
+  /** Resolves with the packed weights of a pretrained model. Absent if there are none here. */
+  loadWeights?(): Promise<Uint8Array>
+}
+
+export interface DataRequest {
+  config: RunConfig
+  worker: number
+  /** The `identity` that the data must have, because the worker continues a checkpoint. */
+  expected?: WorkerState['examples']
+  onProgress?(stage: string, fraction: number): void
+}
+
+/** @throws LabError `dataset` or `partition` */
+export type DataLoader = (request: DataRequest) => Promise<WorkerData>
+
+/** The loader for all workers that a thread prepares for one run. */
+export interface RunData {
+  load: DataLoader
+  /** Whether it reports the progress of all these workers together. Beside it, their other stages take no time. */
+  reportsProgress?: boolean
+  close?(): Promise<void>
+}
+
+/** A run whose data is wanted. */
+export interface DataRun {
+  config: RunConfig
+  backend: Backend
+  /** What each worker brings, by its number; null for workers elsewhere. Only data sources read it, and it is sent to no other tab. */
+  brought?: readonly (Examples | null)[]
+  /** Set if the workers are simulated, and hears how far they are together. */
+  together?: { onProgress?(stage: string, fraction: number): void }
+  signal?: AbortSignal
+}
+
+/** What a thread offers for loading data. */
+export interface DataPlace {
+  /** Absent: there is only the built-in data set. */
+  openDataset?: OpenDataset
+  /** Resolves with the packed backbone, from wherever this program has it. @throws LabError `model` */
+  loadBackbone?(): Promise<Uint8Array>
+  sources?: readonly DataSource[]
+  /** Further threads for preparing data. Absent: there is only this one. */
+  threads?: { take(most: number): Promise<Cores>; start: StartThread }
+  /** Shows a sentence to the user. */
+  tell?(line: string): void
+}
+
+export interface DataSource {
+  isFor(config: RunConfig): boolean
+  open(run: DataRun, place: DataPlace): Promise<RunData>
+  /** Functions that every further thread exposes, so that the source can call them there. */
+  inThreads?: object
+}
+
+/** Opens the data of a run for as long as `prepare` takes. */
+export async function withData<Result>(run: DataRun, place: DataPlace, prepare: (data: RunData) => Promise<Result>): Promise<Result> {
+  const source = place.sources?.find(({ isFor }) => isFor(run.config))
+  const data = (await source?.open(run, place)) ?? { load: datasetLoader(place) }
+  try {
+    return await prepare(data)
+  } finally {
+    await data.close?.()
+  }
+}

@@ -1,0 +1,118 @@
+/* What a worker takes from its shard: batches, and the samples for calibration, whitening and the page. */
+
+import {
+  type AlgorithmDefinition,
+  BatchStream,
+  balancedChoice,
+  ClientBatches,
+  type Communicator,
+  calibratedByEach,
+  dpSgdOf,
+  type Examples,
+  examplesAt,
+  findAlgorithm,
+  hasUnevenShards,
+  type Model,
+  mayDifferInSize,
+  modalityOf,
+  plainModelOf,
+  productsOf,
+  type RunConfig,
+  SHARD_SAMPLE,
+  STRIP_IMAGES,
+  type TrainerParts,
+  taughtExamples,
+  uniformChoice,
+  type WorkerState,
+  weightedAverage,
+  withCanary,
+} from '../../engine/index.ts'
+import type { WorkerData } from './data-loader.ts'
+import type { WorkerDeviceOptions } from './worker-device.ts'
+
+/** Number of images from which a worker estimates how its pixels are related. */
+const WHITENED_BY = 500
+
+/** Whether workers with more images count more. With robust aggregation they do not: it compares models, and weights would make them incomparable. */
+function weighsWorkers(config: RunConfig): boolean {
+  const { algorithm, defence } = config
+  const isWeighted = findAlgorithm(algorithm)?.weighsByImages && algorithm.weighted !== false
+  return Boolean(isWeighted) && hasUnevenShards(config) && defence === 'none'
+}
+
+export class WorkerBatches {
+  /** The shard as it is learned: with an attacker's labels, and with the canary. */
+  private readonly shard: Examples
+  private readonly batching
+  /** Indices of the test images whose predictions are shown. */
+  readonly strip: number[]
+  /** As in TrainerParts. */
+  readonly weight: number | undefined
+
+  constructor(
+    private readonly config: RunConfig,
+    private readonly worker: number,
+    private readonly data: WorkerData,
+  ) {
+    const { positions } = plainModelOf(config, data)
+    this.shard = withCanary(config, worker, taughtExamples(config, worker, data.shard, data.classes))
+    this.strip = balancedChoice(data.test.labels, STRIP_IMAGES, config.seed)
+    this.weight = weighsWorkers(config) && !data.clients ? this.shard.labels.length / data.shardSize : undefined
+    this.batching = {
+      ...config,
+      worker,
+      augment: config.augment && !modalityOf(config).whyNot.pixelSettings,
+      canFlip: config.mirroring !== 'none' && data.canFlip,
+      context: positions > 1 ? positions : undefined,
+      oncePerPass: dpSgdOf(config) !== null && mayDifferInSize(config),
+    }
+  }
+
+  /** @param saved where the batches of a continued worker were */
+  forTrainer(definition: AlgorithmDefinition, saved?: WorkerState['batches']) {
+    const { config, data, batching } = this
+    const stream = (seed: number) => new BatchStream(this.shard, data.table, { ...batching, seed }, data.shardSize)
+    const common = {
+      weight: this.weight,
+      fineTuningBatches: config.fineTuneSteps > 0 ? () => stream(config.seed + 1) : undefined,
+      pixelProducts: config.whitening ? () => this.pixelProducts() : undefined,
+    } satisfies Partial<TrainerParts>
+    if (data.clients) {
+      const batches = new ClientBatches(data.clients, data.table, batching)
+      return { ...common, batches, clients: { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } }
+    }
+    const batches = stream(config.seed)
+    if (saved) batches.restore(saved)
+    return { ...common, batches }
+  }
+
+  /** Undefined unless the run calibrates BatchNorm. */
+  calibration(model: Model, communicator: Communicator): WorkerDeviceOptions['calibration'] {
+    if (this.config.calibrationImages === 0 || !model.normalizes) return undefined
+    return {
+      examples: examplesAt(this.shard, this.sample(calibratedByEach(this.config))),
+      average: (values) => weightedAverage(communicator, [{ kind: 'state', values }], this.weight),
+    }
+  }
+
+  /** The examples that a page shows of the test set and of the shard. */
+  shown(): { strip: Examples; own: Examples } {
+    const { shown, test } = this.data
+    const some = (part: 'test' | 'shard', { images, labels }: Examples, positions: number[]) =>
+      examplesAt({ images: shown?.[part].images ?? images, labels }, shown === null ? [] : positions)
+    return { strip: some('test', test, this.strip), own: some('shard', this.shard, this.sample(SHARD_SAMPLE)) }
+  }
+
+  private async pixelProducts(): Promise<Float32Array> {
+    const { clients, table, imageShape } = this.data
+    // With clients, all workers take the same images of theirs.
+    const { images, labels } = clients
+      ? await clients.examplesAt(uniformChoice(clients.labels, WHITENED_BY, this.config.seed, 0))
+      : examplesAt(this.shard, this.sample(WHITENED_BY))
+    return productsOf({ bytes: images, crops: new Int8Array(labels.length * 3), table }, imageShape)
+  }
+
+  private sample(count: number): number[] {
+    return uniformChoice(this.shard.labels, count, this.config.seed, this.worker)
+  }
+}

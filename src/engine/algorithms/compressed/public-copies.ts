@@ -1,0 +1,131 @@
+/*
+ * When workers send only the changes of their models, compressed, each must remember what the others know of it already. These copies are that
+ * memory.
+ */
+
+import type { Memory } from '../../base/memory.ts'
+import { type Message, scalarCount, type VectorKind } from '../../base/message.ts'
+import type { Vector } from '../../base/vector.ts'
+import type { StepContext } from '../types.ts'
+
+/**
+ * One worker's share of the public copies h_j, which stand for the models in gossip. Only their compressed increments are sent:
+ *
+ *     h_i = h_i + increment
+ *     x_i = x_i + gamma sum_j W_ij (h_j - h_i)
+ */
+export interface PublicCopies {
+  /** h_i */
+  readonly own: Vector
+  gossip(x: Vector, gamma: number, increment: Message, context: StepContext, kind?: VectorKind): Promise<void>
+  /** as `Algorithm.pullOfCopies` */
+  writePull?(into: Vector): void
+  /** Sets the public copies of all workers to this vector, which must be the same on every worker. */
+  restart(common: Vector): void
+}
+
+/** Public copies whose gossip can be done in two halves, for an algorithm that sends several vectors in one round. */
+export interface MixedCopies extends PublicCopies {
+  /** Adds this worker's increment, and its neighbors' increments as mixed by W, after they were exchanged. */
+  grow(increment: Message, mixedIncrements: Message): void
+  /** x_i = x_i + gamma sum_j W_ij (h_j - h_i) */
+  pull(x: Vector, gamma: number): void
+}
+
+/**
+ * Public copies for a fixed W. mix(h) then grows by mix(increments), so one vector is enough for any number of neighbors.
+ * @param of added to the names in memory when an algorithm has several kinds of copies
+ * @param start of all copies, the same on every worker; default zero
+ */
+export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopies {
+  const own = memory.vector(`own copy${of}`, start)
+  const mixed = memory.vector(`mixed copies${of}`, start)
+  return {
+    own,
+    grow(increment, mixedIncrements) {
+      mixed.addMessage(1, mixedIncrements)
+      own.addMessage(1, increment)
+    },
+    writePull: (into) => into.set(mixed).add(-1, own),
+    pull(x, gamma) {
+      x.add(gamma, mixed).add(-gamma, own)
+    },
+    async gossip(x, gamma, increment, context) {
+      const [mixedIncrements] = await context.mixMessages([increment])
+      this.grow(increment, mixedIncrements)
+      this.pull(x, gamma)
+    },
+    restart(common) {
+      own.set(common)
+      mixed.set(common)
+    },
+  }
+}
+
+/**
+ * Public copies for a changing W, where a sum mixed with an old W is useless. There is one copy for each worker that was ever a neighbor. When
+ * two workers meet again, each sends the increments that the other has missed, or all of h if that is shorter. A copy is bitwise equal to its
+ * original.
+ */
+export function separateCopies(memory: Memory, of = '', start?: Vector): PublicCopies {
+  const own = memory.vector(`own copy${of}`, start)
+  /** the value that every copy starts from */
+  const origin = memory.vector(`first copy${of}`, start)
+  const copies = new Map<number, Vector>()
+  const ledger = memory.value(`increments${of}`, {
+    /** the latest increments, as long as together they are shorter than h */
+    recent: [] as Message[],
+    /** number of increments so far, and how many of them each rank has received */
+    made: 0,
+    known: {} as Record<number, number>,
+    /** ranks whose copies this worker keeps */
+    heard: [] as number[],
+  })
+  // Checkpoints of release 0.2.0 have increments without their codes. Sending all of h gives the same copies.
+  if (ledger.value.recent.some((message) => 'values' in message && message.bits && !message.codes)) ledger.value.recent = []
+
+  const remember = (increment: Message) => {
+    const { recent } = ledger.value
+    ledger.value.made++
+    recent.push(increment)
+    let scalars = recent.reduce((sum, message) => sum + scalarCount(message), 0)
+    while (scalars >= own.size) scalars -= scalarCount(recent.shift() as Message)
+  }
+  const copyOf = (rank: number): Vector => {
+    const copy = copies.get(rank) ?? memory.vector(`copy ${rank}${of}`, origin)
+    copies.set(rank, copy)
+    if (!ledger.value.heard.includes(rank)) ledger.value.heard.push(rank)
+    return copy
+  }
+  return {
+    own,
+    async gossip(x, gamma, increment, context, kind) {
+      own.addMessage(1, increment)
+      remember(increment)
+      const { recent, made, known } = ledger.value
+      const messages = new Map<number, Message[]>()
+      for (const rank of context.neighbors()) {
+        const missed = made - (known[rank] ?? 0)
+        messages.set(rank, missed <= recent.length ? recent.slice(-missed) : [{ kind: 'dense', size: own.size, values: await own.read() }])
+        known[rank] = made
+      }
+      const weights = context.weights()
+      const received = await context.tradeMessages(messages, kind)
+      for (const [rank, increments] of received)
+        for (const message of increments) {
+          // Without quantization, a dense increment is never shorter than h, so such a message is all of h.
+          if (message.kind === 'dense' && !message.bits) copyOf(rank).zero()
+          copyOf(rank).addMessage(1, message)
+        }
+      // If a neighbor's increments were refused, its weight stays with this worker.
+      for (const [rank, weight] of weights) if (received.has(rank)) x.add(gamma * weight, copyOf(rank)).add(-gamma * weight, own)
+    },
+    restart(common) {
+      for (const rank of ledger.value.heard) memory.forget(`copy ${rank}${of}`)
+      copies.clear()
+      ledger.value = { recent: [], made: 0, known: {}, heard: [] }
+      own.set(common)
+      origin.set(common)
+    },
+  }
+}

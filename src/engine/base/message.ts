@@ -1,0 +1,109 @@
+/**
+ * A vector as it is sent: complete, or the part that a compressor has chosen. All other entries are zero. `size` is the length of the complete
+ * vector.
+ */
+export type Message =
+  /** all values. A mix of quantized messages has them as `terms`, which kernels add up as p2p/exchange/combine.ts does */
+  | ({ kind: 'dense'; size: number; values: Float32Array; terms?: readonly Term[] } & Quantized)
+  /** values at strictly ascending positions */
+  | ({ kind: 'sparse'; size: number; indices: Uint32Array; values: Float32Array } & Quantized)
+  /** neighboring values, from the first edge up to the second, from the third up to the fourth, and so on; edges are strictly ascending */
+  | ({ kind: 'blocks'; size: number; edges: Uint32Array; values: Float32Array } & Quantized)
+  /** each value is scale * code / 127, with codes from -127 to 127 */
+  | { kind: 'byte'; size: number; scale: number; codes: Int8Array }
+  /** each value is `scale` if its bit is set, otherwise -scale; the bit of value i is 1 << (i & 7) in byte i >> 3, and unused bits are zero */
+  | { kind: 'sign'; size: number; scale: number; bits: Uint8Array }
+
+/** What a quantizer adds: `codes` are the bytes that are sent in place of the rounded values (codes.ts), with so many `bits` for each. */
+type Quantized = { bits?: FewerBits; codes?: Uint8Array }
+
+export type FewerBits = 16 | 8 | 4 | 2 | 1
+
+/** A whole vector in codes. */
+export type Coded = { kind: 'dense'; size: number; values: Float32Array } & Required<Quantized>
+type Term = { weight: number; message: Coded }
+
+/** How a mean of messages differs from the plain one. */
+export interface Averaging {
+  /** Divides each entry of sparse messages by the number of those that have it, instead of by the number of all. */
+  overSenders?: boolean
+  /** What a server sends back in place of the mean. Only the server calls it. */
+  answer?(mean: Message): Promise<Message>
+}
+
+export type MessageKind = Message['kind']
+
+/** Calls back for every value in the message, in ascending order of position. */
+export function eachValue(message: Message, callback: (index: number, value: number) => void): void {
+  switch (message.kind) {
+    case 'dense':
+      for (let i = 0, { values } = message; i < message.size; i++) callback(i, values[i])
+      break
+    case 'sparse':
+      for (let k = 0; k < message.indices.length; k++) callback(message.indices[k], message.values[k])
+      break
+    case 'blocks':
+      positionsIn(message.edges).forEach((index, k) => {
+        callback(index, message.values[k])
+      })
+      break
+    case 'byte':
+      for (let i = 0; i < message.size; i++) callback(i, Math.fround((message.scale * message.codes[i]) / 127))
+      break
+    case 'sign':
+      for (let i = 0; i < message.size; i++) callback(i, message.bits[i >> 3] & (1 << (i & 7)) ? message.scale : -message.scale)
+      break
+    default:
+      message satisfies never
+  }
+}
+
+/** Returns every position inside the blocks with these edges. */
+export function positionsIn(edges: Uint32Array): Uint32Array {
+  let count = 0
+  for (let e = 0; e < edges.length; e += 2) count += edges[e + 1] - edges[e]
+  const positions = new Uint32Array(count)
+  let k = 0
+  for (let e = 0; e < edges.length; e += 2) for (let at = edges[e]; at < edges[e + 1]; at++) positions[k++] = at
+  return positions
+}
+
+/** Returns the complete vector. */
+export function decode(message: Message): Float32Array {
+  const values = new Float32Array(message.size)
+  eachValue(message, (index, value) => {
+    values[index] = value
+  })
+  return values
+}
+
+/**
+ * Returns the number of float values that the message costs, as the GMC paper counts them: two for an index with its value, and one for each
+ * value in a block. Quantized messages, which the paper does not have, cost their share of a float's 32 bits for each value, and `byte` and `sign`
+ * one float for their scale.
+ */
+export function scalarCount(message: Message): number {
+  switch (message.kind) {
+    case 'dense':
+      return (message.size * (message.bits ?? 32)) / 32
+    case 'sparse':
+      return message.indices.length * (1 + (message.bits ?? 32) / 32)
+    case 'blocks':
+      return (message.values.length * (message.bits ?? 32)) / 32
+    case 'byte':
+      return message.size / 4 + 1
+    case 'sign':
+      return message.size / 32 + 1
+    default:
+      message satisfies never
+      throw new Error('unreachable')
+  }
+}
+
+/** What an exchanged vector holds. `state` is what a model keeps beside its parameters, such as the running statistics of batch normalization. */
+export type VectorKind = PayloadKind | 'evaluation'
+
+/** Vectors for training count as payload. Those exchanged only to evaluate count as control bytes. */
+export const payloadKinds = ['model', 'momentum', 'tracker', 'gradient', 'residual', 'state'] as const
+
+export type PayloadKind = (typeof payloadKinds)[number]

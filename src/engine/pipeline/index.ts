@@ -1,7 +1,0 @@
-export * from './deal.ts'
-export * from './epoch.ts'
-export * from './given-split.ts'
-export * from './prepare.ts'
-export * from './scale.ts'
-export * from './table-source.ts'
-export * from './validation.ts'

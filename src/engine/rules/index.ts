@@ -1,5 +1,0 @@
-export { needsCommonModel, ruleAlgorithm, type Sent, sentBy } from './algorithm.ts'
-export { apart, inOneLine, labelAmong, nameIn, numbersIn, withName, withNumber } from './lines.ts'
-export { programOf, ruleOf, toldOf } from './read.ts'
-export { type Trial, type TrialState, tryRule } from './trial.ts'
-export { type Equation, type Equations, letter, typeset } from './typeset.ts'

@@ -1,0 +1,76 @@
+import { findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
+import { hasSecureAggregation } from '../protection/privacy.ts'
+import type { Topology } from '../topology/graphs.ts'
+import { topologyOf } from '../topology/own-graph.ts'
+import type { RunConfig } from './fields/index.ts'
+
+type Rounds = Pick<RunConfig, 'algorithm'>
+type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio'>> &
+  Rounds &
+  Pick<RunConfig, 'steps' | 'evaluateEvery' | 'evaluateBetweenRounds'>
+
+/** Returns the number of steps at the end of the communication round that contains this step (counted from 0). */
+export function roundUp(config: Rounds, step: number): number {
+  const length = stepsPerRound(config)
+  return Math.ceil(step / length) * length
+}
+
+/**
+ * Evaluations happen after steps that are multiples of this. Inside a round, workers have drifted apart, so their own models are worse than after
+ * an exchange, and a curve with both kinds of evaluations would jump up and down. Whoever evaluates more often than workers exchange wants to see
+ * just that.
+ */
+function evaluationGrid(config: Evaluations): number {
+  const length = stepsPerRound(config)
+  // What is added after an evaluation inside a round may come from the fastest worker alone.
+  if (config.privacy && hasSecureAggregation({ privacy: config.privacy }) && config.speedRatio !== 1) return length
+  return config.evaluateBetweenRounds && config.evaluateEvery >= length ? length : 1
+}
+
+/**
+ * The number of steps at the first evaluation after this many steps; null if only the one at the end of the run is left. With `evaluateEvery` 25 and
+ * rounds of 4 steps, these are 28, 52, 76, 100, 128, ...
+ */
+export function nextEvaluation(config: Evaluations, after: number): number | null {
+  const { evaluateEvery, steps } = config
+  if (evaluateEvery === 0) return null
+  const grid = evaluationGrid(config)
+  const due = (Math.floor((after - (after % grid)) / evaluateEvery) + 1) * evaluateEvery
+  const next = Math.ceil(due / grid) * grid
+  return next < steps ? next : null
+}
+
+/** The number of evaluations in a run, including the one at its end. */
+export function evaluationCount(config: Evaluations): number {
+  const { evaluateEvery, steps } = config
+  if (evaluateEvery === 0) return 1
+  const grid = evaluationGrid(config)
+  return Math.floor(((Math.ceil(steps / grid) - 1) * grid) / evaluateEvery) + 1
+}
+
+type Compressing = Rounds & Partial<Pick<RunConfig, 'compressUpdates'>>
+
+/** Whether a run uses its compressor. */
+export const isCompressed = ({ algorithm, compressUpdates = false }: Compressing): boolean =>
+  compressUpdates || Boolean(findAlgorithm(algorithm)?.compressors)
+
+/**
+ * Returns the graph along which a run's vectors travel: the topology if neighbors gossip, that of the aggregation if everybody averages, and
+ * null if nobody communicates. Ring all-reduce is only for dense vectors; compressed ones go from everybody to everybody.
+ */
+export function exchangeGraph({
+  algorithm,
+  aggregation,
+  compressor,
+  topology,
+  graph,
+  compressUpdates,
+  valueBits = 32,
+}: Compressing & Pick<RunConfig, 'aggregation' | 'compressor' | 'topology'> & { valueBits?: number; graph?: string }): Topology | null {
+  const partners = partnersOf({ algorithm })
+  if (partners === 'nobody') return null
+  if (partners === 'neighbors') return topologyOf({ topology, graph })
+  if (aggregation === 'server') return 'star'
+  const dense = !isCompressed({ algorithm, compressUpdates }) || (compressor.id === 'identity' && valueBits === 32)
+  return aggregation === 'ring' && dense ? 'ring' : 'complete'
+}

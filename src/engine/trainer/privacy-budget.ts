@@ -1,0 +1,77 @@
+/* What a run has spent of its privacy budget, from the steps that its workers report. */
+
+import { sum } from '../base/sums.ts'
+import { drawnClients } from '../data/clients.ts'
+import { readProvenance } from '../data/provenance.ts'
+import { userDataOf } from '../modalities/index.ts'
+import { epsilonOf } from '../protection/accountant.ts'
+import { differentialPrivacyOf } from '../protection/privacy.ts'
+import { hasClients } from '../settings/fields/clients.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import type { MetricEvent } from './events.ts'
+
+export interface PrivacyBudget {
+  /** the sum of 1 / (2 noise²) over all uses of an example, which adds up over runs (zero-concentrated DP) */
+  rho: number
+  epsilon: number
+  /** whether some of the noise follows from a seed, so that whoever knows the settings can take it out */
+  isPublic: boolean
+}
+
+/** Simulations can be repeated, unless the noise is there to protect somebody's data. */
+export const hasPublicNoise = (config: RunConfig, isSimulated: boolean): boolean =>
+  isSimulated && (config.repeatableNoise || !userDataOf(config))
+
+/**
+ * A limit for what a run has revealed about any example; null without noise.
+ *
+ * Each example is in at most one batch of each pass over its shard. Epsilon would be smaller if the others did not know in which, but they do: the order follows from the
+ * run's seed. With clients, it is a limit for what was revealed about any client, and follows from the one that has taken part most often.
+ * @param events at least the last step of each worker
+ */
+export function budgetOf(config: RunConfig, isSimulated: boolean, events: readonly MetricEvent[]): PrivacyBudget | null {
+  const { noise } = differentialPrivacyOf(config) ?? {}
+  if (!noise) return null
+  const before = readProvenance(config.parent)?.privacy
+  const rho = (before?.rho ?? 0) + usesIn(events, config) / (2 * noise * noise)
+  return { rho, epsilon: epsilonOf(2 * rho, 1), isPublic: hasPublicNoise(config, isSimulated) || Boolean(before?.isPublic) }
+}
+
+/** How often the most used example or client has been used. */
+function usesIn(events: readonly MetricEvent[], config: RunConfig): number {
+  const steps = events.reduce((most, event) => Math.max(most, event.type === 'finished' ? event.steps : event.step), 0)
+  if (hasClients(config)) return maxTurns(config, steps)
+  // Latecomers get their shards from another deal of the same data set, so their passes come on top.
+  const byDeal = new Map<number, number>()
+  for (const event of events) {
+    const deal = userDataOf(config) ? 0 : Math.floor(event.rank / config.workers)
+    if (event.type === 'step') byDeal.set(deal, Math.max(byDeal.get(deal) ?? 0, Math.ceil(event.epoch)))
+  }
+  // If no worker has said how small its shard is, it may be a single batch.
+  return sum(byDeal.values()) || steps
+}
+
+/** What must stand beside an epsilon; mostly nothing. */
+export function caveatsOf(config: RunConfig, isPublic?: boolean): string {
+  const parent = readProvenance(config.parent)
+  const caveats = [
+    isPublic && 'public noise: it follows from the seed, and hides nothing from whoever knows that',
+    parent && (parent.privacy ? 'includes the earlier runs with noise' : 'does not cover the model from which the run began'),
+  ].filter(Boolean)
+  return caveats.length > 0 ? ` (${caveats.join('; ')})` : ''
+}
+
+function maxTurns({ clients, clientsPerRound, seed }: RunConfig, rounds: number): number {
+  const key = `${clients} ${clientsPerRound} ${seed}`
+  if (counted.key !== key) counted = { key, times: new Uint32Array(clients), mostAfter: [0] }
+  const { times, mostAfter } = counted
+  for (let round = mostAfter.length - 1; round < rounds; round++) {
+    let most = mostAfter[round]
+    for (const client of drawnClients({ clients, clientsPerRound, seed }, round)) most = Math.max(most, ++times[client])
+    mostAfter.push(most)
+  }
+  return mostAfter[rounds]
+}
+
+/** How often the client that took part most often has done so, after each round. Pages ask again and again, also about earlier rounds. */
+let counted = { key: '', times: new Uint32Array(), mostAfter: [0] }

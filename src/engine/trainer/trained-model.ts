@@ -1,0 +1,138 @@
+import { LabError, shortened } from '../base/errors.ts'
+import { backbone } from '../data/backbone.ts'
+import { type ImageShape, pictureSizes } from '../data/dataset.ts'
+import { type ImagesOfRun, imagesOf } from '../data/images-of-run.ts'
+import { headOf, type TableLayout } from '../data/layout.ts'
+import type { Provenance } from '../data/provenance.ts'
+import { userDataOf } from '../modalities/index.ts'
+import { isPretrained, loraOf } from '../models/dinov2.ts'
+import { isTextModel } from '../models/gpt.ts'
+import { isImported } from '../models/imported.ts'
+import { buildModel } from '../models/index.ts'
+import { initialParameters } from '../models/initialize.ts'
+import type { Lora, Model, Parameter, StateSlot } from '../models/types.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import type { Snapshot } from './worker-state.ts'
+
+/** How a program has passed its data to the library, so that `predict` takes and answers in the same way. */
+export interface AsGiven {
+  /** absent: strings */
+  labels?: 'boolean' | 'number'
+  /** of rows that were arrays */
+  rowLength?: number
+}
+
+/** A trained model, with everything needed to use it. */
+export interface TrainedModel extends ImagesOfRun, Partial<Lora> {
+  model: RunConfig['model']
+  /** whether its first layer whitens images; absent: it does not */
+  whitening?: boolean
+  /** those of `own-layers`, as JSON */
+  layers?: string
+  given?: AsGiven
+  /** absent in files of release 0.2.0 */
+  provenance?: Provenance
+  /** the parameters, followed by the running statistics if the model has any */
+  weights: Float32Array
+}
+
+export const modelOf = ({
+  model,
+  imageShape,
+  classNames,
+  whitening,
+  layout,
+  layers,
+  mean,
+  std,
+  ...others
+}: Omit<TrainedModel, 'weights'>): Model =>
+  buildModel(
+    model,
+    { imageShape, classes: classNames.length },
+    {
+      ...headOf(layout),
+      ...(whitening && { whitening }),
+      ...(model === 'own-layers' && { layers }),
+      ...(isPretrained(model) && { lora: loraOf(others) }),
+      ...((isPretrained(model) || isImported({ model, layers })) && { pixels: { mean, std } }),
+    },
+  )
+
+/** The shape in which a model should be shown pictures. */
+export const pictureShapeOf = ({ rowsFrom, imageShape }: TrainedModel): ImageShape => (rowsFrom ? backbone.input.imageShape : imageShape)
+
+export interface Tensor {
+  name: string
+  shape: number[]
+  values: Float32Array
+}
+
+/** Returns the named parts of a model's weights. */
+export function tensorsOf(model: Model, weights: Float32Array): Tensor[] {
+  const tensor = ({ name, size }: Parameter | StateSlot, offset: number, shape: number[]) => ({
+    name,
+    shape,
+    values: weights.subarray(offset, offset + size),
+  })
+  return [
+    ...model.parameters.map((parameter) => tensor(parameter, parameter.offset, parameter.shape)),
+    ...model.state.map((slot) => tensor(slot, model.size + slot.offset, [slot.size])),
+  ]
+}
+
+export function joinedWeights(parameters: Float32Array, state: Float32Array | null): Float32Array {
+  if (!state) return parameters
+  const weights = new Float32Array(parameters.length + state.length)
+  weights.set(parameters)
+  weights.set(state, parameters.length)
+  return weights
+}
+
+const inputsOf = (layout?: TableLayout) =>
+  JSON.stringify([
+    headOf(layout),
+    layout?.columns.map((column) => [column.name, column.kind === 'category' ? column.categories : column.hasGaps]),
+  ])
+
+const takes = (layout?: TableLayout) =>
+  layout ? `predicts ${layout.label.name} from ${shortened(layout.columns.map(({ name }) => name).join(', '))}` : 'takes no table'
+
+/** Names the setting that scales own pictures for this model, if there is one. */
+function otherSize({ imageShape: [height, width, channels] }: TrainedModel, { dataset }: RunConfig): string {
+  const size = pictureSizes.find((size) => size === height && size === width)
+  return userDataOf({ dataset })?.settings.includes('pictureSize') && size && channels === 3 ? `; take pictureSize ${size}` : ''
+}
+
+/**
+ * Returns the initial model of a run that continues from a trained one. If the classes differ, the last layer starts anew. For text, classes are
+ * authors, of whom the model knows nothing.
+ * @throws LabError `model` if the images have another shape
+ */
+export function startingFrom(trained: TrainedModel, config: RunConfig): Snapshot {
+  const { imageShape, classNames, layout, rowsFrom } = imagesOf(config)
+  if (rowsFrom !== trained.rowsFrom)
+    throw new LabError(
+      'model',
+      `startFrom: got ${config.startFrom}, but the trained model has learned ${trained.rowsFrom ? 'behind the pretrained backbone; allowed: backbone' : 'without the pretrained backbone; allowed: scratch'}`,
+    )
+  if (inputsOf(layout) !== inputsOf(trained.layout))
+    throw new LabError(
+      'model',
+      `the trained model ${takes(trained.layout)}, and this run ${takes(layout)}; their columns and categories must be the same`,
+    )
+  if (String(imageShape) !== String(trained.imageShape))
+    throw new LabError(
+      'model',
+      `the trained model takes images of ${trained.imageShape.join(' x ')}, not ${imageShape.join(' x ')}${otherSize(trained, config)}`,
+    )
+  const [before, model] = [modelOf(trained), modelOf({ ...trained, classNames })]
+  const state = model.stateSize > 0 ? trained.weights.slice(before.size) : null
+  if (isTextModel(trained.model) || JSON.stringify(trained.classNames) === JSON.stringify(classNames))
+    return { parameters: trained.weights.slice(0, model.size), state }
+  const parameters = initialParameters(model, config.seed)
+  const last = `${model.nodes.findLast(({ layer }) => 'weight' in layer)?.name}.`
+  const known = new Map(tensorsOf(before, trained.weights).map(({ name, values }) => [name, values]))
+  for (const { name, offset } of model.parameters) if (!name.startsWith(last)) parameters.set(known.get(name) ?? [], offset)
+  return { parameters, state }
+}

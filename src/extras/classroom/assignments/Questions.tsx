@@ -1,0 +1,28 @@
+import { Stack, Textarea } from '@mantine/core'
+import { type LessonPlace, stepAt } from '../../../app/lab/lessons/place.ts'
+import { MAX_ANSWER_LENGTH, useAnswers } from './answers.ts'
+import { handInTexts } from './texts.ts'
+
+/** The questions of a lesson's step, with a field for each answer. */
+export function Questions({ place }: { place: LessonPlace }) {
+  const { questions } = stepAt(place)
+  const { answerTo, answer } = useAnswers(place.lesson)
+  if (questions.length === 0) return null
+  return (
+    <Stack component="section" gap={8} aria-label={handInTexts.questions}>
+      {questions.map((question) => (
+        <Textarea
+          key={question}
+          label={<bdi>{question}</bdi>}
+          autosize
+          minRows={3}
+          maxLength={MAX_ANSWER_LENGTH}
+          dir="auto"
+          value={answerTo(question)}
+          onChange={({ currentTarget }) => answer(question, currentTarget.value)}
+        />
+      ))}
+      <p className="dim small">{handInTexts.answerHint}</p>
+    </Stack>
+  )
+}

@@ -1,0 +1,227 @@
+import { strToU8, zipSync } from 'fflate'
+import { describe, expect, it } from 'vitest'
+import { memberOf, roomWith } from '../../../app/base/state.fixture.ts'
+import { isAssignment, LessonError, parseLesson } from '../../../app/lab/lessons/schema.ts'
+import { MetricsStore } from '../../../app/record/metrics/metrics-store.ts'
+import { archivedRun } from '../../../app/record/past-runs/finished-run.fixture.ts'
+import { figuresOf } from '../../../app/record/past-runs/kept-run.ts'
+import { evaluationEvent, stepEvent } from '../../../cluster/results/events.fixture.ts'
+import { CONFIG_VERSION, DIVERGED, parseRunConfig, type RunConfig } from '../../../engine/index.ts'
+import { escapeText } from '../../experiments/figures/drawing.ts'
+import { answeredIn, groupsOf, verdictsOf } from './check.ts'
+import { type HandedIn, type HandIn, handInOf, readHandIn } from './file.ts'
+import { checkFiles, useHandedIn } from './handed-in.ts'
+import { handInPage } from './page.ts'
+import type { RowResult } from './results.ts'
+import { type Row, rowsOf, runOf, settingsAmong } from './rows.ts'
+import { freeRow } from './run-rows.ts'
+import { withLastSteps } from './share-rows.ts'
+
+const lesson = parseLesson({
+  version: CONFIG_VERSION,
+  id: 'homework',
+  title: 'Homework',
+  summary: 'Two runs and a question',
+  config: { workers: 3, steps: 20 },
+  steps: [
+    {
+      title: 'One',
+      text: ['.'],
+      questions: ['Why?'],
+      trials: [
+        { label: 'Even', config: { alpha: 100 } },
+        { label: 'Skewed', config: { alpha: 0.1 } },
+        { label: 'To change', config: { alpha: 4 }, isDraft: true },
+      ],
+    },
+    { title: 'Alone', text: ['.'], config: { workers: 1, algorithm: { id: 'centralized' } } },
+    { title: 'Even again', text: ['.'], config: { alpha: 100 } },
+  ],
+})
+const rows = rowsOf(lesson)
+
+it('has a row for each run that the lesson compares, once', () => {
+  expect(rows.map(({ label, step, trial }) => [label, step, trial])).toEqual([
+    ['Even', 0, 0],
+    ['Skewed', 0, 1],
+    ['Alone', 1, 0],
+  ])
+  expect(settingsAmong(rows)).toEqual([
+    { label: 'Dirichlet α', values: ['100', '0.1', null] },
+    { label: 'Algorithm', values: ['D-SUM', 'D-SUM', 'Centralized'] },
+    { label: 'Workers', values: ['3', '3', '1'] },
+  ])
+})
+
+it('takes only finished runs with exactly the settings of a row', () => {
+  const [even] = rows
+  const run = { ...archivedRun('a', 1), config: even.config }
+  expect(runOf(even, [run])).toBe(run)
+  expect(runOf(even, [{ ...run, end: 'stopped' as const }])).toBeUndefined()
+  const failed = { ...run, end: 'failed' as const }
+  expect(runOf(even, [{ ...failed, message: 'Out of memory.' }])).toBeUndefined()
+  expect(
+    runOf(even, [{ ...failed, message: `the loss is NaN: ${DIVERGED}; take a smaller learning rate` }]),
+    'it always diverges',
+  ).toBeDefined()
+  expect(runOf(even, [{ ...run, seats: [{ id: 'w', name: 'w', lost: true }] }])).toBeUndefined()
+  expect(runOf(even, [{ ...run, config: parseRunConfig({ ...even.config, seed: 7 }) }]), 'another seed gives another model').toBeUndefined()
+})
+
+it('is an assignment only with questions, of which each is asked once', () => {
+  expect(isAssignment(lesson)).toBe(true)
+  expect(isAssignment({ steps: lesson.steps.slice(1) })).toBe(false)
+  const twice = { ...lesson, steps: [lesson.steps[0], { ...lesson.steps[1], questions: ['Why?'] }] }
+  expect(() => parseLesson(twice)).toThrow(LessonError)
+  expect(() => parseLesson(twice)).toThrow('steps.1.questions.0: got "Why?"; allowed: each question once')
+})
+
+it('lets the tabs of a room train different rows, and leaves out what others train', () => {
+  const tabs = [memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]
+  const shared = { ...roomWith(tabs), sharedRows: { id: lesson.id, code: null } }
+  expect(freeRow(rows, shared)?.label).toBe('Skewed')
+  expect(freeRow(rows, { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] })?.label).toBe('Alone')
+  expect(freeRow(rows.slice(1, 2), { ...shared, tabs: [{ ...tabs[0], row: 1 }, tabs[1]] })).toBeUndefined()
+  expect(freeRow(rows, roomWith(tabs))?.label, 'alone, in their order').toBe('Even')
+})
+
+const EVIL = `</script><img src=x onerror="alert('1')">`
+
+const resultOf = (config: RunConfig, accuracy: number, more: Partial<RowResult> = {}): RowResult => ({
+  run: 'r1',
+  endedAt: '2026-12-21T22:00:00.000Z',
+  config,
+  backends: Array.from({ length: config.workers }, () => 'simd' as const),
+  parametersSha256: 'ab'.repeat(32),
+  steps: 20,
+  seconds: 3,
+  sentBytes: 1_000,
+  accuracy: { mean: accuracy, worst: accuracy, averaged: accuracy },
+  shards: [
+    [30, 1],
+    [0, 40],
+  ],
+  curve: [10, 20].map((step) => ({ step, epoch: 0, seconds: 1, sentBytes: 100 * step, accuracy, loss: 1, consensusDistance: null })),
+  ...more,
+})
+
+const handInOfStudent = (student: string, more: Partial<HandIn> = {}): HandIn => ({
+  student,
+  writtenAt: '2026-12-21T22:30:00.000Z',
+  lesson,
+  runs: [resultOf(rows[0].config, 0.8), resultOf(rows[1].config, 0.5)],
+  answers: [{ question: 'Why?', answer: 'Because.' }],
+  ...more,
+})
+
+describe('the file to hand in', () => {
+  it('is a page that stands alone, with the same facts as JSON', () => {
+    const handIn = handInOfStudent(EVIL, { answers: [{ question: 'Why?', answer: `${EVIL}\n2 < 3` }] })
+    const page = handInPage(handIn)
+    expect(page).not.toContain('<img')
+    expect(page.match(/<script/g)).toHaveLength(1)
+    expect(
+      page
+        .slice(0, page.indexOf('<script'))
+        .replaceAll(escapeText(EVIL), '')
+        .match(/url\(|src=|href=/),
+    ).toBeNull()
+    for (const text of ['80.0 %', 'not run', '--alpha 100', 'ab'.repeat(32), 'Dirichlet α', 'Test accuracy']) expect(page).toContain(text)
+    expect(handInOf(page)).toEqual({ ...handIn, isUntouched: true })
+    // Mail programs change the ends of lines.
+    expect(handInOf(page.replaceAll('\n', '\r\n')).isUntouched).toBe(true)
+  })
+
+  it('shows when somebody has edited it, in the page or in its facts', () => {
+    const page = handInPage(handInOfStudent('Ada'))
+    expect(handInOf(page.replace('80.0 %', '99.0 %')).isUntouched).toBe(false)
+    expect(handInOf(page.replaceAll('"averaged":0.8', '"averaged":0.9'))).toMatchObject({
+      isUntouched: false,
+      runs: [{ accuracy: { averaged: 0.9 } }, {}],
+    })
+  })
+
+  it('names what is wrong with another file', async () => {
+    const why = (text: string) => readHandIn(new File([text], 'x.html')).catch(({ message }: Error) => message)
+    const page = handInPage(handInOfStudent('Ada'))
+    expect(await why('<p>An essay')).toMatch(/^expected the page/)
+    expect(await why(page.slice(0, -200))).toMatch(/^expected the page/)
+    expect(await why(page.replace('"steps":20,"seconds"', '"steps":"many","seconds"'))).toMatch(/^runs\.0\.steps: got "many"/)
+    expect(await why(page.replace(/"alpha":100/g, '"alpha":-1'))).toMatch(/alpha: got -1/)
+    expect(await why(page.replace('tabswarm/hand-in/1', 'tabswarm/hand-in/9'))).toMatch(/^schema: got "tabswarm\/hand-in\/9"/)
+  })
+})
+
+it('opens what a course system has collected: pages, also packed ones, and names everything else', async () => {
+  const page = (student: string) => strToU8(handInPage(handInOfStudent(student)))
+  const archive = zipSync({
+    '9b/Ada_1_file/ada.html': page('Ada'),
+    '9b/Bo_2_file/bo.zip': zipSync({ 'bo.html': page('Bo'), '__MACOSX/._bo.html': new Uint8Array(9) }),
+    '9b/Cy_3_file/cy.pdf': strToU8('%PDF'),
+    '__MACOSX/9b/Ada_1_file/._ada.html': new Uint8Array(9),
+    '9b/.DS_Store': new Uint8Array(9),
+  })
+  await checkFiles([new File([new Uint8Array(archive)], '9b.zip'), new File(['PK'], 'broken.zip')])
+  const { files, problems } = useHandedIn.getState()
+  expect(files.map(({ student }) => student)).toEqual(['Ada', 'Bo'])
+  expect(problems).toEqual([
+    { file: '9b/Cy_3_file/cy.pdf', message: expect.stringContaining('expected the page (.html)') },
+    { file: 'broken.zip', message: expect.stringContaining('damaged') },
+  ])
+})
+
+it('a long run is shared without its steps, and has the same figures', () => {
+  const metrics = new MetricsStore()
+  for (let step = 1; step <= 50; step++) for (const rank of [0, 1]) metrics.add(stepEvent(rank, step, { payloadBytes: 100 * step }))
+  for (const rank of [0, 1]) metrics.add(evaluationEvent(rank, 50))
+  const short = withLastSteps(metrics)
+  expect(short.sortedEvents()).toHaveLength(4)
+  expect(figuresOf(short)).toEqual(figuresOf(metrics))
+})
+
+describe('the check', () => {
+  const handedIn = (student: string, more: Partial<HandIn> = {}): HandedIn => ({
+    file: `${student}.html`,
+    isUntouched: true,
+    ...handInOfStudent(student, more),
+  })
+  const [even, skewed] = rows
+  const ofKinds = (files: HandedIn[], own = new Map<string, RowResult>()) =>
+    verdictsOf({ rows, files }, own).map((ofRow) => ofRow.map(({ kind }) => kind))
+  const cheat = handedIn('Eve', { runs: [resultOf(even.config, 0.95), resultOf(skewed.config, 0.5)] })
+
+  it('compares each run with what most others have', () => {
+    const files = [handedIn('Ada'), cheat, handedIn('Bo', { runs: [resultOf(even.config, 0.8)] })]
+    expect(ofKinds(files)).toEqual([
+      ['same', 'differs', 'same'],
+      ['same', 'same', 'missing'],
+      ['missing', 'missing', 'missing'],
+    ])
+    expect(verdictsOf({ rows, files }, new Map())[0][1]).toEqual({ kind: 'differs', why: 'accuracy 95.0 % instead of 80.0 %' })
+  })
+
+  it('believes the teacher’s own run, not the majority', () => {
+    const own = new Map([[even.key, resultOf(even.config, 0.95)]])
+    expect(ofKinds([handedIn('Ada'), cheat, handedIn('Bo')], own)[0]).toEqual(['differs', 'same', 'differs'])
+    const [[ada]] = verdictsOf({ rows, files: [handedIn('Ada'), handedIn('Bo')] }, own)
+    expect(ada, 'perhaps the teacher’s is outdated').toMatchObject({ why: 'accuracy 80.0 % instead of 95.0 %, as in 1 other file' })
+  })
+
+  it('accuses nobody where nothing can be compared', () => {
+    expect(ofKinds([handedIn('Ada')])[0], 'a single file').toEqual(['unknown'])
+    expect(ofKinds([handedIn('Ada'), cheat])[0], 'one against one').toEqual(['unknown', 'unknown'])
+    const ran = (row: Row, accuracy: number, more: Partial<RowResult>) => handedIn('Cy', { runs: [resultOf(row.config, accuracy, more)] })
+    const onGpu = ran(even, 0.81, { backends: ['wgsl', 'wgsl', 'wgsl'] })
+    expect(ofKinds([handedIn('Ada'), handedIn('Bo'), onGpu])[0]).toEqual(['same', 'same', 'unknown'])
+    expect(ofKinds([handedIn('Ada'), handedIn('Bo'), ran(even, 0.8, { parametersSha256: null })])[0][2]).toBe('unknown')
+    const diverged = [5, 6].map((steps) => ran(even, 0.1, { parametersSha256: null, diverged: true, steps }))
+    expect(ofKinds(diverged)[0], 'noticed at different steps').toEqual(['same', 'same'])
+  })
+
+  it('puts files of the same assignment together, and counts answers', () => {
+    const other = parseLesson({ ...lesson, steps: lesson.steps.slice(0, 1) })
+    const files = [handedIn('Ada'), handedIn('Bo', { lesson: other }), handedIn('Cy', { answers: [{ question: 'Why?', answer: ' ' }] })]
+    expect(groupsOf(files).map(({ files }) => files.map(({ student }) => student))).toEqual([['Ada', 'Cy'], ['Bo']])
+    expect(files.map((file) => answeredIn(file).answered)).toEqual([1, 1, 0])
+  })
+})

@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest'
+import { memberOf, roomWith } from '../../../app/base/state.fixture.ts'
+import { Actions } from '../../../app/lab/actions.ts'
+import { lockFor, rememberLock } from '../../../app/lab/room/lock.ts'
+import { useLab } from '../../../app/lab/store.ts'
+import { noFaults } from '../../../cluster/index.ts'
+import { keepClass } from './leading.ts'
+
+it('a lesson locks the room until it ends, unless somebody has locked or unlocked it', () => {
+  const lesson = { id: 'x', code: null, step: 0, trial: 0 }
+  const free = roomWith([])
+  const taught = { ...free, lesson, locked: true }
+  expect(lockFor(lesson, free)).toBe(true)
+  expect(lockFor({ ...lesson, step: 1 }, taught)).toBeNull()
+  expect(lockFor(null, taught)).toBe(false)
+  expect(lockFor(null, taught), 'only once').toBeNull()
+
+  expect(lockFor(lesson, { ...free, locked: true }), 'locked before').toBeNull()
+  expect(lockFor(null, taught)).toBeNull()
+
+  for (const locked of [false, true]) {
+    expect(lockFor(lesson, free)).toBe(true)
+    rememberLock(locked, taught)
+    expect(lockFor(null, { ...taught, locked }), 'changed in between').toBeNull()
+  }
+})
+
+it('the worker of a pupil in a locked room is left without trouble', () => {
+  const posted: unknown[] = []
+  const actions = new Actions({} as never, {} as never, { post: (command) => void posted.push(command) }, async () => null)
+  useLab.setState({ room: { ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]), locked: true } })
+  keepClass(actions)
+  actions.misbehave({ ...noFaults, slowMs: 500 })
+  expect(posted.at(-1)).toEqual({ type: 'faults', faults: noFaults })
+})

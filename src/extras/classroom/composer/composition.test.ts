@@ -1,0 +1,99 @@
+import { expect, it, vi } from 'vitest'
+import { browserStorage } from '../../../app/base/storage.ts'
+import { decodeLesson, encodeLesson } from '../../../app/lab/lessons/code.ts'
+import { configsOf } from '../../../app/lab/lessons/schema.ts'
+import { parseRunConfig } from '../../../engine/index.ts'
+import { type Composition, lessonOf, moveStep, useComposition } from './composition.ts'
+
+const step = {
+  key: '1',
+  title: 'One',
+  text: 'First.\n\nSecond,\nstill second.',
+  watch: '',
+  questions: '',
+  view: 'charts' as const,
+  runs: [],
+}
+const composition: Composition = {
+  title: 'Größe & Maß, 2. Teil',
+  summary: '',
+  conclusion: 'Even shards teach more.',
+  simulated: true,
+  controls: ['alpha'],
+  steps: [
+    { ...step, runs: [{ label: '', config: parseRunConfig({ alpha: 3 }) }] },
+    {
+      ...step,
+      key: '2',
+      watch: 'the line',
+      questions: 'Why?\n\n How much? ',
+      view: 'workers',
+      runs: [
+        { label: 'Skewed', config: parseRunConfig({ alpha: 0.1, algorithm: { id: 'gmc' } }) },
+        { label: 'Usual', config: parseRunConfig({ algorithm: { id: 'd-sum', localSteps: 8 } }) },
+      ],
+    },
+  ],
+}
+
+it('becomes a lesson that a link can hold, and every configuration comes out as it was taken, but with questions, on the processor', () => {
+  const lesson = decodeLesson(encodeLesson(lessonOf(composition)))
+  expect(lesson).toMatchObject({
+    id: 'gro-e-ma-2-teil',
+    summary: composition.title,
+    controls: ['alpha'],
+    conclusion: 'Even shards teach more.',
+  })
+  expect(lesson.steps[0]).toMatchObject({ text: ['First.', 'Second,\nstill second.'], trials: [], config: { alpha: 3 } })
+  expect(lesson.steps.map(({ questions }) => questions)).toEqual([[], ['Why?', 'How much?']])
+  expect(lesson.steps.map(({ view }) => view)).toEqual(['charts', 'workers'])
+  expect(lesson.steps[1].trials.map(({ label }) => label)).toEqual(['Skewed', 'Usual'])
+  for (const [i, { runs }] of composition.steps.entries())
+    expect(configsOf(lesson, lesson.steps[i]).map(parseRunConfig)).toEqual(runs.map(({ config }) => ({ ...config, backend: 'simd' })))
+})
+
+it('says the oldest version in which it means the same, so that earlier releases open it', () => {
+  const [first] = composition.steps
+  expect(lessonOf({ ...composition, steps: [first] }).version).toBe(3)
+  const defended = { label: '', config: parseRunConfig({ defence: 'median' }) }
+  expect(lessonOf({ ...composition, steps: [first, { ...first, runs: [defended] }] }).version).toBe(4)
+  expect(lessonOf({ ...composition, steps: [{ ...first, questions: 'Why?' }] }).version, 'for the sake of their message').toBe(4)
+})
+
+it('lets steps change places, as far as there are any', () => {
+  useComposition.setState(composition)
+  moveStep(1, 1)
+  moveStep(0, -1)
+  expect(useComposition.getState().steps).toEqual(composition.steps)
+  moveStep(1, -1)
+  expect(useComposition.getState().steps.map(({ key }) => key)).toEqual(['2', '1'])
+})
+
+it('asks for what is missing', () => {
+  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, title: '' })))).toThrow(/^title: got ""/)
+  const unnamed = { ...composition.steps[1], runs: composition.steps[1].runs.map((run) => ({ ...run, label: '' })) }
+  expect(() => decodeLesson(encodeLesson(lessonOf({ ...composition, steps: [unnamed] })))).toThrow(/steps\.0\.trials\.0\.label/)
+})
+
+it('is kept by the browser, and read in whatever version it was kept', async () => {
+  const [first, second] = composition.steps
+  // Commit 41407ff stored configurations without a version.
+  const { questions, ...stored } = first
+  const kept = { state: { ...composition, steps: [{ ...stored, runs: second.runs }] }, version: 0 }
+  browserStorage.setItem('tabswarm-lesson', JSON.stringify(kept))
+  await useComposition.persist.rehydrate()
+  expect(useComposition.getState()).toEqual({ ...kept.state, steps: [{ ...first, runs: second.runs }] })
+  useComposition.setState(composition)
+  await useComposition.persist.rehydrate()
+  expect(useComposition.getState()).toEqual(composition)
+})
+
+it('is still there after a reload, also if an earlier release has stored it, which had no questions', async () => {
+  const steps = composition.steps.map(({ questions: _, ...step }) => step)
+  const stored = JSON.stringify({ state: { ...composition, steps }, version: 0 })
+  vi.stubGlobal('localStorage', { getItem: (key: string) => (key === 'tabswarm-lesson' ? stored : null) })
+  vi.resetModules()
+  const reloaded = await import('./composition.ts')
+  vi.unstubAllGlobals()
+  expect(reloaded.useComposition.getState()).toMatchObject({ title: composition.title, steps: [{ questions: '' }, { questions: '' }] })
+})

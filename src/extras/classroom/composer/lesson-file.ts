@@ -1,0 +1,31 @@
+import { download, fileNameOf } from '../../../app/base/download.ts'
+import { decodeLesson, encodeLesson } from '../../../app/lab/lessons/code.ts'
+import type { LessonInput } from '../../../app/lab/lessons/schema.ts'
+import { lessonTexts } from '../../../app/lab/lessons/texts.ts'
+import { openLesson } from '../../../app/lab/lessons/visit.ts'
+import { openSettings } from '../../../app/lab/past-runs/run-files.ts'
+import { addToLog } from '../../../app/lab/store.ts'
+import { decodeText, messageOf } from '../../../engine/index.ts'
+import { isRecord, openRecord } from '../../experiments/page/leaderboard/shown-record.ts'
+
+/** Saves a lesson as a file that people can send, edit and open again. */
+export function saveLesson(lesson: LessonInput): void {
+  download(`${fileNameOf(lesson.title, Date.now())}.json`, new Blob([`${JSON.stringify(lesson, null, 2)}\n`], { type: 'application/json' }))
+}
+
+/** Opens a lesson, a record, or the settings of a run, from a file, which may come from anybody. Errors are logged for the user. */
+export async function openLessonFile(file: File): Promise<void> {
+  try {
+    const json: unknown = JSON.parse(decodeText(new Uint8Array(await file.arrayBuffer())))
+    if (isRecord(json)) return await openRecord(json)
+    if (openSettings(file.name, json)) return
+    // The address has to hold the lesson, so that it is still there after a reload.
+    const code = encodeLesson(json as LessonInput)
+    openLesson(decodeLesson(code), code)
+  } catch (error) {
+    addToLog(
+      'error',
+      lessonTexts.notOpened(file.name, error instanceof SyntaxError ? lessonTexts.notJson : messageOf(error).split('\n')[0]),
+    )
+  }
+}

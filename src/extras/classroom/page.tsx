@@ -1,0 +1,95 @@
+import { Button, Menu } from '@mantine/core'
+import { lazy } from 'react'
+import { isEmbedded } from '../../app/base/embedded.ts'
+import { pageTexts } from '../../app/base/texts/page.ts'
+import type { PageExtra } from '../../app/lab/extras.ts'
+import { stepAt } from '../../app/lab/lessons/place.ts'
+import { isAssignment } from '../../app/lab/lessons/schema.ts'
+import { lazyOf } from '../../app/lab/Slot.tsx'
+import { type LabState, untilLab, useLab } from '../../app/lab/store.ts'
+import { CodeButton, HeaderCode, LeadDoor } from './class/ClassDoor.tsx'
+import { isPupilIn, keepClass, leadsClass } from './class/leading.ts'
+
+declare module '../../app/lab/store.ts' {
+  interface Screens {
+    class: true
+  }
+  interface LabState {
+    /** a lesson is being written here */
+    composing?: boolean
+    /** the check of what students have handed in is on screen */
+    checking?: boolean
+  }
+}
+
+const words = { compose: 'Share as lesson…', check: 'Check what was handed in…', handIn: 'Hand in' }
+
+const handedIn = () => import('./assignments/handed-in.ts')
+const classStart = () => import('./class/ClassStart.tsx')
+const openComposer = () => useLab.setState({ composing: true, area: 'run' })
+const hasAssignment = ({ lesson }: LabState) => lesson !== null && isAssignment(lesson.lesson)
+
+export const classroomPage: PageExtra = {
+  screens: [{ name: 'class', title: pageTexts.views.class, Content: lazyOf(classStart, 'ClassStart') }],
+  views: [
+    { name: 'class', label: pageTexts.views.class, Content: lazy(() => import('./class/ClassView.tsx')) },
+    {
+      name: 'assignment',
+      label: pageTexts.views.assignment,
+      Content: lazy(() => import('./assignments/AssignmentView.tsx')),
+      when: (state) => hasAssignment(state) || state.checking === true,
+    },
+  ],
+  parts: {
+    frontButtons: { Content: CodeButton },
+    lastDoors: { Content: LeadDoor },
+    headerButtons: { Content: HeaderCode },
+    belowHeader: { Content: lazyOf(classStart, 'CodeBar'), when: ({ room, screen }) => leadsClass(room) && screen !== 'class' },
+    dialogs: { Content: lazyOf(() => import('./class/NameDialog.tsx'), 'NameDialog'), when: ({ room }) => isPupilIn(room) },
+    aboveForm: {
+      Content: lazyOf(() => import('./composer/LessonComposer.tsx'), 'LessonComposer'),
+      when: ({ composing }) => composing === true,
+    },
+    lessonMenu: {
+      Content: () => (
+        <>
+          <Menu.Item onClick={openComposer}>{words.compose}</Menu.Item>
+          <Menu.Item onClick={() => void handedIn().then(({ openCheck }) => openCheck())}>{words.check}</Menu.Item>
+        </>
+      ),
+    },
+    lessonStep: {
+      Content: lazyOf(() => import('./assignments/Questions.tsx'), 'Questions'),
+      when: (_, { place }) => stepAt(place).questions.length > 0,
+    },
+    // Leaving the lesson would also close what is to be handed in.
+    lessonEnd: {
+      Content: ({ variant }) => (
+        <Button variant={variant} onClick={() => void handedIn().then(({ openHandIn }) => openHandIn())}>
+          {words.handIn}
+        </Button>
+      ),
+      when: (_, { place }) => isAssignment(place.lesson),
+    },
+  },
+  fileTypes: [
+    {
+      priority: 30,
+      takes: ([{ name }]) => /\.json$/i.test(name),
+      open: async ([file]) => (await import('./composer/lesson-file.ts')).openLessonFile(file),
+    },
+    {
+      priority: 20,
+      takes: (files, { checking }) => checking || files.some(({ name }) => /\.html?$/i.test(name)),
+      open: async (files) => (await handedIn()).checkFiles(files),
+    },
+  ],
+  isOccupied: ({ composing, view }) => composing || view === 'assignment',
+  start({ tab, actions }) {
+    if (isEmbedded) return
+    keepClass(actions)
+    void untilLab((state) => hasAssignment(state) || state.room.sharedRows !== null)
+      .then(() => import('./assignments/share-rows.ts'))
+      .then(({ keepSharedRows }) => keepSharedRows(tab, actions))
+  },
+}

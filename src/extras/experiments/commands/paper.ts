@@ -1,0 +1,149 @@
+import path from 'node:path'
+import { Argument, Command, Option } from 'commander'
+import { AliasedOption } from '../../../cli/flags/aliased-option.ts'
+import { oneOf, parseOneOf, parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
+import { interruptSignal } from '../../../cli/system/interrupt.ts'
+import { shellWord, shownCommand } from '../../../cli/system/paths.ts'
+import { usualPlace } from '../../../cli/system/user-paths.ts'
+import type { RunSpeed } from '../../../engine/index.ts'
+import type { Settings } from '../figures/methods.ts'
+import { tableText } from '../sweep/table.ts'
+import { countRuns } from '../sweep/tuning.ts'
+import { chosenPlan, issueOfOnly, isWanted, keepSummary, type Only, parseOnly, readKnownRuns, Seeds } from './paper/chosen-runs.ts'
+import { type Claim, planOfClaim, type Scale, scales, scalesOf, usualSeeds } from './paper/claim.ts'
+import { claims } from './paper/index.ts'
+import { besidePublished, besideText } from './paper/published.ts'
+import { comparedText, countsText, mapText, verdictText } from './paper/text.ts'
+import { judge, together } from './paper/verdict.ts'
+import { dryRunText, durationText, estimateSeconds } from './sweep/estimate.ts'
+import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
+
+interface PaperFlags extends MachineFlags {
+  scale: Scale
+  seeds?: number
+  mostSeeds?: number
+  out: string
+  known?: string
+  only?: Only
+  queue?: string
+  dryRun?: boolean
+}
+
+const names = [...claims.map(({ name }) => name), 'all']
+
+/** `lab paper`: tests the claims of papers, and repeats the benchmarks that people cite. */
+export function paperCommand(): Command {
+  const command = new Command('paper')
+    .description(
+      'Put the claims of papers to the test, and repeat the benchmarks of federated learning, each with a sweep of its own; without a name, list them',
+    )
+    .addArgument(new Argument('[claim]', 'one of them, or all').choices(names).argParser(parseOneOf(names)))
+    .addOption(
+      oneOf(
+        new Option(
+          '--scale <name>',
+          'minutes: all claims in 15 minutes on 2 cores; night: in 8 hours; full: as published, for GPUs or patience. Without it, the smallest that the claim has',
+        ),
+        scales,
+      ).default('minutes'),
+    )
+    .option('--seeds <number>', 'runs of each setting at first; default: 4 at minutes, else 3', parseWholeFrom1('--seeds'))
+    .addOption(
+      new AliasedOption(
+        'mostSeeds',
+        '--max-seeds <number>',
+        'add runs where a comparison is not decided, up to this many; default: --seeds, or 4 at minutes, 12 at night, 6 at full',
+      ).argParser(parseWholeFrom1('--max-seeds')),
+    )
+    .option(
+      '--out <folder>',
+      'where results go, a folder for each claim, and what is there already is taken from',
+      usualPlace('results/paper'),
+    )
+    .option(
+      '--known <folder>',
+      'folder of small summaries, such as docs/results: runs that are in it are not computed again, and new ones are added',
+    )
+    .option(
+      '--only <settings>',
+      'only the rows with these settings, such as algorithm=fedavg,partition=iid; for either of two: algorithm=fedavg,algorithm=fedprox',
+      parseOnly,
+    )
+    .option('--queue <url>', 'PostgreSQL server for the queue, postgres://...: then other machines can help with `lab sweep work`')
+    .option('--dry-run', 'list the runs, estimate the time, and stop')
+  return addMachineFlags(command).action(async (name: string | undefined, given: PaperFlags) => {
+    const { threads, dryRun, only = [] } = given
+    if (!name) return list(threads)
+    const named = claims.filter((claim) => claim.name === name)
+    const isChosen = command.getOptionValueSource('scale') !== 'default'
+    const scale = isChosen || named.length === 0 ? given.scale : scalesOf(named[0])[0]
+    const flags = { ...given, scale }
+    const chosen = name === 'all' ? claims.filter((claim) => scalesOf(claim).includes(scale)) : named
+    for (const claim of chosen)
+      if (!scalesOf(claim).includes(scale))
+        command.error(`error: --scale: got "${scale}"; allowed for ${name}: ${scalesOf(claim).join(', ')}`)
+    for (const claim of chosen) {
+      const issue = issueOfOnly(only, planOfClaim(claim, scale, 1).rows)
+      if (issue) command.error(`error: --only: ${issue} (${claim.name})`)
+    }
+    if (!dryRun) return putToTheTest(chosen, flags)
+    const { first } = firstAndMost(flags)
+    const countOf = (settings: Settings) => (isWanted(settings, only) ? first : 0)
+    for (const claim of chosen) process.stdout.write(await dryRunText(planOfClaim(claim, scale, first, countOf), threads))
+  })
+}
+
+function firstAndMost({ scale, seeds, mostSeeds }: PaperFlags) {
+  const first = seeds ?? Math.min(usualSeeds[scale].first, mostSeeds ?? Number.POSITIVE_INFINITY)
+  return { first, most: Math.max(first, mostSeeds ?? seeds ?? usualSeeds[scale].most) }
+}
+
+/** Prints all claims, and how long it takes to test each on this machine. */
+async function list(threads: number): Promise<void> {
+  const speeds = new Map<string, RunSpeed>()
+  for (const claim of claims) {
+    process.stdout.write(`${claim.name} (${claim.paper})\n  ${claim.says}.\n`)
+    for (const scale of scalesOf(claim)) {
+      const plan = planOfClaim(claim, scale, usualSeeds[scale].first)
+      const time = durationText(await estimateSeconds(plan, threads, speeds))
+      process.stdout.write(`  --scale ${scale}: ${countRuns(plan)} runs, about ${time} on ${threads} threads of this machine\n`)
+    }
+  }
+}
+
+async function putToTheTest(chosen: readonly Claim[], flags: PaperFlags): Promise<void> {
+  const signal = interruptSignal()
+  for (const claim of chosen) {
+    process.stdout.write(await judgedText(claim, flags, signal))
+    if (signal.aborted) {
+      process.exitCode = 130
+      return
+    }
+  }
+}
+
+/** Runs what the claim needs, with more seeds where that can still decide something, and returns what came out. */
+async function judgedText(claim: Claim, flags: PaperFlags, signal: AbortSignal): Promise<string> {
+  const { out, scale, known: knownFolder, only = [] } = flags
+  const { first, most } = firstAndMost(flags)
+  const seeds = new Seeds(first, most)
+  const place = knownFolder ? ` --known ${shellWord(knownFolder)}` : ''
+  const chosen = only.length > 0 ? ` --only ${shellWord(only.map((part) => part.join('=')).join(','))}` : ''
+  const again = `${shownCommand} paper ${claim.name} --scale ${scale} --seeds ${first} --max-seeds ${most} --out ${shellWord(out)}${place}${chosen}`
+  for (;;) {
+    const known = knownFolder ? await readKnownRuns(knownFolder, `${claim.name}-${scale}`) : []
+    const plan = chosenPlan(claim, scale, { seeds, only, known })
+    const summary = await runSweep({ ...flags, plan, known, folder: path.join(out, plan.name), again, signal })
+    if (knownFolder) await keepSummary(knownFolder, summary)
+    const { maps, compared } = judge(claim, summary)
+    if (!signal.aborted && seeds.add([...maps.flatMap(({ places }) => places.flat()), ...compared], summary.table)) continue
+    const verdict =
+      maps.length > 0
+        ? maps.map((one) => countsText(one, claim)).join('; ')
+        : verdictText(together(compared.map(({ verdict }) => verdict)), claim)
+    const details = claim.benchmark
+      ? [...besidePublished(claim, summary).map(besideText), claim.benchmark.differs]
+      : [...maps.map((one) => mapText(one, claim)), ...compared.map((one) => comparedText(one, claim))]
+    return `${tableText(summary.table)}\n\n${claim.says} (${claim.paper})${claim.benchmark ? '' : `: ${verdict}`}\n${details.map((line) => `  ${line}\n`).join('')}\n`
+  }
+}

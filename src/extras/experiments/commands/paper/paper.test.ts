@@ -1,0 +1,218 @@
+import path from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { projectFolder } from '../../../../cli/system/paths.ts'
+import { isRow } from '../../sweep/rows.ts'
+import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { possibleChoices } from '../../sweep/tuning.ts'
+import { issueOfOnly, isWanted, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
+import { type ClaimMap, placesOf, planOfClaim, type Scale, scalesOf } from './claim.ts'
+import { claims } from './index.ts'
+import { besidePublished, besideText } from './published.ts'
+import { countsText, mapText } from './text.ts'
+import { judge, together } from './verdict.ts'
+
+/** Enough to plan a claim quickly. */
+const SEEDS = 2
+
+it('index.ts lists every claim of the folder', () => {
+  const files = import.meta.glob<object>('./claims/*.ts', { eager: true })
+  const inFolder = Object.values(files).flatMap((exports) => Object.values(exports).flatMap((value) => (value?.sweeps ? [value.name] : [])))
+  expect(claims.map(({ name }) => name).sort()).toEqual(inFolder.sort())
+})
+
+describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, claim) => {
+  const made = (scale: Scale) => {
+    const plan = planOfClaim(claim, scale, SEEDS)
+    const { rows } = plan
+    const { maps, compared } = judge(claim, { table: rows as unknown as SweepSummary['table'], runs: [] })
+    return {
+      keys: possibleChoices(plan).flatMap(({ trial, runs }) => [trial, ...runs].map(({ key }) => key)),
+      rows,
+      comparisons: [...maps.flatMap(({ places }) => places.flat()), ...compared].map(({ comparison }) => comparison),
+      published: besidePublished(claim, { table: rows as unknown as SweepSummary['table'], runs: [] }).map(({ published }) => published),
+    }
+  }
+
+  it.each(scalesOf(claim))(
+    'has at scale %s each row once that its comparisons and published results need, and all runs that docs/results knows',
+    async (scale) => {
+      const { keys, rows, comparisons, published } = made(scale)
+      const known = await readKnownRuns(path.join(projectFolder, 'docs/results'), `${claim.name}-${scale}`)
+      expect(known.filter(({ key, settings }) => Number(settings.seed) <= SEEDS && !keys.includes(key))).toEqual([])
+      expect(comparisons.length + published.length).toBeGreaterThan(0)
+      const needed = [...comparisons.flatMap(({ more, less }) => [...more, ...less]), ...published.map(({ row }) => row)]
+      const counts = needed.map((wanted) => rows.filter(({ settings }) => isRow(settings, wanted)).length)
+      expect(new Set(counts)).toEqual(new Set([1]))
+    },
+  )
+
+  it('makes every comparison and every map at one scale at least, and has all that is published', () => {
+    const all = new Set(scalesOf(claim).flatMap((scale) => [...made(scale).comparisons, ...made(scale).published].map(({ says }) => says)))
+    const maps = claim.maps.flatMap((map) => placesOf(map).flat())
+    for (const { says } of [...claim.comparisons, ...maps, ...(claim.benchmark?.rows ?? [])]) expect(all).toContain(says)
+  })
+})
+
+type Run = SweepSummary['runs'][number]
+
+/** Runs with these accuracies, for the seeds 1, 2, ...; null stands for training that diverged. */
+const runsOf = (algorithm: string, accuracies: (number | null)[], purpose: Run['purpose'] = 'result') =>
+  accuracies.map((averaged, i) => ({
+    purpose,
+    settings: { algorithm, seed: i + 1 },
+    status: averaged === null ? 'failed' : 'finished',
+    diverged: averaged === null,
+    accuracy: averaged === null ? null : { averaged, mean: 0, worst: 0 },
+  })) as unknown as Run[]
+
+function comparing(ours: Run[], range: { from?: number; to?: number }) {
+  const runs = [...ours, ...runsOf('dgc', [0.5, 0.6, 0.4]), ...runsOf('dgc', [0.9], 'trial')]
+  const table = ['gmc', 'dgc'].map((algorithm) => ({ settings: { algorithm } })) as unknown as SweepSummary['table']
+  const comparison = { says: '', more: [{ algorithm: 'gmc' }], less: [{ algorithm: 'dgc' }], ...range }
+  return judge({ ...claims[0], maps: [], comparisons: [comparison] }, { table, runs }).compared[0]
+}
+
+describe('a comparison', () => {
+  // Differences of 2, 3 and 4 points: 3 +- 4.3027 / sqrt(3), though the accuracies themselves are 10 points apart.
+  const ahead = runsOf('gmc', [0.52, 0.63, 0.44])
+
+  it('compares each seed with itself', () => {
+    const { difference, seeds } = comparing(ahead, { from: 0 })
+    expect(seeds).toBe(3)
+    expect(difference?.mean).toBeCloseTo(3, 9)
+    expect(difference?.interval?.[0]).toBeCloseTo(3 - 2.48414, 4)
+    expect(difference?.interval?.[1]).toBeCloseTo(3 + 2.48414, 4)
+  })
+
+  it.each([
+    [{ from: 0 }, 'holds'],
+    [{ from: 1 }, 'not decided'],
+    [{ from: 6 }, 'does not hold'],
+    [{ from: -6, to: 6 }, 'holds'],
+    [{ from: -5, to: 5 }, 'not decided'],
+    [{ from: -0.5, to: 0.5 }, 'does not hold'],
+  ])('expected to be %j: %s', (range, verdict) => {
+    expect(comparing(ahead, range).verdict).toBe(verdict)
+  })
+
+  it('leaves out seeds that one side lacks, and decides nothing with one', () => {
+    expect(comparing(ahead.slice(1), { from: 0 })).toMatchObject({ seeds: 2 })
+    expect(comparing(ahead.slice(2), { from: 0 })).toMatchObject({ seeds: 1, verdict: 'not decided' })
+    expect(comparing([], { from: 0 })).toMatchObject({ seeds: 0, difference: null, verdict: 'not decided' })
+  })
+
+  it('takes a model that diverged for one that guesses', () => {
+    expect(comparing(runsOf('gmc', [null, null, null]), { from: 0 }).difference?.mean).toBeCloseTo(-40, 9)
+  })
+})
+
+describe('--only', () => {
+  const niidBench = claims.find(({ name }) => name === 'niid-bench') ?? expect.fail()
+  const { rows } = planOfClaim(niidBench, 'full', 1)
+
+  it('chooses rows by their settings, whose runs keep their keys', () => {
+    const only = parseOnly('algorithm=fedavg, classesPerWorker=2')
+    expect(issueOfOnly(only, rows)).toBeNull()
+    const plan = planOfClaim(niidBench, 'full', 1, (settings) => (isWanted(settings, only) ? 1 : 0))
+    expect(plan.rows).toEqual(rows.filter(({ settings }) => settings.algorithm === 'fedavg' && settings.classesPerWorker === 2))
+    expect(plan.rows).toHaveLength(1)
+    const either = parseOnly('algorithm=scaffold,partition=iid,algorithm=fednova')
+    expect(rows.filter(({ settings }) => isWanted(settings, either)).map(({ settings }) => settings.algorithm)).toEqual([
+      'scaffold',
+      'fednova',
+    ])
+  })
+
+  it.each([
+    ['algoritm=fedavg', /^got "algoritm"; allowed: partition, .* Did you mean algorithm\?$/],
+    ['algorithm=fedavgm', /^got "algorithm=fedavgm"; allowed: fedavg, fedprox, scaffold, fednova\. Did you mean fedavg\?$/],
+    ['partition=iid,classesPerWorker=2', /^no row has all of these settings$/],
+  ])('says what is wrong with %s', (text, message) => {
+    expect(issueOfOnly(parseOnly(text), rows)).toMatch(message)
+  })
+})
+
+it('stands beside what others have published, with its seeds and its time', () => {
+  const runs = runsOf('fedavg', [0.7, 0.72, null]).map((run) => ({ ...run, seconds: 1_800 }))
+  const row = { says: 'IID', row: { algorithm: 'fedavg' }, accuracy: '71.7 %' }
+  const claim = { ...claims[0], benchmark: { rows: [row, { ...row, row: { algorithm: 'scaffold' } }], differs: '' } }
+  const results = { table: [{ settings: { algorithm: 'fedavg' } }] as unknown as SweepSummary['table'], runs }
+  expect(besidePublished(claim, results).map(besideText)).toEqual([
+    'IID: 71.0 % [58.3, 83.7]; 1 diverged (3 seeds) after 30 minutes; published: 71.7 %',
+  ])
+  const late = { ...runs[2], reached: 0.6 }
+  expect(besidePublished(claim, { ...results, runs: [late] }).map(besideText)).toEqual([
+    'IID: 60.0 %, then it diverged (1 seed) after 30 minutes; published: 71.7 %',
+  ])
+  expect(besidePublished(claim, { ...results, runs: [] }).map(besideText)).toEqual(['IID: no runs yet; published: 71.7 %'])
+})
+
+it('a claim holds when all of its comparisons do', () => {
+  expect(together(['holds', 'holds'])).toBe('holds')
+  expect(together(['holds', 'not decided'])).toBe('not decided')
+  expect(together(['holds', 'not decided', 'does not hold'])).toBe('does not hold')
+  expect(together([])).toBe('not decided')
+})
+
+describe('a map', () => {
+  const map: ClaimMap = {
+    name: 'gmc',
+    says: 'GMC is ahead of DGC',
+    rows: { title: 'local steps', values: [1, 4] },
+    columns: { title: 'alpha', values: [100, 0.1] },
+    at: (localSteps, alpha) => ({
+      more: [{ algorithm: 'gmc', localSteps, alpha }],
+      less: [{ algorithm: 'dgc', localSteps, alpha }],
+      from: 0,
+    }),
+  }
+  /** GMC is ahead by these points with the seeds 1 and 2. */
+  const results = (places: [localSteps: number, alpha: number, gains: number[]][]) => {
+    const runs = places.flatMap(([localSteps, alpha, gains]) =>
+      (['gmc', 'dgc'] as const).flatMap((algorithm) =>
+        runsOf(
+          algorithm,
+          gains.map((gain) => 0.5 + (algorithm === 'gmc' ? gain / 100 : 0)),
+        ).map((run) => ({ ...run, settings: { ...run.settings, localSteps, alpha } })),
+      ),
+    )
+    const table = places.flatMap(([localSteps, alpha]) =>
+      ['gmc', 'dgc'].map((algorithm) => ({ settings: { algorithm, localSteps, alpha } })),
+    )
+    return { runs, table } as unknown as Pick<SweepSummary, 'runs' | 'table'>
+  }
+  const all = results([
+    [1, 100, [4, 4.1]],
+    [1, 0.1, [5, 5.1]],
+    [4, 100, [-3, -3.1]],
+    [4, 0.1, [-3, 5]],
+  ])
+  const claim = { ...claims[0], maps: [map] }
+
+  it('says where the claim holds, where it does not, and where that is open', () => {
+    const { maps, compared } = judge(claim, all)
+    expect(compared).toEqual([])
+    expect(countsText(maps[0])).toBe('holds in 2 of 4 settings, does not hold in 1, not decided in 1')
+    expect(countsText(maps[0], { isReconstructed: true })).toBe(
+      'holds in 2 of 4 settings, not reproduced by our reconstruction in 1, not decided in 1',
+    )
+    expect(mapText(maps[0])).toBe(
+      'GMC is ahead of DGC. Holds: local steps 1 with alpha 100, 0.1. Does not hold: local steps 4 with alpha 100. Not decided: local steps 4 with alpha 0.1.',
+    )
+  })
+
+  it('is not drawn for a sweep that lacks a place', () => {
+    expect(judge(claim, results([[1, 100, [4, 4.1]]])).maps).toEqual([])
+  })
+
+  it('gets more seeds where it is not decided, up to a limit', () => {
+    const seeds = new Seeds(2, 5)
+    const places = judge(claim, all).maps[0].places.flat()
+    const counts = () => all.table.map(({ settings }) => seeds.of(settings))
+    expect(seeds.add(places, all.table)).toBe(true)
+    expect(counts()).toEqual([2, 2, 2, 2, 2, 2, 4, 4])
+    expect(seeds.add(places, all.table)).toBe(true)
+    expect(counts()).toEqual([2, 2, 2, 2, 2, 2, 5, 5])
+    expect(seeds.add(places, all.table)).toBe(false)
+  })
+})

@@ -1,0 +1,125 @@
+/* `lab record`: makes the record of a run from its folder, and runs a record again to see whether it holds. */
+
+import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { Command } from 'commander'
+import { simulateHere } from '../../../cli/commands/simulate.ts'
+import { ensureDataset } from '../../../cli/datasets/prepare-dataset.ts'
+import type { Extras } from '../../../cli/extras.ts'
+import { parseWholeFrom1 } from '../../../cli/flags/flag-values.ts'
+import { carryOut } from '../../../cli/runs/planned-run.ts'
+import { makeResultsFolder, ResultsError, summaryIn } from '../../../cli/runs/results.ts'
+import { Interrupted } from '../../../cli/system/interrupt.ts'
+import { progressLine } from '../../../cli/system/progress.ts'
+import { usualPlace } from '../../../cli/system/user-paths.ts'
+import { readMetricHeader } from '../../../cluster/index.ts'
+import { ConfigError, messageOf, parseRunConfig } from '../../../engine/index.ts'
+import { outcomeOf, type Verdict, verdictOf, verdictOfSettings } from '../leaderboard/outcome.ts'
+import { dataSha256Of, type RunRecord, recordOf, recordText } from '../leaderboard/record.ts'
+import { whyNoEntry } from '../leaderboard/tables.ts'
+import { readRecordFile, recordsPage } from './records.ts'
+
+interface Flags {
+  by?: string
+  out?: string
+  threads?: number
+  backend?: string
+  markdown?: boolean
+}
+
+/** 1 is that of every command for what cannot be read or run. */
+const exitCodes = { holds: 0, fails: 2, reproduced: 3 } satisfies Record<Verdict['status'], number>
+
+export function recordCommand(extras: Extras): Command {
+  return new Command('record')
+    .description('Run a record again and say whether it holds, or make one of a finished run')
+    .argument('<file-or-folder>', 'a record to check, or the folder of a run to make one of')
+    .option('--by <name>', 'who has made the run; needed to make a record')
+    .option('--out <file-or-folder>', 'the new record (default: record.json in the run’s folder), or the folder for the results of a check')
+    .option('--threads <number>', 'threads of a check; default: one for each core. The numbers are the same', parseWholeFrom1('--threads'))
+    .option('--backend <name>', 'backend of a check, such as wgsl for the GPU; default: that of the record, which alone gives its hash')
+    .option('--markdown', 'print docs/records.md, with the tables of the records in this folder')
+    .addHelpText(
+      'after',
+      '\nExit codes of a check: 0 it holds, 1 it cannot be read or run, 2 it does not hold,\n3 accuracy and bytes are reproduced, with another copy of the data set or another backend, which give another hash.',
+    )
+    .action(async (place: string, flags: Flags) => {
+      if (flags.markdown) process.stdout.write(await recordsPage(place))
+      else if ((await stat(place).catch(() => null))?.isDirectory()) await make(place, flags)
+      else await check(extras, place, flags)
+    })
+}
+
+async function make(folder: string, { by, out = path.join(folder, 'record.json') }: Flags): Promise<void> {
+  const run = await runIn(folder)
+  if (by === undefined) throw new ConfigError([{ field: '--by', message: 'got nothing; a record needs the name of who has made it' }])
+  // What is wrong with the run is said before a data set is fetched for it.
+  const made = recordOf(run, { by, dataSha256: null })
+  const record = { ...made, dataSha256: await dataOf(made) }
+  try {
+    await mkdir(path.dirname(out), { recursive: true })
+    await writeFile(out, recordText(record))
+  } catch (error) {
+    throw new ResultsError(`--out got ${JSON.stringify(out)}, where no file can be written (${messageOf(error)})`)
+  }
+  process.stdout.write(`${claimOf(record)}written to ${out}\n`)
+}
+
+async function runIn(folder: string) {
+  try {
+    const summary = await summaryIn(folder)
+    if (summary?.schema !== 'tabswarm/summary/1') throw new Error('it has no summary.json of a run')
+    const [header] = (await readFile(path.join(folder, 'metrics.jsonl'), 'utf8')).split('\n', 1)
+    return { summary, from: readMetricHeader(header).from }
+  } catch (error) {
+    throw new ResultsError(
+      `${folder} is not the folder of a run (${messageOf(error)}); expected one that simulate has written, or a record`,
+    )
+  }
+}
+
+async function check(extras: Extras, file: string, { by, out = usualPlace('results'), threads, backend }: Flags): Promise<void> {
+  if (by !== undefined)
+    throw new ConfigError([{ field: '--by', message: `got ${JSON.stringify(by)}; allowed with the folder of a run, and ${file} is none` }])
+  const record = await readRecordFile(file)
+  process.stdout.write(claimOf(record))
+  const verdict = verdictOfSettings(record) ?? (await repeat(extras, record, { out, threads }, backend))
+  process.stdout.write([verdict.text, ...verdict.differences.map((line) => `  ${line}`), ''].join('\n'))
+  process.exitCode = exitCodes[verdict.status]
+}
+
+async function repeat(
+  extras: Extras,
+  record: RunRecord,
+  flags: { out: string; threads?: number },
+  backend: string = record.config.backend,
+): Promise<Verdict> {
+  const config = parseRunConfig({ ...record.config, backend })
+  await makeResultsFolder(flags.out)
+  const dataSha256 = await dataOf(record)
+  if (dataSha256 !== record.dataSha256)
+    process.stderr.write(`This copy of ${record.config.dataset} is not that of the record, so expect similar figures, not the same.\n`)
+  const { summary } = await carryOut(extras, { config, out: flags.out }, (run) => simulateHere(run, flags))
+  if (summary.status !== 'finished') throw new Interrupted()
+  return verdictOf(record, { dataSha256, result: outcomeOf(summary), backend: summary.workers[0].backend ?? backend })
+}
+
+function dataOf({ config }: RunRecord): Promise<string | null> {
+  const line = progressLine(config.dataset)
+  return dataSha256Of(config.dataset, (name) =>
+    ensureDataset(name, { onProgress: ({ stage, fraction, detail }) => line.update(stage, fraction, detail) }),
+  )
+}
+
+/** What a record says, and whether it qualifies for the tables. */
+function claimOf(record: RunRecord): string {
+  const { accuracy, steps, bytes, images } = record.result
+  const [shownBytes, shownImages] = [bytes, images].map((count) => count.toLocaleString('en-US'))
+  const issues = whyNoEntry(record).map(({ field, message }) => `  ${field}: ${message}`)
+  return [
+    `${record.by}: ${(100 * accuracy).toFixed(2)} % on ${record.config.dataset} after ${steps} steps, ${shownBytes} bytes and ${shownImages} images`,
+    issues.length === 0 ? 'It qualifies for the tables.' : 'It does not qualify for the tables:',
+    ...issues,
+    '',
+  ].join('\n')
+}

@@ -1,0 +1,91 @@
+/* Reads files with records, and writes the page with their tables. */
+
+import { readdir } from 'node:fs/promises'
+import path from 'node:path'
+import { ResultsError } from '../../../cli/runs/results.ts'
+import { readTextFile } from '../../../cli/system/read-files.ts'
+import { ConfigError, findAlgorithm, messageOf, nameOfRule, parseJsonText, TextError } from '../../../engine/index.ts'
+import { flagOf, markdownTable } from '../../../library/index.ts'
+import { TOLERANCE, verdictOfSettings } from '../leaderboard/outcome.ts'
+import { type RunRecord, readRecord } from '../leaderboard/record.ts'
+import { GOAL, TASK, tables, whyNoEntry } from '../leaderboard/tables.ts'
+
+/** A record has two kilobytes, and a few more with a typed rule. */
+const MAX_BYTES = 1_000_000
+
+/** @throws ResultsError that names the file, and what is wrong with it */
+export async function readRecordFile(file: string): Promise<RunRecord> {
+  try {
+    return readRecord(parseJsonText(await readTextFile(file, MAX_BYTES)))
+  } catch (error) {
+    if (error instanceof TextError) throw new ResultsError(`${file} ${error.message}; expected a record, or the folder of a run`)
+    throw error instanceof ConfigError ? refusal(file, error.message.split('\n')) : error
+  }
+}
+
+const refusal = (file: string, lines: string[]) => new ResultsError(lines.map((line) => `${file}: ${line}`).join('\n'))
+
+interface Entry extends RunRecord {
+  name: string
+}
+
+async function entriesIn(folder: string): Promise<Entry[]> {
+  const names = await readdir(folder).catch((error: unknown) => {
+    throw new ResultsError(`${folder} cannot be read (${messageOf(error)}); expected a folder with records`)
+  })
+  const entries: Entry[] = []
+  for (const name of names.filter((name) => name.endsWith('.json')).sort()) {
+    const file = path.join(folder, name)
+    const record = await readRecordFile(file)
+    const broken = [
+      ...whyNoEntry(record).map(({ field, message }) => `${field}: ${message}`),
+      ...(verdictOfSettings(record)?.differences ?? []),
+    ]
+    if (broken.length > 0) throw refusal(file, broken)
+    entries.push({ ...record, name })
+  }
+  return entries
+}
+
+/** Names come from strangers, and must not become links, markup or columns. */
+const plain = (text: string) => text.replace(/[\\`*_[\]<>|&]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+
+function rowOf({ name, by, config: { algorithm, model }, result }: Entry): string[] {
+  const method = nameOfRule(String(algorithm.rule ?? '')).trim() || (findAlgorithm(algorithm)?.title ?? algorithm.id)
+  return [
+    `[${plain(method)}](../records/${encodeURIComponent(name)})`,
+    model,
+    Math.round(result.bytes / 1e6).toLocaleString('en-US'),
+    result.images.toLocaleString('en-US'),
+    (100 * result.accuracy).toFixed(2),
+    plain(by),
+  ]
+}
+
+/** The text of docs/records.md. @throws ResultsError if a file in the folder does not qualify */
+export async function recordsPage(folder: string): Promise<string> {
+  const entries = await entriesIn(folder)
+  const flags = Object.entries(TASK).map(([path, value]) => `${flagOf({ path })} ${value}`)
+  const rankings = tables.map(({ least, admits = () => true }) =>
+    entries.filter(({ config }) => admits(config)).sort((a, b) => a.result[least] - b.result[least]),
+  )
+  const rows = rankings[0].map((entry) => [...rankings.map((ranking) => String(ranking.indexOf(entry) + 1 || '')), ...rowOf(entry)])
+  const header = [...tables.map(({ title }) => title), 'algorithm', 'model', 'MB', 'images', '%', 'by']
+  return `# Leaderboard
+
+Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/cluster/records/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](reference/communication.md#batchnorm-calibration).
+
+\`\`\`sh
+node scripts/lab.mjs simulate --recipe slow-network ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
+node scripts/lab.mjs record results/RUN --by NAME --out records/METHOD.json
+node scripts/lab.mjs record records/METHOD.json    # runs it again: does it hold?
+node scripts/lab.mjs record records --markdown > docs/records.md
+\`\`\`
+
+The dashboard exports and opens records too. The first columns give an entry's place in each ranking.
+
+${rows.length > 0 ? markdownTable(header, rows, { isAligned: false }) : 'No entry yet.'}
+
+[Few bytes](cifar10.md#few-bytes) explains the entries with Muon. The others are barely tuned, have a larger model with GroupNorm, and send 32-bit values without compressing the downlink, so the table does not compare algorithms. All were made with [a copy of CIFAR-10](cifar10.md#the-copy-of-cifar-10) that differs from the official files. With those, or on a GPU (\`--backend wgsl\`), a check cannot give the same hash. It then calls the accuracy reproduced if it is at most ${100 * TOLERANCE.accuracy} point lower, and the bytes if they are at most ${100 * TOLERANCE.bytes} % more.
+`
+}

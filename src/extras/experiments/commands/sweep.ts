@@ -1,0 +1,169 @@
+import { existsSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { Command, Option } from 'commander'
+import { oneOf, parseNumber } from '../../../cli/flags/flag-values.ts'
+import { makeResultsFolder, ResultsError, writeWhole } from '../../../cli/runs/results.ts'
+import { interruptSignal } from '../../../cli/system/interrupt.ts'
+import { openBrowser } from '../../../cli/system/open-browser.ts'
+import { shellWord, shownCommand } from '../../../cli/system/paths.ts'
+import { makeReady } from '../../../cli/system/set-up.ts'
+import { usualPlace } from '../../../cli/system/user-paths.ts'
+import { ConfigError, shown, WHY_NO_QUEUE } from '../../../engine/index.ts'
+import { svgOf } from '../figures/drawing.ts'
+import { drawFigure, figureWidths, MAX_LINES } from '../figures/figure.ts'
+import { loadFont } from '../figures/font.ts'
+import { type FigureAxisName, figureAxes, figureOf } from '../figures/methods.ts'
+import { pdfOf } from '../figures/pdf.ts'
+import { tableText } from '../sweep/table.ts'
+import { sweepsIn } from './report/files.ts'
+import { methodsIn } from './report/page.ts'
+import { ArtifactTransfer } from './sweep/artifact-transfer.ts'
+import { openServer } from './sweep/database.ts'
+import { defaultsIn, planIn } from './sweep/defaults.ts'
+import { dryRunText } from './sweep/estimate.ts'
+import { withUserData } from './sweep/of-user-data.ts'
+import { type Job, SweepQueue } from './sweep/queue.ts'
+import { readSweepFile } from './sweep/read.ts'
+import { addMachineFlags, type MachineFlags, runSweep } from './sweep/run-sweep.ts'
+import { work } from './sweep/work.ts'
+
+interface SweepFlags extends MachineFlags {
+  out?: string
+  queue?: string
+  dryRun?: boolean
+}
+
+interface WorkFlags extends MachineFlags {
+  queue: string
+  scratch?: string
+  idle: number
+}
+
+/** `lab sweep`: carries out all runs that a file describes. With `lab sweep work`, other machines help. */
+export function sweepCommand(): Command {
+  const command = new Command('sweep')
+    .description('Run a whole table of experiments with simulated workers; repeat the command to continue after an interruption')
+    .argument('<file>', 'YAML file that says what all runs have in common, what varies, and what is tuned')
+    .option('--out <folder>', 'folder for the results; runs that it already contains are reused; default: results/NAME')
+    .option('--queue <url>', 'PostgreSQL server for the queue (postgres://...), so that other machines can help with `lab sweep work`')
+    .option('--dry-run', 'only check the file, list the runs and estimate the time')
+    .enablePositionalOptions()
+    .addCommand(workCommand())
+    .addCommand(showCommand())
+    .addCommand(figureCommand())
+  return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
+    const written = await readSweepFile(file)
+    if ((written.source || written.onnx) && flags.queue !== undefined)
+      throw new ConfigError([
+        { field: '--queue', message: `not allowed for a sweep over your own ${written.source ? 'data' : 'model'}: ${WHY_NO_QUEUE}` },
+      ])
+    const folder = flags.out ?? usualPlace(path.join('results', written.name))
+    const sweep = await withUserData(written, await defaultsIn(folder, written))
+    const plan = await planIn(folder, sweep)
+    for (const note of new Set([...sweep.notes, ...(plan.notes ?? [])])) process.stderr.write(`${note}\n`)
+    if (flags.dryRun) process.stdout.write(await dryRunText(plan, flags.threads))
+    else {
+      const again = `${shownCommand} sweep ${shellWord(file)} --out ${shellWord(folder)}`
+      const { table, status } = await runSweep({ ...flags, sweep, plan, folder, again, signal: interruptSignal() })
+      process.stdout.write(`${tableText(table)}\n`)
+      if (status === 'stopped') process.exitCode = 130
+    }
+  })
+}
+
+function showCommand(): Command {
+  return new Command('show')
+    .description('Show the results of a sweep in the browser, and follow them while it goes on')
+    .argument('<folder>', 'of the sweep, as results/NAME')
+    .action(async (folder: string) => {
+      if (!['runs', 'summary.json'].some((name) => existsSync(path.join(folder, name))))
+        throw new ResultsError(`got ${JSON.stringify(folder)}, which contains no sweep; expected the folder that was given as --out`)
+      await makeReady({ build: true })
+      const { startServer } = await import('../../../cli/server/index.ts')
+      const { sweepRoutes } = await import('./sweep/routes.ts')
+      const server = await startServer({ routes: sweepRoutes(folder) })
+      const page = `${server.url}sweep.html?follow`
+      process.stdout.write(`${folder} is shown at ${page} (Ctrl-C stops it)\n`)
+      openBrowser(page)
+      await new Promise((resolve) => interruptSignal().addEventListener('abort', resolve))
+      await server.close()
+    })
+}
+
+interface FigureFlags {
+  out: string
+  x: FigureAxisName
+  width: keyof typeof figureWidths
+}
+
+function figureCommand(): Command {
+  return new Command('figure')
+    .description('Draw the accuracy of all rows as a figure for a paper, and print its caption')
+    .argument('<folder>', 'of the sweep, as results/NAME')
+    .option('--out <file>', 'the figure, as .pdf or .svg', 'figure.pdf')
+    .addOption(oneOf(new Option('--x <name>', 'what the horizontal axis counts').default('steps'), Object.keys(figureAxes)))
+    .addOption(
+      oneOf(
+        new Option('--width <name>', 'that of a column, 3.25 inches, or of a page with two, 6.75').default('column'),
+        Object.keys(figureWidths),
+      ),
+    )
+    .action(async (folder: string, { out, x, width }: FigureFlags) => {
+      const isPdf = /\.pdf$/i.test(out)
+      if (!isPdf && !/\.svg$/i.test(out))
+        throw new ConfigError([{ field: '--out', message: `got ${shown(out)}; allowed: files ending in .pdf or .svg` }])
+      const [sweep, second] = await sweepsIn(folder)
+      if (second) throw new ResultsError(`got ${shown(folder)}, which contains several sweeps; expected the folder of one`)
+      const methods = methodsIn(sweep)
+      if (methods.length === 0) throw new ResultsError(`no run in ${folder} has finished, so there is nothing to draw yet`)
+      const { figure, caption, note } = figureOf(methods.slice(0, MAX_LINES), x)
+      const drawing = drawFigure(figure, figureWidths[width])
+      await writeWhole(out, isPdf ? pdfOf(drawing, await loadFont()) : svgOf(drawing))
+      if (methods.length > MAX_LINES)
+        process.stderr.write(`drawn are the first ${MAX_LINES} of ${methods.length} rows; more lines could not be told apart\n`)
+      if (note) process.stderr.write(`${note}\n`)
+      process.stderr.write(`${out} has the figure. Its caption:\n`)
+      process.stdout.write(`${caption}\n`)
+    })
+}
+
+function workCommand(): Command {
+  const command = new Command('work')
+    .description('Let this machine help with the sweeps in a queue; use as many machines as you like')
+    .requiredOption('--queue <url>', 'the same as for `lab sweep`')
+    .option('--scratch <folder>', 'folder for unfinished runs; default: a temporary folder')
+    .option('--idle <minutes>', 'quit after this long without work', parseNumber('--idle', { min: 0 }), 10)
+  return addMachineFlags(command).action(
+    async ({
+      queue: url,
+      scratch = path.join(tmpdir(), `tabswarm-${process.pid}`),
+      idle,
+      threads,
+      parallel = threads,
+      lease,
+    }: WorkFlags) => {
+      await makeResultsFolder(scratch)
+      const signal = interruptSignal()
+      const database = await openServer(url)
+      const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: false })
+      process.stderr.write(`ready for runs, on ${threads} threads\n`)
+      let busyMs = performance.now()
+      const isOver = () => performance.now() - busyMs >= 60_000 * idle
+      const onBusy = () => {
+        busyMs = performance.now()
+      }
+      const onTake = ({ key, config: { algorithm, model, workers, seed } }: Job) =>
+        process.stderr.write(`run ${key}: ${algorithm.id}, ${model}, ${workers} workers, seed ${seed}\n`)
+      const onRestart = (message: string) => process.stderr.write(`${message}\n`)
+      const artifacts = new ArtifactTransfer(database, queue.me)
+      try {
+        await work({ threads, parallel, queue, artifacts, folder: scratch, signal, isOver, onBusy, onTake, onRestart })
+      } finally {
+        await queue.close()
+      }
+      process.stderr.write(signal.aborted ? 'stopped; what was under way is saved, and others go on with it\n' : 'nothing left to do\n')
+      if (signal.aborted) process.exitCode = 130
+    },
+  )
+}

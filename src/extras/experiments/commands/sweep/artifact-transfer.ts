@@ -1,0 +1,99 @@
+import { createReadStream } from 'node:fs'
+import { appendFile, open, rename, rm, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { promisify } from 'node:util'
+import { gunzip, gzip } from 'node:zlib'
+import { CHECKPOINT_FILE, MODEL_FILE } from '../../../../cli/runs/results.ts'
+import type { Database, Query } from './database.ts'
+
+const METRICS = 'metrics.jsonl'
+/** Only files with these names are written, because others who can write to the database must not choose where files go. */
+const FILES = [MODEL_FILE, METRICS, CHECKPOINT_FILE, 'config.json', 'summary.json']
+const PART_BYTES = 16 * 2 ** 20
+
+/**
+ * Transfers the files of runs between machines: to the one that collects the results, or to one that continues a run. Files go through the
+ * queue's database, so the machines need no shared disk. Only new metrics are sent each time.
+ */
+export class ArtifactTransfer {
+  /** how much of each run's metrics is in the database, and in how many parts */
+  private readonly sent = new Map<string, { bytes: number; parts: number }>()
+
+  constructor(
+    private readonly database: Database,
+    private readonly machine: string,
+  ) {}
+
+  /** Sends a checkpoint, so that another machine can continue it. @param bytes length of the metrics when the run was saved */
+  async sendSaved(key: string, folder: string, bytes: number): Promise<void> {
+    await this.send(key, folder, bytes, ['config.json', CHECKPOINT_FILE])
+  }
+
+  /** Sends the results of a run that is over. A run that failed early has no files. */
+  async sendResults(key: string, folder: string): Promise<void> {
+    const metrics = await stat(path.join(folder, METRICS)).catch(() => null)
+    const model = (await stat(path.join(folder, MODEL_FILE)).catch(() => null)) ? [MODEL_FILE] : []
+    if (metrics) await this.send(key, folder, metrics.size, [...model, 'config.json', 'summary.json'])
+  }
+
+  /** Writes the files of a run into its folder, the summary last. Resolves with false if there are none. */
+  async fetch(key: string, folder: string): Promise<boolean> {
+    const parts = await this.database.query<{ name: string; part: number }>(
+      'select name, part from tabswarm.file where run = $1 and name = any($2) order by name, part',
+      [key, FILES],
+    )
+    const names = [...new Set(parts.map(({ name }) => name))]
+    for (const name of names) await rm(path.join(folder, `${name}.new`), { force: true })
+    for (const { name, part } of parts) {
+      const [{ data }] = await this.database.query<{ data: Uint8Array }>(
+        'select data from tabswarm.file where run = $1 and name = $2 and part = $3',
+        [key, name, part],
+      )
+      await appendFile(path.join(folder, `${name}.new`), name === METRICS ? await promisify(gunzip)(data) : data)
+    }
+    for (const name of names) await rename(path.join(folder, `${name}.new`), path.join(folder, name))
+    if (names.includes(METRICS)) {
+      const { size } = await stat(path.join(folder, METRICS))
+      this.sent.set(key, { bytes: size, parts: parts.filter(({ name }) => name === METRICS).length })
+    } else this.sent.delete(key)
+    return names.length > 0
+  }
+
+  private async send(key: string, folder: string, bytes: number, names: string[]): Promise<void> {
+    const before = this.sent.get(key) ?? { bytes: 0, parts: 0 }
+    const newParts = await compressedParts(path.join(folder, METRICS), before.bytes, bytes)
+    await this.database.transaction(async (query) => {
+      // If this machine was away for longer than its lease, another one has taken over the run.
+      const own = await query('select id from tabswarm.run where id = $1 and machine = $2 for update', [key, this.machine])
+      if (own.length === 0) return
+      // A machine that was lost may have sent more of the metrics than this one has.
+      await query('delete from tabswarm.file where run = $1 and (name <> $2 or part >= $3)', [key, METRICS, before.parts])
+      for (const [i, part] of newParts.entries()) await add(query, key, METRICS, before.parts + i, part)
+      for (const name of names) {
+        let part = 0
+        // Sent in parts, because a checkpoint may not fit into memory.
+        for await (const data of createReadStream(path.join(folder, name), { highWaterMark: PART_BYTES }))
+          await add(query, key, name, part++, data)
+      }
+    })
+    this.sent.set(key, { bytes, parts: before.parts + newParts.length })
+  }
+}
+
+async function add(query: Query, key: string, name: string, part: number, data: Uint8Array): Promise<void> {
+  await query('insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4)', [key, name, part, data])
+}
+
+async function compressedParts(name: string, from: number, to: number): Promise<Buffer[]> {
+  const parts: Buffer[] = []
+  const file = await open(name)
+  try {
+    for (let start = from; start < to; start += PART_BYTES) {
+      const { buffer, bytesRead } = await file.read(Buffer.alloc(Math.min(PART_BYTES, to - start)), { position: start })
+      parts.push(await promisify(gzip)(buffer.subarray(0, bytesRead)))
+    }
+  } finally {
+    await file.close()
+  }
+  return parts
+}

@@ -1,0 +1,45 @@
+import { inNode } from '../../../../cli/system/tunings.ts'
+import { computingSeconds } from '../../../../cluster/index.ts'
+import { measureRunSpeed, type RunSpeed, speedKeyOf } from '../../../../engine/index.ts'
+import type { SweepPlan } from '../../sweep/plan.ts'
+import { settingsText } from '../../sweep/table.ts'
+import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
+
+/**
+ * Estimates how long a sweep takes on this machine, by measuring a few steps of each model. Time for sending and compressing is not included.
+ *
+ * @param speeds earlier measurements, to which new ones are added
+ */
+export async function estimateSeconds(plan: SweepPlan, threads: number, speeds = new Map<string, RunSpeed>()): Promise<number> {
+  let seconds = 0
+  for (const { config } of expectedRuns(plan)) {
+    const key = speedKeyOf(config)
+    const speed = speeds.get(key) ?? (await measureRunSpeed(config, inNode))
+    speeds.set(key, speed)
+    seconds += computingSeconds(config, speed)
+  }
+  return seconds / threads
+}
+
+/** Lists the runs of a sweep, and estimates how long they take. */
+export async function dryRunText(plan: SweepPlan, threads: number): Promise<string> {
+  const lines = plan.rows.flatMap(({ choices }) => [
+    ...(choices.length > 1 ? choices.map(({ trial }) => `${settingsText(trial.settings)}: a trial, on held-out images`) : []),
+    ...choices[0].runs.map(({ settings }) =>
+      choices.length > 1 ? `${settingsText({ ...settings, ...unknownOf(choices[0].tuned) })}` : settingsText(settings),
+    ),
+  ])
+  if (plan.rows.some(({ choices }) => choices.some(({ beyond }) => beyond)))
+    lines.push('more trials where the best learning rate lies at an edge')
+  const [seconds, runs] = [await estimateSeconds(plan, threads), countRuns(plan)]
+  return `${lines.join('\n')}\n${runs} run${runs === 1 ? '' : 's'}, about ${durationText(seconds)} on ${threads} threads of this machine\n`
+}
+
+const unknownOf = (tuned: object) => Object.fromEntries(Object.keys(tuned).map((name) => [name, 'the best']))
+
+/** A duration in a suitable unit, such as `14 minutes`. */
+export function durationText(seconds: number): string {
+  if (seconds < 120) return `${Math.ceil(seconds)} s`
+  if (seconds < 7_200) return `${Math.round(seconds / 60)} minutes`
+  return seconds < 172_800 ? `${(seconds / 3_600).toFixed(1)} hours` : `${(seconds / 86_400).toFixed(1)} days`
+}

@@ -1,0 +1,49 @@
+import { randomBytes } from 'node:crypto'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { parseRunConfig } from '../../../../engine/index.ts'
+import { type Database, openEmbedded } from './database.ts'
+import { SweepQueue } from './queue.ts'
+
+const key = randomBytes(16).toString('hex')
+let folder: string
+let database: Database
+
+beforeEach(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-queue-'))
+  database = await openEmbedded(path.join(folder, 'queue'))
+})
+afterEach(async () => {
+  await database.close()
+  await rm(folder, { recursive: true, force: true })
+})
+
+it('gives a run up after 21 lost machines, however often it was stopped', async () => {
+  const queue = await SweepQueue.open(database, { threads: 1, leaseSeconds: 60, alone: true })
+  const other = await SweepQueue.open(database, { threads: 1, leaseSeconds: 60, alone: false })
+  await queue.offer([{ key, config: parseRunConfig({ workers: 1 }), turn: 1 }])
+  const stop = async () => {
+    expect((await queue.take())?.key).toBe(key)
+    await queue.giveBack(key)
+  }
+  const lose = async () => {
+    expect((await queue.take())?.key).toBe(key)
+    await database.query('delete from tabswarm.machine where id = $1', [queue.me])
+    await other.renew(new Map())
+  }
+  expect(await queue.count([key, randomBytes(16).toString('hex')])).toBe(1)
+  for (let i = 0; i < 2; i++) await stop()
+  for (let i = 0; i < 20; i++) await lose()
+  await stop()
+  expect(await queue.states()).toEqual(new Map())
+  expect(await queue.waiting()).toBe(1)
+
+  await lose()
+  expect((await queue.states()).get(key)?.outcome).toEqual({
+    status: 'failed',
+    message: 'the process that computed it was lost 21 times',
+  })
+  expect(await queue.take()).toBeNull()
+})

@@ -1,0 +1,262 @@
+import { randomUUID } from 'node:crypto'
+import { hostname } from 'node:os'
+import { setTimeout } from 'node:timers/promises'
+import type PgBoss from 'pg-boss'
+import { type RunConfig, readPastConfig, storedConfig } from '../../../../engine/index.ts'
+import type { Database, Query } from './database.ts'
+
+export interface Job {
+  /** hash of the run's configuration */
+  key: string
+  config: RunConfig
+}
+
+export interface TakenJob extends Job {
+  /** steps that other machines had done when they last reported */
+  steps: number
+}
+
+export interface OfferedJob extends Job {
+  /** Jobs with a lower number are taken first. */
+  turn: number
+}
+
+/** How far a run is. */
+export interface Progress {
+  /** gradient steps that all workers have done */
+  steps: number
+  /** accuracy of the averaged model at the last evaluation */
+  accuracy: number | null
+  /** training time from the beginning of the run */
+  seconds: number
+  threads: number
+}
+
+/** How a run ended. */
+export interface RunOutcome {
+  status: 'finished' | 'failed'
+  /** why it failed */
+  message?: string
+  /** Training diverged, so the run would fail again. */
+  diverged?: boolean
+}
+
+export interface JobState extends Progress {
+  /** host name of the machine that computes it; null while it waits */
+  machine: string | null
+  outcome: RunOutcome | null
+}
+
+export interface Machine {
+  name: string
+  threads: number
+  runs: number
+}
+
+const QUEUE = 'runs'
+const MAX_GOODBYE_MS = 5_000
+/** A run whose machine was lost this often fails, because it is probably what crashes the machines. */
+const MAX_LOSSES = 20
+
+/*
+ * pg-boss manages the queue. These tables hold the rest: machines, each with a lease that it renews while it works; the progress of runs; and
+ * their files. The lock is for machines that start at the same moment, so that only one creates the tables.
+ */
+const tables = `
+  begin;
+  select pg_advisory_xact_lock(7462519);
+  create schema if not exists tabswarm;
+  create table if not exists tabswarm.machine (id uuid primary key, name text not null, threads int not null, lease timestamptz not null);
+  create table if not exists tabswarm.run (
+    id uuid primary key, machine uuid, ran_on text, steps int not null default 0, accuracy float8, seconds float8 not null default 0,
+    threads int not null default 1, outcome jsonb);
+  alter table tabswarm.run add column if not exists losses int not null default 0;
+  create table if not exists tabswarm.file (
+    run uuid not null, name text not null, part int not null, data bytea not null, saved timestamptz not null default now(),
+    primary key (run, name, part));
+  commit;`
+
+/** The queue of runs, in a database that several machines can share. */
+export class SweepQueue {
+  /** this machine's id */
+  readonly me = randomUUID()
+
+  private constructor(
+    private readonly database: Database,
+    private readonly boss: PgBoss,
+    private readonly threads: number,
+    private readonly leaseSeconds: number,
+  ) {}
+
+  /** @param alone whether no other machine uses the database. Runs that were interrupted are then free at once, not only after the lease */
+  static async open(
+    database: Database,
+    { threads, leaseSeconds, alone }: { threads: number; leaseSeconds: number; alone: boolean },
+  ): Promise<SweepQueue> {
+    const { default: Boss } = await import('pg-boss')
+    // With `supervise`, pg-boss would treat a run of more than a day as lost.
+    const boss = new Boss({ db: executing(database.query), schema: 'tabswarm_queue', supervise: false, schedule: false })
+    boss.on('error', () => {})
+    await boss.start()
+    await boss.createQueue(QUEUE)
+    await database.query(tables)
+    if (alone) await database.query(`update tabswarm.machine set lease = '-infinity'`)
+    const queue = new SweepQueue(database, boss, threads, leaseSeconds)
+    await queue.renew(new Map())
+    return queue
+  }
+
+  /** A machine that does not renew its lease for this long loses its runs. */
+  get leaseMs(): number {
+    return 1_000 * this.leaseSeconds
+  }
+
+  /** Adds jobs that are not in the queue yet. */
+  async offer(jobs: readonly OfferedJob[]): Promise<void> {
+    if (jobs.length === 0) return
+    await this.boss.insert(
+      jobs.map(({ key, config, turn }) => ({ id: key, name: QUEUE, data: { config: storedConfig(config) }, priority: -turn })),
+    )
+  }
+
+  /** Removes all other runs that wait. Their progress stays, so they continue if they are offered again. */
+  async keepOnly(keys: readonly string[]): Promise<void> {
+    await this.database.query(`delete from tabswarm_queue.job where name = $1 and state < 'active' and id <> all($2::uuid[])`, [
+      QUEUE,
+      keys,
+    ])
+  }
+
+  /** Takes the next run from the queue for this machine; null if there is none. */
+  take(): Promise<TakenJob | null> {
+    return this.database.transaction(async (query) => {
+      const [job] = await this.boss.fetch<{ config: unknown }>(QUEUE, { db: executing(query) })
+      if (!job) return null
+      const [{ steps }] = await query<{ steps: number }>(
+        `insert into tabswarm.run (id, machine, ran_on) values ($1, $2, $3)
+         on conflict (id) do update set machine = excluded.machine, ran_on = excluded.ran_on returning steps`,
+        [job.id, this.me, hostname()],
+      )
+      return { key: keyOfId(job.id), config: readPastConfig(job.data.config), steps }
+    })
+  }
+
+  /** The number of these runs that are in the queue, whether they wait, are under way or are over. */
+  async count(keys: readonly string[]): Promise<number> {
+    const [{ count }] = await this.database.query<{ count: number }>(
+      'select count(*)::int as count from tabswarm_queue.job where name = $1 and id = any($2::uuid[])',
+      [QUEUE, keys],
+    )
+    return count
+  }
+
+  /** The number of runs that no machine is working on. */
+  waiting(): Promise<number> {
+    return this.boss.getQueueSize(QUEUE)
+  }
+
+  /**
+   * Renews this machine's lease, stores the progress of its runs, and frees the runs of machines whose lease has expired.
+   * Resolves with the keys of runs that this machine has lost, because its own lease had expired.
+   */
+  async renew(running: ReadonlyMap<string, Progress>): Promise<string[]> {
+    const progress = [...running].map(([id, own]) => ({ id, ...own }))
+    return this.database.transaction(async (query) => {
+      await query(
+        `insert into tabswarm.machine values ($1, $2, $3, now() + $4::float8 * interval '1 second')
+         on conflict (id) do update set lease = excluded.lease`,
+        [this.me, hostname(), this.threads, this.leaseSeconds],
+      )
+      const own = await query<{ id: string }>(
+        `update tabswarm.run set steps = now.steps, accuracy = now.accuracy, seconds = now.seconds, threads = now.threads
+         from json_to_recordset($1) as now (id uuid, steps int, accuracy float8, seconds float8, threads int)
+         where run.id = now.id and machine = $2 returning run.id`,
+        [JSON.stringify(progress), this.me],
+      )
+      await this.handOn(query)
+      const kept = new Set(own.map(({ id }) => keyOfId(id)))
+      return [...running.keys()].filter((key) => !kept.has(key))
+    })
+  }
+
+  private async handOn(query: Query): Promise<void> {
+    const lost = await query<{ id: string; losses: number }>(
+      `update tabswarm.run set machine = null, losses = losses + 1
+       where outcome is null and machine is not null and machine not in (select id from tabswarm.machine where lease >= now()) returning id, losses`,
+    )
+    await query(`delete from tabswarm.machine where lease < now() - interval '1 hour'`)
+    for (const { id, losses } of lost)
+      if (losses <= MAX_LOSSES) await this.free(id, query)
+      else {
+        const outcome: RunOutcome = { status: 'failed', message: `the process that computed it was lost ${losses} times` }
+        await query('update tabswarm.run set outcome = $2 where id = $1', [id, JSON.stringify(outcome)])
+        await this.boss.complete(QUEUE, id, {}, { db: executing(query) })
+      }
+  }
+
+  /** Puts a run back into the queue. Not with pg-boss's retries, because it limits their number, and a run may be stopped and continued often. */
+  private async free(id: string, query: Query): Promise<void> {
+    await this.boss.cancel(QUEUE, id, { db: executing(query) })
+    await this.boss.resume(QUEUE, id, { db: executing(query) })
+  }
+
+  /** Stores how a run ended. Resolves with false if another machine has taken it over. */
+  end(key: string, progress: Progress, outcome: RunOutcome): Promise<boolean> {
+    return this.database.transaction(async (query) => {
+      const own = await query(
+        `update tabswarm.run set steps = $3, accuracy = $4, seconds = $5, threads = $6, outcome = $7 where id = $1 and machine = $2 returning id`,
+        [key, this.me, progress.steps, progress.accuracy, progress.seconds, progress.threads, JSON.stringify(outcome)],
+      )
+      if (own.length > 0) await this.boss.complete(QUEUE, key, {}, { db: executing(query) })
+      return own.length > 0
+    })
+  }
+
+  /** Puts a stopped run back into the queue, so that any machine can continue it. */
+  async giveBack(key: string): Promise<void> {
+    await this.database.transaction(async (query) => {
+      const own = await query('update tabswarm.run set machine = null where id = $1 and machine = $2 returning id', [key, this.me])
+      if (own.length > 0) await this.free(key, query)
+    })
+  }
+
+  /** Removes runs from the queue, with their progress and files. */
+  async forget(keys: readonly string[]): Promise<void> {
+    if (keys.length === 0) return
+    await this.database.transaction(async (query) => {
+      await this.boss.deleteJob(QUEUE, [...keys], { db: executing(query) })
+      await query('delete from tabswarm.run where id = any($1::uuid[])', [keys])
+      await query('delete from tabswarm.file where run = any($1::uuid[])', [keys])
+    })
+  }
+
+  /** The states of all runs that a machine works on or that are over, by key. */
+  async states(): Promise<Map<string, JobState>> {
+    const rows = await this.database.query<JobState & { id: string }>(
+      `select run.id, ran_on as machine, steps, accuracy, seconds, threads, outcome
+       from tabswarm.run where machine is not null or outcome is not null`,
+    )
+    return new Map(rows.map(({ id, ...state }) => [keyOfId(id), state]))
+  }
+
+  /** All machines whose lease is valid. */
+  machines(): Promise<Machine[]> {
+    return this.database.query<Machine>(
+      `select name, threads, (select count(*)::int from tabswarm.run where run.machine = machine.id and outcome is null) as runs
+       from tabswarm.machine where lease > now() order by name`,
+    )
+  }
+
+  /** Gives up this machine's lease, so that others can take its runs at once, and closes the database. */
+  async close(): Promise<void> {
+    const leaving = this.database.query('delete from tabswarm.machine where id = $1', [this.me])
+    // The process must not wait long for a server that cannot be reached.
+    await Promise.race([leaving, setTimeout(MAX_GOODBYE_MS, null, { ref: false })])
+    await this.boss.stop({ graceful: false })
+    await this.database.close()
+  }
+}
+
+const keyOfId = (id: string) => id.replaceAll('-', '')
+
+const executing = (query: Query): PgBoss.Db => ({ executeSql: async (text, values) => ({ rows: await query(text, values) }) })

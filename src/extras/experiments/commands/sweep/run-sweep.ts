@@ -1,0 +1,124 @@
+/* Computes a sweep on this machine, and has the flags that say how much of the machine it may use. */
+
+import { availableParallelism } from 'node:os'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { parseNumber, parseWholeFrom1 } from '../../../../cli/flags/flag-values.ts'
+import { makeResultsFolder } from '../../../../cli/runs/results.ts'
+import { shellWord, shownCommand } from '../../../../cli/system/paths.ts'
+import { keysIn, type SweepPlan } from '../../sweep/plan.ts'
+import type { SweepFile } from '../../sweep/sweep-file.ts'
+import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { ArtifactTransfer } from './artifact-transfer.ts'
+import { openEmbedded, openServer } from './database.ts'
+import { begunIn, defaultsNote } from './defaults.ts'
+import { SweepProgress } from './progress.ts'
+import { SweepQueue } from './queue.ts'
+import { collectSweep, runsFolder } from './sweep.ts'
+import { work } from './work.ts'
+
+/** How this machine takes part in a sweep. */
+export interface MachineFlags {
+  threads: number
+  /** the most runs at a time; default: one for each thread */
+  parallel?: number
+  /** seconds without a sign of life after which other machines take over this one's runs */
+  lease: number
+}
+
+export function addMachineFlags(command: Command): Command {
+  return command
+    .option('--threads <number>', 'threads on this machine, for all runs together', parseWholeFrom1('--threads'), availableParallelism())
+    .option(
+      '--parallel <number>',
+      'the most runs at a time; default: one for each thread, which is fastest, but takes most memory',
+      parseWholeFrom1('--parallel'),
+    )
+    .option(
+      '--lease <seconds>',
+      'after this long without a sign of life, other machines take over the runs of one',
+      parseNumber('--lease', { min: 1 }),
+      60,
+    )
+}
+
+export interface RunSweepOptions extends MachineFlags {
+  plan: SweepPlan
+  /** the file that the plan was made from; without it, the plan stays as it is whatever the queue contains */
+  sweep?: SweepFile
+  folder: string
+  /** URL of a PostgreSQL server, which other machines can use too. Without it, the queue is in the folder. */
+  queue?: string
+  /** runs that are finished elsewhere, and are not computed again */
+  known?: SweepSummary['runs']
+  /** the command that continues the sweep after an interruption */
+  again: string
+  /** When it fires, running runs are saved. */
+  signal: AbortSignal
+}
+
+/** Carries out a whole sweep, on this machine and on others that help. @throws ResultsError, QueueError */
+export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> {
+  const { sweep, folder, queue: url, threads, parallel = threads, lease, known = [], again, signal: interrupted } = options
+  await makeResultsFolder(runsFolder(folder))
+  const broken = new AbortController()
+  const signal = AbortSignal.any([interrupted, broken.signal])
+  const progress = new SweepProgress()
+  progress.prepare()
+  const database = await (url ? openServer(url) : openEmbedded(path.join(folder, 'queue')))
+  const queue = await SweepQueue.open(database, { threads, leaseSeconds: lease, alone: !url })
+  const artifacts = url ? new ArtifactTransfer(database, queue.me) : null
+  let isOver = false
+  /** Stops both working and collecting if one of them fails. */
+  const together = <Result>(one: Promise<Result>) =>
+    one.catch((error) => {
+      broken.abort(error)
+      throw error
+    })
+  try {
+    const plan = (sweep && (await begunIn(queue, sweep, options.plan))) ?? options.plan
+    // An earlier start may have left runs that are no longer wanted. On a server, they could be those of another sweep.
+    if (!url) await queue.keepOnly(keysIn(plan))
+    const note = sweep && defaultsNote(sweep, plan)
+    if (note) progress.say(note)
+    const [working, collecting] = await Promise.allSettled([
+      together(
+        work({
+          queue,
+          artifacts,
+          signal,
+          threads,
+          parallel,
+          data: sweep?.data,
+          imported: sweep?.imported,
+          folder: artifacts ? path.join(folder, 'under-way') : runsFolder(folder),
+          isOver: () => isOver,
+          onRestart: (message) => progress.say(message),
+        }),
+      ),
+      together(
+        collectSweep({
+          plan,
+          folder,
+          queue,
+          artifacts,
+          known,
+          signal,
+          onRun: (record, summary) => progress.run(record, summary, plan),
+          onProgress: (summary, fraction) => progress.update(summary, fraction),
+        }),
+      ).finally(() => {
+        isOver = true
+      }),
+    ])
+    if (working.status === 'rejected') throw working.reason
+    if (collecting.status === 'rejected') throw collecting.reason
+    const summary = collecting.value
+    progress.say(`results in ${folder}; to see them: ${shownCommand} sweep show ${shellWord(folder)}`)
+    if (summary.status === 'stopped')
+      progress.say(`${summary.runs.length} of ${summary.runCount} runs are done; to go on: ${again}${url ? ' --queue ...' : ''}`)
+    return summary
+  } finally {
+    await queue.close()
+  }
+}

@@ -1,0 +1,156 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { createInterface } from 'node:readline'
+import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
+import { labScript } from '../../../../cli/system/paths.ts'
+import { simulate } from '../../../../cluster/index.ts'
+import { chooseBackend, openBackend } from '../../../../engine/index.ts'
+import { planOfSweep } from '../../sweep/plan.ts'
+import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { findPostgres, startPostgres } from './postgres.fixture.ts'
+import { readSweepFile } from './read.ts'
+
+const sweep = `
+base: { trainImages: 100, testImages: 10, workers: 2, steps: 60, batchSize: 4, evaluateEvery: 20 }
+axes: { seed: [1, 2] }
+`
+
+let folder: string
+let file: string
+/** The sha256 of the parameters after each run without a sweep, by key. */
+const expected = new Map<string, string | null>()
+const processes = new Set<ChildProcess>()
+
+beforeAll(async () => {
+  const place = path.join(await mkdtemp(path.join(tmpdir(), 'tabswarm-sweep-')), 'sweep.yaml')
+  await writeFile(place, sweep)
+  const backend = await openBackend(await chooseBackend('simd'))
+  for (const { choices } of planOfSweep(await readSweepFile(place)).rows)
+    for (const { key, config } of choices[0].runs) {
+      const { summary } = await simulate({ run: key, config, backend })
+      expected.set(key, summary.parametersSha256)
+    }
+  expect(new Set(expected.values()).size).toBe(2)
+  await rm(path.dirname(place), { recursive: true })
+})
+
+beforeEach(async () => {
+  folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-sweep-'))
+  file = path.join(folder, 'sweep.yaml')
+  await writeFile(file, sweep)
+})
+
+afterEach(async () => {
+  for (const lab of processes) lab.kill('SIGKILL')
+  processes.clear()
+  await rm(folder, { recursive: true, force: true })
+})
+
+function lab(...args: string[]): ChildProcess {
+  const started = spawn(process.execPath, [labScript, 'sweep', ...args], { stdio: ['ignore', 'ignore', 'pipe'] })
+  processes.add(started)
+  return started
+}
+
+/** Resolves with the first matching line on a process's stderr. Rejects with all lines if the process ends without one. */
+async function says(lab: ChildProcess, text: RegExp): Promise<string> {
+  const lines: string[] = []
+  for await (const line of createInterface({ input: lab.stderr as NodeJS.ReadableStream })) {
+    lines.push(line)
+    if (text.test(line)) return line
+  }
+  throw new Error(`it never said ${text}, but:\n${lines.join('\n')}`)
+}
+
+async function expectSameResults(): Promise<SweepSummary> {
+  const summary: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  expect(summary.status).toBe('finished')
+  expect(new Map(summary.runs.map(({ key, parametersSha256 }) => [key, parametersSha256]))).toEqual(expected)
+  for (const [key, parametersSha256] of expected)
+    expect(JSON.parse(await readFile(path.join(folder, 'out/runs', key, 'summary.json'), 'utf8'))).toMatchObject({ parametersSha256 })
+  return summary
+}
+
+it('goes on after kill -9, and ends with the numbers of runs that nobody has interrupted', async () => {
+  const args = [file, '--out', path.join(folder, 'out'), '--threads', '1']
+  const first = lab(...args)
+  await says(first, /seed 1: .* % after/)
+  first.kill('SIGKILL')
+  await once(first, 'close')
+  const second = lab(...args)
+  await says(second, /results in/)
+  const [{ config }] = (await expectSameResults()).table
+  expect(config).toMatchObject({ trainImages: 100, seed: 1 })
+  expect(JSON.parse(await readFile(path.join(folder, 'out/notebook.ipynb'), 'utf8'))).toMatchObject({ nbformat: 4 })
+})
+
+it('shows the accuracy by which a trial is judged: without communication, that of the own models', async () => {
+  const base = { trainImages: 200, heldOutImages: 100, testImages: 10, workers: 2, steps: 10, batchSize: 4 }
+  await writeFile(file, JSON.stringify({ base, controls: ['no-communication'], tune: { weightDecay: [0, 0.01] } }))
+  const running = lab(file, '--out', path.join(folder, 'out'), '--threads', '1')
+  const [line] = await Promise.all([says(running, /no-communication.*weightDecay 0[,:].*validation set/), once(running, 'exit')])
+  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const { accuracy } = runs.find(({ purpose, settings }) => purpose === 'trial' && settings.control && settings.weightDecay === 0) ?? {}
+  expect(accuracy?.mean).not.toBe(accuracy?.averaged)
+  expect(line).toContain(`workers' own models ${(100 * Number(accuracy?.mean)).toFixed(1)} %`)
+})
+
+it('leaves out the waiting runs of an earlier, larger start', async () => {
+  const args = [file, '--out', path.join(folder, 'out'), '--threads', '1']
+  await writeFile(file, sweep.replace('[1, 2]', '[1, 2, 3, 4, 5, 6, 7, 8]'))
+  const first = lab(...args)
+  await says(first, /seed 1: .* % after/)
+  first.kill('SIGKILL')
+  await once(first, 'close')
+  const begun = async () => new Set([...expected.keys(), ...(await readdir(path.join(folder, 'out/runs')))])
+  const before = await begun()
+  await writeFile(file, sweep)
+  await says(lab(...args), /results in/)
+  await expectSameResults()
+  expect(await begun()).toEqual(before)
+})
+
+it('records the relative communication cost of runs with global averages', async () => {
+  await writeFile(file, 'base: { steps: 2, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { algorithm: [dmsgd, d-psgd] }')
+  await says(lab(file, '--out', path.join(folder, 'out')), /results in/)
+  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const costs = Object.fromEntries(runs.map((run) => [run.settings.algorithm, run.relativeCommunicationCost]))
+  expect(costs).toEqual({ dmsgd: 1, 'd-psgd': undefined })
+})
+
+it('lets a worker for each thread play the clients of a run, with the same result', async () => {
+  const clients = 'algorithm: fedavg, clients: 20, clientsPerRound: 6, rounds: 2'
+  await writeFile(file, `base: { ${clients}, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { seed: [1] }`)
+  const [{ key, config }] = planOfSweep(await readSweepFile(file)).rows[0].choices[0].runs
+  const backend = await openBackend(await chooseBackend('simd'))
+  const { summary } = await simulate({ run: key, config, backend })
+  await says(lab(file, '--out', path.join(folder, 'out'), '--threads', '3'), /results in/)
+  const { parametersSha256, workers } = JSON.parse(await readFile(path.join(folder, 'out/runs', key, 'summary.json'), 'utf8'))
+  expect([parametersSha256, workers.length]).toEqual([summary.parametersSha256, 3])
+  expect(config.workers).not.toBe(3)
+  // Nothing in the table depends on how many threads there were.
+  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  const curve = [expect.objectContaining({ step: 2, sentBytes: summary.clientBytes })]
+  expect(runs).toMatchObject([{ sentBytes: { payload: summary.clientBytes, framing: 0 }, curve }])
+})
+
+const postgres = findPostgres()
+
+it.skipIf(!postgres)('gives the same on two machines of which one dies (needs PostgreSQL)', async () => {
+  const { url, stop } = await startPostgres(postgres as string)
+  try {
+    const queue = ['--queue', url, '--threads', '1', '--lease', '1']
+    const helper = lab('work', ...queue, '--scratch', path.join(folder, 'scratch'))
+    await says(helper, /ready/)
+    const main = lab(file, '--out', path.join(folder, 'out'), ...queue)
+    await says(helper, /^run /)
+    helper.kill('SIGKILL')
+    await says(main, /results in/)
+    await expectSameResults()
+  } finally {
+    await stop()
+  }
+})

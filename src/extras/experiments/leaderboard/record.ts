@@ -1,0 +1,82 @@
+/* A record is a leaderboard entry: a file that says what came out of which settings, so that anybody can run them again and compare. */
+
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex } from '@noble/hashes/utils.js'
+import { z } from 'zod'
+import {
+  ConfigError,
+  isFormatName,
+  type OpenDataset,
+  type RunConfig,
+  resolveStored,
+  schemaIssue,
+  shown,
+  storedConfig,
+} from '../../../engine/index.ts'
+import { type Finished, outcomeOf, outcomeSchema, settingsOf, sha256Schema, unrepeatableIn, whyUnrepeatable } from './outcome.ts'
+
+const SCHEMA = 'tabswarm/record/1'
+export const MAX_NAME_LENGTH = 60
+
+const NAMES = `allowed: a name of 1 to ${MAX_NAME_LENGTH} characters, in one line`
+const fileSchema = z.object({
+  /** who made it */
+  by: z
+    .string(NAMES)
+    .trim()
+    .regex(new RegExp(`^\\P{Cc}{1,${MAX_NAME_LENGTH}}$`, 'u'), NAMES),
+  result: outcomeSchema,
+  /** of the images and labels; null for data sets that are part of the lab */
+  dataSha256: sha256Schema.nullable(),
+  /** a typed rule is one of the settings */
+  config: z.looseObject({}),
+})
+
+export interface RunRecord extends Omit<z.output<typeof fileSchema>, 'config'> {
+  config: RunConfig
+}
+
+/** Reads the JSON of a record, which anybody may have written. @throws ConfigError that names the wrong fields */
+export function readRecord(json: unknown): RunRecord {
+  const { schema } = Object(json) as { schema?: unknown }
+  if (schema !== SCHEMA) {
+    const advice = /^tabswarm\/record\//.test(shown(schema).slice(1))
+      ? 'Update Tabswarm to open what a newer one has written'
+      : 'This is no record'
+    throw new ConfigError([{ field: 'schema', message: `got ${shown(schema)}; allowed: ${SCHEMA}. ${advice}` }])
+  }
+  const { data, error } = fileSchema.safeParse(json, { reportInput: true })
+  if (error) throw new ConfigError(error.issues.map((issue) => schemaIssue(issue.path.join('.') || 'record', issue)))
+  const config = resolveStored(data.config).config
+  const issues = unrepeatableIn(config)
+  if (issues.length > 0) throw new ConfigError(issues)
+  return { ...data, config }
+}
+
+const fileOf = ({ by, result, dataSha256, config }: RunRecord) => ({ schema: SCHEMA, by, result, dataSha256, config: storedConfig(config) })
+
+export const recordText = (record: RunRecord): string => `${JSON.stringify(fileOf(record), null, 2)}\n`
+
+/** Makes the record of a run, without running it again. @throws ConfigError if nobody could repeat it, or for a wrong name */
+export function recordOf(run: Finished, { by, dataSha256 }: Pick<RunRecord, 'by' | 'dataSha256'>): RunRecord {
+  const issues = whyUnrepeatable(run)
+  if (issues.length > 0) throw new ConfigError(issues)
+  return readRecord(fileOf({ by, dataSha256, result: outcomeOf(run.summary), config: settingsOf(run.summary) }))
+}
+
+/** So that a page never holds a whole data set. */
+const IMAGES_AT_ONCE = 5_000
+
+/** Tells copies of a published data set apart: the lab also takes parts of one, and files that somebody has converted. */
+export async function dataSha256Of(name: string, open: OpenDataset): Promise<string | null> {
+  if (!isFormatName(name)) return null
+  const dataset = await open(name)
+  const { trainClassCounts, testRecords } = dataset.manifest
+  const order = await dataset.trainRecords()
+  // Training images are sorted by class, so the counts stand for their labels.
+  const hash = sha256.create().update(new TextEncoder().encode(`${trainClassCounts} ${order}`))
+  for (let start = 0; start < order.length; start += IMAGES_AT_ONCE)
+    hash.update(await dataset.trainImages(start, Math.min(IMAGES_AT_ONCE, order.length - start)))
+  hash.update(await dataset.testImages(testRecords)).update(await dataset.testLabels())
+  return bytesToHex(hash.digest())
+}

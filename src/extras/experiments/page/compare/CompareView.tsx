@@ -1,0 +1,58 @@
+import { Group } from '@mantine/core'
+import { useMemo, useState } from 'react'
+import { useShallow } from 'zustand/react/shallow'
+import { Choice } from '../../../../app/base/widgets/Choice.tsx'
+import { useKeptRuns } from '../../../../app/lab/past-runs/kept-runs.ts'
+import { useLab } from '../../../../app/lab/store.ts'
+import { SweepResults } from '../results/SweepResults.tsx'
+import { NewComparison } from './NewComparison.tsx'
+import { OpenComparison } from './OpenComparison.tsx'
+import { curvesOfRuns } from './results.ts'
+import { useComparison } from './store.ts'
+import { comparisonTexts as words } from './texts.ts'
+import { useAwaited } from './use-awaited.ts'
+import './comparison.css'
+
+/** The comparison of this tab. Without one: a form for it, and the runs that were started by hand, which in a lesson come first. */
+export default function CompareView() {
+  const { comparison, source } = useComparison()
+  const hasLesson = useLab(({ lesson }) => lesson !== null)
+  if (comparison && !source && (comparison.isRunning || !hasLesson))
+    return (
+      <div className="view">
+        <OpenComparison comparison={comparison} />
+      </div>
+    )
+  return (
+    <div className="view">
+      {hasLesson && <RunsByHand />}
+      <NewComparison source={source} />
+      {!hasLesson && <RunsByHand />}
+    </div>
+  )
+}
+
+function RunsByHand() {
+  const [scope, setScope] = useState<keyof typeof words.scopes>('charts')
+  const kept = useKeptRuns(({ runs }) => runs)
+  const drawn = useLab(
+    useShallow(({ run, earlier, beforeLesson, lesson }) =>
+      [run, ...earlier].map((one) => one?.id).filter((id) => !lesson || id !== beforeLesson),
+    ),
+  )
+  const curves = useAwaited(
+    useMemo(() => curvesOfRuns(kept?.filter(({ id }) => scope === 'all' || drawn.includes(id)) ?? []), [kept, scope, drawn]),
+  )
+  return (
+    <>
+      <Group>
+        <Choice label={words.scope} options={words.scopes} value={scope} onChange={setScope} />
+      </Group>
+      {curves?.length ? (
+        <SweepResults name={words.title} curves={curves} />
+      ) : (
+        <p className="empty">{curves ? words.none : words.reading}</p>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,95 @@
+/* The comparison of this tab is the file of a sweep. Its results are not stored with it: they are among the runs that the browser keeps. */
+
+import { z } from 'zod'
+import { create } from 'zustand'
+import { formatBytes } from '../../../../app/base/format.ts'
+import { tabStorage } from '../../../../app/base/storage.ts'
+import { showView } from '../../../../app/lab/page-actions.ts'
+import { addToLog, useLab } from '../../../../app/lab/store.ts'
+import { writeUrl } from '../../../../app/lab/url-state.ts'
+import { decodeText, messageOf, type RunConfig } from '../../../../engine/index.ts'
+import { comparisonTexts } from './texts.ts'
+
+const comparisonSchema = z.object({
+  /** the file of the sweep */
+  text: z.string(),
+  simulated: z.boolean(),
+  /** its missing runs are being trained, and will be after a reload */
+  isRunning: z.boolean(),
+})
+export type Comparison = z.output<typeof comparisonSchema>
+
+interface ComparisonState {
+  comparison: Comparison | null
+  /** the run that somebody wants to vary; null for the one on screen */
+  source: RunConfig | null
+}
+
+const KEY = 'tabswarm-comparison'
+const PARAMETER = 'sweep'
+const MAX_FILE_BYTES = 250_000
+
+export const useComparison = create<ComparisonState>()(() => ({ comparison: null, source: null }))
+
+/** A page that closes leaves its room, which ends its run and so its queue. The next page must not take that for a wish. */
+let isClosing = false
+
+export function setComparison(comparison: Comparison | null): void {
+  if (isClosing) return
+  if (comparison) tabStorage.setItem(KEY, JSON.stringify({ version: 1, ...comparison }))
+  else tabStorage.removeItem(KEY)
+  useComparison.setState({ comparison, source: null })
+}
+
+export function varyRun(source: RunConfig): void {
+  useComparison.setState({ source })
+  showView('compare')
+}
+
+/** The sweep is in the fragment, which no server gets to see. */
+export function linkTo({ text }: Comparison): string {
+  const url = writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room: '', secret: '' })
+  url.hash = new URLSearchParams({ [PARAMETER]: text }).toString()
+  return url.href
+}
+
+/** Shows a sweep from a link or a file. Nothing is trained until somebody asks for it. */
+function openSweep(text: string): void {
+  const { comparison } = useComparison.getState()
+  if (comparison?.isRunning) addToLog('warning', comparisonTexts.busy)
+  else setComparison({ text, simulated: true, isRunning: false })
+  useLab.setState({ screen: 'dashboard', view: 'compare' })
+}
+
+export async function openSweepFile(file: File): Promise<void> {
+  try {
+    if (file.size > MAX_FILE_BYTES) throw new Error(`got ${formatBytes(file.size)}; allowed: a sweep of ${formatBytes(MAX_FILE_BYTES)}`)
+    openSweep(decodeText(new Uint8Array(await file.arrayBuffer())))
+  } catch (error) {
+    addToLog('error', `${file.name}: ${messageOf(error)}`)
+  }
+}
+
+/** Brings back the comparison of a reloaded tab, and opens those of links. */
+export function watchComparison(): void {
+  const stored = comparisonSchema.safeParse(JSON.parse(tabStorage.getItem(KEY) ?? 'null')).data ?? null
+  useComparison.setState({ comparison: stored })
+  if (stored?.isRunning) showView('compare')
+  const openLink = () => {
+    const url = new URL(location.href)
+    const fragment = new URLSearchParams(url.hash.slice(1))
+    const text = fragment.get(PARAMETER)
+    if (text === null) return
+    // A reload must not replace what has been begun since.
+    fragment.delete(PARAMETER)
+    url.hash = fragment.toString()
+    history.replaceState(history.state, '', url)
+    openSweep(text)
+  }
+  useLab.subscribe(({ run }, before) => run?.id !== before.run?.id && useComparison.setState({ source: null }))
+  window.addEventListener('pagehide', () => {
+    isClosing = true
+  })
+  window.addEventListener('hashchange', openLink)
+  openLink()
+}

@@ -1,0 +1,60 @@
+import { Menu } from '@mantine/core'
+import { GitCompareArrowsIcon } from 'lucide-react'
+import { lazy } from 'react'
+import { isEmbedded } from '../../../app/base/embedded.ts'
+import { pageTexts } from '../../../app/base/texts/page.ts'
+import { RunAction } from '../../../app/dashboard/past-runs/RunRow.tsx'
+import type { PageExtra } from '../../../app/lab/extras.ts'
+import { pastRunTexts } from '../../../app/lab/past-runs/texts.ts'
+import { openSweepFile, useComparison, varyRun, watchComparison } from './compare/store.ts'
+import { askForRecord, useRecord } from './leaderboard/shown-record.ts'
+
+const words = {
+  notebook: 'Notebook for Python (.ipynb)',
+  report: 'Report',
+  html: 'Report, one file (.html)',
+  record: 'Record that others can check…',
+}
+
+const RecordBar = lazy(() => import('./leaderboard/RecordBar.tsx'))
+const saving = () => import('./report/save.ts')
+
+function ShownRecord() {
+  const shown = useRecord((state) => state.shown)
+  return shown && <RecordBar shown={shown} />
+}
+
+export const experimentsPage: PageExtra = {
+  views: [{ name: 'compare', label: pageTexts.views.compare, Content: lazy(() => import('./compare/CompareView.tsx')) }],
+  parts: {
+    aboveViews: { Content: ShownRecord },
+    runButtons: {
+      Content: ({ config, name }) => (
+        <RunAction label={pastRunTexts.keptRuns.vary(name)} onClick={() => varyRun(config)}>
+          <GitCompareArrowsIcon size={15} />
+        </RunAction>
+      ),
+    },
+    dataExports: {
+      Content: ({ save }) => (
+        <Menu.Item onClick={() => void save(async (...run) => (await saving()).saveNotebook(...run))}>{words.notebook}</Menu.Item>
+      ),
+    },
+    reportExports: {
+      Content: ({ save }) => (
+        <>
+          <Menu.Label>{words.report}</Menu.Label>
+          <Menu.Item onClick={() => void save(async (run) => (await saving()).saveReport(run))}>{words.html}</Menu.Item>
+          <Menu.Item onClick={() => void save(({ run, metrics }, name) => askForRecord(run, metrics, name))}>{words.record}</Menu.Item>
+        </>
+      ),
+    },
+  },
+  fileTypes: [{ priority: 40, takes: ([{ name }]) => /\.ya?ml$/i.test(name), open: ([file]) => openSweepFile(file) }],
+  start({ actions }) {
+    if (isEmbedded) return
+    watchComparison()
+    if (useComparison.getState().comparison?.isRunning)
+      void import('./compare/queue.ts').then(({ runComparison }) => runComparison(actions, { afterReload: true }))
+  },
+}

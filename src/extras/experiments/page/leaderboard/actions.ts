@@ -1,0 +1,69 @@
+/* Saves and checks the record that the dashboard shows. */
+
+import { download } from '../../../../app/base/download.ts'
+import { isActive } from '../../../../app/base/state.ts'
+import type { LabActions } from '../../../../app/lab/actions.ts'
+import { showView } from '../../../../app/lab/page-actions.ts'
+import { addToLog, useLab } from '../../../../app/lab/store.ts'
+import { jobsIn } from '../../../../app/lab/threads/job-thread.ts'
+import { type RunSummary, summarize } from '../../../../cluster/index.ts'
+import { messageOf } from '../../../../engine/index.ts'
+import { outcomeOf, verdictOf } from '../../leaderboard/outcome.ts'
+import { recordOf, recordText } from '../../leaderboard/record.ts'
+import type { jobs } from './jobs.ts'
+import { closeRecord, type OpenedRecord, useRecord, type WantedRecord } from './shown-record.ts'
+
+const dataOf = (dataset: string) =>
+  jobsIn<typeof jobs>('experiments').inThread((jobs) => jobs.dataSha256(dataset, new URL('datasets/', location.href).href))
+
+/** Downloads the record of a run. Rejects with a message for the user. */
+export async function saveRecord(run: WantedRecord, by: string): Promise<void> {
+  const made = recordOf(run, { by, dataSha256: null })
+  const text = recordText({ ...made, dataSha256: await dataOf(made.config.dataset) })
+  download(`${run.name} record.json`, new Blob([text], { type: 'application/json' }))
+  closeRecord()
+}
+
+/** Runs a record again with simulated workers, as an ordinary run of this page, and shows the verdict. Problems appear in the log. */
+export async function checkRecord(
+  { record }: OpenedRecord,
+  { start }: Pick<LabActions, 'start'>,
+  backend = record.config.backend,
+): Promise<void> {
+  const isShown = () => {
+    const { shown } = useRecord.getState()
+    return shown?.kind === 'opened' && shown.record === record
+  }
+  const show = (check: OpenedRecord['check']) => isShown() && useRecord.setState({ shown: { kind: 'opened', record, check } })
+  show('running')
+  try {
+    const dataSha256 = await dataOf(record.config.dataset)
+    if (!isShown()) return
+    await start({ ...record.config, backend }, true)
+    showView('charts')
+    const summary = await endOfRun()
+    show(
+      summary ? verdictOf(record, { dataSha256, result: outcomeOf(summary), backend: summary.workers[0].backend ?? backend }) : 'stopped',
+    )
+  } catch (error) {
+    addToLog('error', messageOf(error))
+    show('waiting')
+  }
+}
+
+/** Resolves with the summary of the run that has just begun, or with null if it does not finish. */
+function endOfRun(): Promise<RunSummary | null> {
+  const id = useLab.getState().run?.id
+  return new Promise((resolve) => {
+    const stop = useLab.subscribe((state) => {
+      // A recording may be on screen in its place.
+      const { run, metrics } = state.replay?.before ?? state
+      const isUnderWay: boolean = isActive(run)
+      if (run?.id === id && isUnderWay) return
+      stop()
+      if (!run || run.id !== id || run.phase !== 'finished') return resolve(null)
+      const backends = run.workers.map(() => run.simulation?.backend ?? null)
+      resolve(summarize({ run: run.id, simulated: true, config: run.config, backends }, 'finished', metrics.lastEvents()))
+    })
+  })
+}

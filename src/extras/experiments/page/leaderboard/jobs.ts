@@ -1,0 +1,7 @@
+import { browserDatasets } from '../../../../engine/index.ts'
+import { dataSha256Of } from '../../leaderboard/record.ts'
+
+export const jobs = {
+  /** Hashes a whole data set, for a record. */
+  dataSha256: (name: string, datasetsUrl: string) => dataSha256Of(name, browserDatasets(datasetsUrl)),
+}

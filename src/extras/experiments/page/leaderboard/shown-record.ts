@@ -1,0 +1,47 @@
+/* Which record the dashboard shows above its views. The first visit loads only this; what reads and judges records comes when one is shown. */
+
+import { create } from 'zustand'
+import { leaveFront, revealViews } from '../../../../app/lab/page-actions.ts'
+import type { MetricsStore } from '../../../../app/record/metrics/metrics-store.ts'
+import type { KeptRun } from '../../../../app/record/past-runs/kept-run.ts'
+import { summarize } from '../../../../cluster/index.ts'
+import { shown } from '../../../../engine/index.ts'
+import type { Finished, Verdict } from '../../leaderboard/outcome.ts'
+import type { RunRecord } from '../../leaderboard/record.ts'
+
+/** A record that somebody has opened, and how its check goes. */
+export interface OpenedRecord {
+  kind: 'opened'
+  record: RunRecord
+  /** `running` begins with hashing the data set, and ends with the run */
+  check: 'waiting' | 'running' | 'stopped' | Verdict
+}
+
+/** A run of which somebody wants a record. */
+export interface WantedRecord extends Finished {
+  kind: 'wanted'
+  /** of the file, without its ending */
+  name: string
+}
+
+export const useRecord = create<{ shown: OpenedRecord | WantedRecord | null }>()(() => ({ shown: null }))
+
+useRecord.subscribe(({ shown }, before) => shown && shown !== before.shown && revealViews())
+
+export const closeRecord = (): void => useRecord.setState({ shown: null })
+
+export function askForRecord({ id, simulated, config, backends, end, from }: KeptRun, metrics: MetricsStore, name: string): void {
+  const summary = summarize({ run: id, simulated, config, backends }, end, metrics.lastEvents())
+  useRecord.setState({ shown: { kind: 'wanted', name, summary, from } })
+}
+
+/** Whether this JSON says that it is a record, of whatever version. */
+export const isRecord = (json: unknown): boolean => /^"tabswarm\/record\//.test(shown(Object(json).schema))
+
+/** Shows what a record claims. Nothing is trained before the user asks for it. @throws ConfigError */
+export async function openRecord(json: unknown): Promise<void> {
+  const { readRecord, verdictOfSettings } = await import('../../leaderboard/index.ts')
+  const record = readRecord(json)
+  useRecord.setState({ shown: { kind: 'opened', record, check: verdictOfSettings(record) ?? 'waiting' } })
+  leaveFront()
+}

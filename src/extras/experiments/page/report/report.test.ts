@@ -1,0 +1,69 @@
+import { expect, it } from 'vitest'
+import { chartsFor } from '../../../../app/record/charts/index.ts'
+import { storeOf } from '../../../../app/record/metrics/store.fixture.ts'
+import { chartPicturesOf } from '../../../../app/record/past-runs/chart-images.ts'
+import { headerOf, type KeptRun, keptRunOf } from '../../../../app/record/past-runs/kept-run.ts'
+import { metricLines } from '../../../../cluster/index.ts'
+import { evaluationEvent, stepEvent } from '../../../../cluster/results/events.fixture.ts'
+import { type MetricEvent, parseRunConfig } from '../../../../engine/index.ts'
+import { escapeText } from '../../figures/drawing.ts'
+import { reportHtml } from './report.ts'
+
+const EVIL = `</script><img src=x onerror="alert('1')"> & co`
+const events: MetricEvent[] = [1, 2, 3].flatMap((step) => [
+  stepEvent(0, step),
+  stepEvent(1, step),
+  evaluationEvent(0, step),
+  evaluationEvent(1, step),
+])
+const metrics = storeOf(events)
+const run: KeptRun = {
+  ...keptRunOf(
+    {
+      id: 'r1',
+      config: parseRunConfig({ workers: 2, seed: 7, topology: 'chain' }),
+      phase: 'failed',
+      workers: [EVIL, 'Bo'].map((name) => ({ id: name, name, lost: false })),
+      shards: [
+        [30, 1],
+        [0, 40],
+      ],
+      parameters: 10,
+      message: EVIL,
+      simulation: null,
+    },
+    metrics,
+    { tabs: [] },
+    0,
+  ),
+  name: EVIL,
+}
+const pictures = chartPicturesOf(run, metrics, { axis: 'steps', smoothing: 'strong', earlier: [] })
+const html = reportHtml(
+  run,
+  metrics,
+  pictures.map(({ title }) => ({ title, svg: `<svg><text>${escapeText(title)}</text></svg>` })),
+)
+
+it('escapes what others have written, wherever it stands', () => {
+  expect(html).not.toContain('<img')
+  expect(html).not.toContain('<script')
+  expect(html.split(escapeText(EVIL)).length).toBeGreaterThan(4)
+  expect(escapeText('a\u0000<b>"\'&')).toBe('a&lt;b&gt;&quot;&#39;&amp;')
+})
+
+it('stands alone: it names no other file', () => {
+  expect(html.replaceAll(escapeText(EVIL), '').match(/https?:|url\(|src=|href="(?!data:)/)).toBeNull()
+})
+
+it('has every chart, the settings that were changed, the classes, the shards and all metrics', () => {
+  for (const { title } of pictures) expect(html).toContain(`>${title}`)
+  expect(pictures).toHaveLength(chartsFor('classification').length)
+  const changed = html.slice(html.indexOf('Changed settings'), html.indexOf('Charts</h2>'))
+  expect(changed).toContain('<td>chain</td><td class="dim">ring</td>')
+  expect(changed).not.toContain('Batch size')
+  expect(html).toMatch(/Who can name what .*after step 3/)
+  expect(html).toContain('Images by class and worker')
+  const [, encoded] = /base64,([^"]+)"/.exec(html) ?? []
+  expect(Buffer.from(encoded, 'base64').toString()).toBe(metricLines(headerOf(run), metrics.sortedEvents()))
+})

@@ -1,0 +1,23 @@
+import { download } from '../../../../app/base/download.ts'
+import { lastingNameOf, picturesAsShown } from '../../../../app/dashboard/past-runs/as-shown.ts'
+import type { Exportable } from '../../../../app/lab/extras.ts'
+import { useLab } from '../../../../app/lab/store.ts'
+import { loadDrawing } from '../../../../app/record/charts/drawing/LineChartCard.tsx'
+import { methodOf } from '../../../../app/record/past-runs/kept-run.ts'
+import { notebookOfRun } from '../../figures/notebook.ts'
+import { reportHtml } from './report.ts'
+export function saveNotebook({ run, metrics }: Exportable, name: string): void {
+  const parametersSha256 = metrics.ranked().find(({ finished }) => finished)?.finished?.parametersSha256 ?? null
+  const notebook = notebookOfRun(
+    { ...run, method: methodOf(run.config.algorithm), parametersSha256 },
+    { title: run.name, start: useLab.getState().meeting.command },
+  )
+  download(`${name}.ipynb`, new Blob([notebook], { type: 'application/x-ipynb+json' }))
+}
+
+export async function saveReport(exported: Exportable): Promise<void> {
+  const { run, metrics } = exported
+  const { drawnFile } = await loadDrawing()
+  const charts = picturesAsShown(exported).map((picture) => ({ title: picture.title, svg: drawnFile([picture]).svg }))
+  download(`${lastingNameOf(run)}.html`, new Blob([reportHtml(run, metrics, charts)], { type: 'text/html' }))
+}

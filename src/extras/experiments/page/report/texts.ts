@@ -1,0 +1,34 @@
+import { capitalized } from '../../../../app/base/format.ts'
+import { chartTexts } from '../../../../app/record/charts/texts.ts'
+import type { Nouns } from '../../../../engine/index.ts'
+/** The report of a run. */
+export const reportTexts = {
+  subtitle: (method: string, end: string, date: string) =>
+    `${method}, ${end} ${date} UTC. A run of Tabswarm, a federated training lab in browser tabs.`,
+  result: 'Result',
+  changed: 'Changed settings',
+  nothingChanged: 'None: all settings have their default values.',
+  charts: 'Charts',
+  settings: 'All settings',
+  settingColumns: ['Setting', 'Value', 'Default'],
+  metrics: 'Metrics',
+  download: (size: string) => `Download all metrics (JSON Lines, ${size})`,
+  facts: {
+    consensus: 'Consensus distance',
+    sent: 'Sent per worker',
+    sentByAll: 'Sent by all',
+    rcc: 'Relative communication cost',
+    epsilon: chartTexts.epsilon,
+    steps: 'Steps per worker',
+    rounds: 'Rounds',
+    seconds: 'Wall time',
+    rate: ({ examples }: Nouns) => `${capitalized(examples)}/s of all workers`,
+    workers: 'Workers',
+    backend: 'Backend',
+    parameters: 'Model parameters',
+    gap: 'Spectral gap',
+    meanGap: 'Spectral gap, mean of the rounds',
+    sha256: 'sha256 of the averaged parameters',
+    run: 'Run',
+  },
+} as const

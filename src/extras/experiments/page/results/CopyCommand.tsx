@@ -1,0 +1,60 @@
+import { ActionIcon, Tooltip } from '@mantine/core'
+import { CheckIcon, TerminalIcon } from 'lucide-react'
+import { useEffect, useState } from 'react'
+import { CopyButton } from '../../../../app/base/widgets/CopyButton.tsx'
+import { settingsIn } from '../../../../cluster/index.ts'
+import type { RunConfig } from '../../../../engine/index.ts'
+import { commandOf, repetitionOf } from '../../../../library/index.ts'
+import { SETTINGS_FILE } from '../../../../p2p/index.ts'
+import type { Method } from '../../figures/methods.ts'
+import { resultTexts as texts } from './texts.ts'
+
+/** A button that copies the command with which `lab simulate` repeats the first run of a row. */
+export function CopyCommand({ method: { name, config } }: { method: Method }) {
+  const start = useLabCommand()
+  return (
+    <CopyButton value={() => (config ? commandOf(repetitionOf({ config }), start) : '')}>
+      {({ copied, copy }) => (
+        <Tooltip
+          label={copied ? texts.command.copied : config ? <Hint config={config} start={start} /> : texts.command.unknown}
+          events={{ hover: true, focus: true, touch: false }}
+        >
+          {/* It can get the focus while it is disabled, so that its tooltip can say why. */}
+          <ActionIcon
+            variant="subtle"
+            color="gray"
+            size="sm"
+            aria-label={copied ? texts.command.copied : texts.command.copy(name)}
+            aria-disabled={!config}
+            data-disabled={!config || undefined}
+            onClick={() => config && copy()}
+          >
+            {copied ? <CheckIcon size={15} /> : <TerminalIcon size={15} />}
+          </ActionIcon>
+        </Tooltip>
+      )}
+    </CopyButton>
+  )
+}
+
+/** Finding the fewest flags takes milliseconds, and a table has hundreds of rows. So it is done only while a tooltip is open. */
+function Hint({ config, start }: { config: RunConfig; start?: string }) {
+  const repetition = repetitionOf({ config })
+  return repetition.note ?? commandOf(repetition, start)
+}
+
+let asked: Promise<string | undefined> | undefined
+
+/** The command that starts the lab that serves this page, as it says in its settings; undefined for a checkout. */
+export function useLabCommand(): string | undefined {
+  const [command, setCommand] = useState<string>()
+  useEffect(() => {
+    asked ??= fetch(SETTINGS_FILE)
+      .then(settingsIn)
+      .then(({ settings }) => settings.command)
+      // Without a server, the page belongs to a checkout.
+      .catch(() => undefined)
+    void asked.then(setCommand)
+  }, [])
+  return command
+}

@@ -1,0 +1,128 @@
+import './figure.css'
+import { Button, type ButtonProps, Group, NativeSelect, SimpleGrid } from '@mantine/core'
+import { DownloadIcon, ImageIcon } from 'lucide-react'
+import { useState } from 'react'
+import { download, fileNameOf } from '../../../../app/base/download.ts'
+import { axisNames } from '../../../../app/base/texts/labels.ts'
+import { CopyButton } from '../../../../app/base/widgets/CopyButton.tsx'
+import { Dialog } from '../../../../app/base/widgets/Dialog.tsx'
+import { messageOf } from '../../../../engine/index.ts'
+import { svgOf } from '../../figures/drawing.ts'
+import { drawFigure, figureWidths, MAX_LINES } from '../../figures/figure.ts'
+import { loadFont, printable } from '../../figures/font.ts'
+import { countedByAll, type FigureAxisName, figureAxes, figureOf, type Method } from '../../figures/methods.ts'
+import { pdfOf } from '../../figures/pdf.ts'
+
+/** Texts about figures for papers. */
+const texts = {
+  open: 'Figure…',
+  title: 'Figure for a paper',
+  nothing: 'There are no results to draw yet.',
+  axis: 'Horizontal axis',
+  axes: { steps: 'Steps', epochs: 'Epochs', megabytes: 'MB sent', seconds: 'Seconds' } satisfies Record<FigureAxisName, string>,
+  width: 'Width',
+  widths: { column: 'One column, 3.25 in', page: 'Two columns, 6.75 in' } satisfies Record<keyof typeof figureWidths, string>,
+  first: (drawn: number, all: number) => `The first ${drawn} of ${all} lines, because more could not be told apart.`,
+  lacking: 'The PDF has a question mark for each letter that its font lacks. The SVG has them all.',
+  caption: 'Caption',
+  copy: 'Copy caption',
+  copied: 'Copied',
+  failed: (why: string) => `The PDF could not be written: ${why}`,
+} as const
+
+interface Props {
+  /** for the names of the files */
+  name: string
+  /** Returns what to draw, a line for each algorithm. It is called when the button is pressed. */
+  find(): readonly Method[]
+  /** default: that of all buttons */
+  size?: ButtonProps['size']
+}
+
+/** A button that shows a figure for a paper, with its caption, and saves it as SVG or PDF. */
+export function FigureButton({ name, find, size }: Props) {
+  const [opened, setOpened] = useState(false)
+  const [methods, setMethods] = useState<readonly Method[]>([])
+  const open = () => {
+    setMethods(find().filter(({ runs }) => runs.some(({ curve }) => curve.length > 0)))
+    setOpened(true)
+  }
+  return (
+    <>
+      <Button size={size} variant="default" leftSection={<ImageIcon size={14} />} onClick={open}>
+        {texts.open}
+      </Button>
+      <Dialog opened={opened} onClose={() => setOpened(false)} title={texts.title} size="lg" centered>
+        {methods.length === 0 ? <p className="empty">{texts.nothing}</p> : <Figure name={name} methods={methods} />}
+      </Dialog>
+    </>
+  )
+}
+
+type Width = keyof typeof figureWidths
+
+function Figure({ name, methods }: { name: string; methods: readonly Method[] }) {
+  const [axis, setAxis] = useState<FigureAxisName>('steps')
+  const [width, setWidth] = useState<Width>('column')
+  const [problem, setProblem] = useState<string | null>(null)
+  const drawn = methods.slice(0, MAX_LINES)
+  const axes = axisNames(texts.axes, countedByAll(drawn))
+  const { figure, caption, note } = figureOf(drawn, axis)
+  const drawing = drawFigure(figure, figureWidths[width])
+  const svg = svgOf(drawing)
+  const save = (ending: string, content: BlobPart, type: string) =>
+    download(`${fileNameOf(name, Date.now())}.${ending}`, new Blob([content], { type }))
+  const savePdf = async () => {
+    setProblem(null)
+    try {
+      save('pdf', pdfOf(drawing, await loadFont()), 'application/pdf')
+    } catch (error) {
+      setProblem(texts.failed(messageOf(error)))
+    }
+  }
+  return (
+    <>
+      <SimpleGrid cols={{ base: 1, xs: 2 }} spacing={10}>
+        <NativeSelect
+          label={texts.axis}
+          data={(Object.keys(figureAxes) as FigureAxisName[]).map((value) => ({ value, label: axes[value] }))}
+          value={axis}
+          onChange={({ currentTarget }) => setAxis(currentTarget.value as FigureAxisName)}
+        />
+        <NativeSelect
+          label={texts.width}
+          data={(Object.keys(figureWidths) as Width[]).map((value) => ({ value, label: texts.widths[value] }))}
+          value={width}
+          onChange={({ currentTarget }) => setWidth(currentTarget.value as Width)}
+        />
+      </SimpleGrid>
+      <img className="figure-preview" src={`data:image/svg+xml,${encodeURIComponent(svg)}`} alt={caption} data-width={width} />
+      <p>{caption}</p>
+      {note && <p className="dim small">{note}</p>}
+      {drawn.length < methods.length && <p className="dim small">{texts.first(drawn.length, methods.length)}</p>}
+      {drawn.some((method) => printable(method.name).includes('?') && !method.name.includes('?')) && (
+        <p className="dim small">{texts.lacking}</p>
+      )}
+      {problem && (
+        <p className="problem" role="alert">
+          {problem}
+        </p>
+      )}
+      <Group gap={8} mt="md" justify="flex-end">
+        <CopyButton value={caption}>
+          {({ copied, copy }) => (
+            <Button variant="subtle" onClick={copy}>
+              {copied ? texts.copied : texts.copy}
+            </Button>
+          )}
+        </CopyButton>
+        <Button variant="default" leftSection={<DownloadIcon size={14} />} onClick={() => save('svg', svg, 'image/svg+xml')}>
+          SVG
+        </Button>
+        <Button leftSection={<DownloadIcon size={14} />} onClick={() => void savePdf()}>
+          PDF
+        </Button>
+      </Group>
+    </>
+  )
+}

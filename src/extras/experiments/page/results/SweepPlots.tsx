@@ -1,0 +1,71 @@
+import { Group } from '@mantine/core'
+import { useEffect, useState } from 'react'
+import { axisNames } from '../../../../app/base/texts/labels.ts'
+import { pageTexts } from '../../../../app/base/texts/page.ts'
+import { Choice } from '../../../../app/base/widgets/Choice.tsx'
+import { Marker } from '../../../../app/base/widgets/Marker.tsx'
+import { accuracy } from '../../../../app/record/charts/accuracy.ts'
+import { LineChartCard } from '../../../../app/record/charts/drawing/LineChartCard.tsx'
+import { resetAxes } from '../../../../app/record/charts/drawing/shared-axis.ts'
+import { chartTexts } from '../../../../app/record/charts/texts.ts'
+import { axisLabelOf, countedByAll } from '../../figures/methods.ts'
+import { chartOf, type PlottedCurve } from './curves.ts'
+import { FigureButton } from './FigureButton.tsx'
+import { resultTexts as texts } from './texts.ts'
+
+/** More lines would be impossible to tell apart. */
+const MAX_DRAWN = 12
+
+const { megabytes: _, ...axes } = chartTexts.xAxis
+
+/** Accuracy over the length of the runs, and over what they have sent. The seeds of a row are one line with a band. */
+export function SweepPlots({
+  name,
+  curves,
+  isRegression = false,
+}: {
+  name: string
+  curves: readonly PlottedCurve[]
+  isRegression?: boolean
+}) {
+  const [chosen, setChosen] = useState<keyof typeof axes>('steps')
+  useEffect(() => resetAxes, [])
+  const drawn = curves.slice(0, MAX_DRAWN)
+  const methods = drawn.map(({ method }) => method)
+  const counted = countedByAll(methods)
+  const { format, formatTick } = accuracy
+  const common = { unit: texts.firstRows(drawn.length, curves.length), counted, format, formatTick, empty: texts.empty, stale: false }
+  return (
+    <>
+      <div className="plots">
+        <LineChartCard
+          {...common}
+          {...chartOf(drawn, chosen)}
+          title={isRegression ? texts.r2Curves : texts.curves}
+          help={texts.curvesHelp}
+          xUnit={axisLabelOf(chosen, methods).toLowerCase()}
+        />
+        <LineChartCard
+          {...common}
+          {...chartOf(drawn, 'megabytes')}
+          title={isRegression ? texts.r2Bytes : texts.bytes}
+          help={texts.bytesHelp}
+          xUnit={axisLabelOf('megabytes', methods)}
+          logX
+        />
+      </div>
+      <Group gap={8} justify="space-between">
+        <Choice label={pageTexts.regions.xAxis} options={axisNames(axes, counted)} value={chosen} onChange={setChosen} />
+        <span className="line-legend">
+          {drawn.map(({ rank, method }) => (
+            <span key={rank}>
+              <Marker rank={rank} size={9} />
+              <bdi>{method.name}</bdi>
+            </span>
+          ))}
+        </span>
+        <FigureButton name={name} find={() => methods} />
+      </Group>
+    </>
+  )
+}

@@ -1,0 +1,56 @@
+import { Group, TextInput } from '@mantine/core'
+import { useState } from 'react'
+import { Card } from '../../../../app/base/widgets/Card.tsx'
+import { hasWords } from '../../../../app/base/words.ts'
+import { readAllowed } from '../../../../engine/index.ts'
+import { type SweepCurve, sorted, usualTarget, verdictOn } from './curves.ts'
+import { SweepPlots } from './SweepPlots.tsx'
+import { columnsOf, SweepTable } from './SweepTable.tsx'
+import { resultTexts as texts } from './texts.ts'
+
+/** What a comparison has shown: whether its seeds decide it, its plots and its table. The plots follow the table's order and filter. */
+export function SweepResults({ name, curves }: { name: string; curves: readonly SweepCurve[] }) {
+  const [order, setOrder] = useState({ column: 'row', descending: false })
+  const [filter, setFilter] = useState('')
+  const [typed, setTyped] = useState('')
+  const { value: target } = readAllowed(typed, { min: 0, max: 100 })
+  const usual = usualTarget(curves)
+  const columns = columnsOf(curves, target ?? usual)
+  // Other results may not have the column by which the table was sorted.
+  const { sortBy } = columns.find(({ key }) => key === order.column) ?? columns[0]
+  const found = curves.filter(({ method, row }) => hasWords(`${method.name} ${Object.values(row.settings).join(' ')}`, filter))
+  const shown = sorted(found, sortBy, order.descending)
+  const verdict = verdictOn(found)
+  const fields = (
+    <Group gap={8} align="start" className="run-buttons">
+      <TextInput
+        type="search"
+        w={150}
+        aria-label={texts.filter}
+        placeholder={texts.filter}
+        value={filter}
+        onChange={({ currentTarget }) => setFilter(currentTarget.value)}
+      />
+      <TextInput
+        w={130}
+        inputMode="decimal"
+        aria-label={texts.target}
+        placeholder={`${texts.target}: ${usual}`}
+        value={typed}
+        error={typed !== '' && target === null && texts.wrongTarget(typed)}
+        onChange={({ currentTarget }) => setTyped(currentTarget.value)}
+      />
+    </Group>
+  )
+  return (
+    <>
+      <p className="note" aria-live="polite">
+        {verdict}
+      </p>
+      <SweepPlots name={name} curves={shown} isRegression={curves.some(({ row }) => row.r2)} />
+      <Card title={texts.table} help={texts.tableHelp} legend={fields} empty={shown.length === 0 && texts.noRows}>
+        <SweepTable columns={columns} curves={shown} order={order} onOrder={setOrder} />
+      </Card>
+    </>
+  )
+}

@@ -1,0 +1,122 @@
+import { download, fileNameOf } from '../../../../app/base/download.ts'
+import { formatDateTime } from '../../../../app/base/format.ts'
+import { Card } from '../../../../app/base/widgets/Card.tsx'
+import { Part } from '../../../../app/base/widgets/Part.tsx'
+import { Page } from '../../../../app/base/widgets/page.tsx'
+import { notebookOfSweep } from '../../figures/notebook.ts'
+import type { SweepSummary } from '../../sweep/sweep-summary.ts'
+import { useLabCommand } from '../results/CopyCommand.tsx'
+import { curvesOf } from '../results/curves.ts'
+import { SweepResults } from '../results/SweepResults.tsx'
+import { resultTexts } from '../results/texts.ts'
+import { texts } from './texts.ts'
+import { useSweepFile } from './use-sweep-file.ts'
+import './sweep.css'
+import { Button, FileButton, Group, Progress } from '@mantine/core'
+import { FileUpIcon, NotebookTextIcon } from 'lucide-react'
+import { useMemo, useRef } from 'react'
+
+/** The page with the results of a sweep, from its summary.json. */
+export function SweepApp() {
+  const { opened, problem, open } = useSweepFile()
+  const curves = useMemo(() => (opened ? curvesOf(opened.summary) : []), [opened])
+  const forget = useRef<() => void>(null)
+  const choose = (file: File | null) => {
+    if (file) void open(file)
+    // Browsers do not report a file that is chosen twice in a row, unless the input has been reset.
+    forget.current?.()
+  }
+  return (
+    <Page title={opened?.summary.name ?? texts.title} subtitle={texts.subtitle} back={texts.back} className="sweep" wide>
+      <Group className="sweep-open" gap="8px 14px">
+        <FileButton onChange={choose} resetRef={forget} accept=".json">
+          {(props) => (
+            <Button leftSection={<FileUpIcon size={14} />} {...props}>
+              {texts.open}
+            </Button>
+          )}
+        </FileButton>
+        {opened && <NotebookButton summary={opened.summary} />}
+        {!opened && (
+          <p>
+            {texts.drop} {texts.stays}
+          </p>
+        )}
+      </Group>
+      {problem && (
+        <p className="problem" role="alert">
+          {problem}
+        </p>
+      )}
+      {opened && (
+        <Part name={opened.summary.name} shows={[opened]}>
+          <StatusCard summary={opened.summary} writtenMs={opened.writtenMs} />
+          <SweepResults name={opened.summary.name} curves={curves} />
+        </Part>
+      )}
+    </Page>
+  )
+}
+
+function NotebookButton({ summary }: { summary: SweepSummary }) {
+  const start = useLabCommand()
+  const notebook = useMemo(() => notebookOfSweep(summary, { start }), [summary, start])
+  return (
+    <Button
+      variant="default"
+      leftSection={<NotebookTextIcon size={14} />}
+      disabled={notebook === null}
+      title={notebook === null ? resultTexts.command.unknown : undefined}
+      onClick={() => notebook && download(`${fileNameOf(summary.name, Date.now())}.ipynb`, new Blob([notebook]))}
+    >
+      {texts.notebook}
+    </Button>
+  )
+}
+
+/** The progress of the sweep when its file was written. */
+function StatusCard({ summary, writtenMs }: { summary: SweepSummary; writtenMs: number }) {
+  const { status, runs, runCount, machines, expectedEnd } = summary
+  const failed = runs.filter((run) => run.status === 'failed')
+  const done = texts.done(runs.length, runCount, failed.length)
+  const facts: [name: string, value: string][] = [[texts.facts.runs, done]]
+  if (status === 'unfinished') {
+    facts.push([texts.facts.underWay, String(machines.reduce((sum, machine) => sum + machine.runs, 0))])
+    facts.push([texts.facts.end, expectedEnd ? formatDateTime(Date.parse(expectedEnd)) : texts.unknown])
+    facts.push([
+      texts.facts.machines,
+      machines.map(({ name, threads, runs }) => `${name}: ${texts.threads(threads, runs)}`).join('; ') || '–',
+    ])
+  }
+  facts.push([texts.facts.written, formatDateTime(writtenMs)])
+  return (
+    <Card title={texts.status[status]}>
+      <Progress size={5} value={(100 * runs.length) / Math.max(1, runCount)} aria-label={done} />
+      <div role="status">
+        <Group component="dl" gap="4px 28px" mt={8}>
+          {facts.map(([name, value]) => (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd>{value}</dd>
+            </div>
+          ))}
+        </Group>
+      </div>
+      {failed.length > 0 && (
+        <details>
+          <summary>{texts.failures}</summary>
+          <ul>
+            {failed.map(({ key, settings, message }) => (
+              <li key={key}>
+                {Object.entries(settings)
+                  .map(([name, value]) => `${name} ${value}`)
+                  .join(', ')}
+                : {message}
+              </li>
+            ))}
+          </ul>
+        </details>
+      )}
+    </Card>
+  )
+}

@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest'
+import { readSweepSummary } from '../../sweep/sweep-summary.ts'
+import { chartOf, curvesOf, sorted } from '../results/curves.ts'
+import { sweepUnderWay } from './sweep.fixture.ts'
+
+it('a curve is the mean over the seeds, with a band from the worst to the best; trials do not count', () => {
+  const [dSum, gtDsum, cser] = curvesOf(readSweepSummary(JSON.stringify(sweepUnderWay)))
+  expect(dSum.points).toMatchObject([
+    { step: 10, sentBytes: 1e6, mean: 0.4, low: 0.3, high: 0.5 },
+    { step: 20, sentBytes: 2e6, mean: 0.6, low: 0.5, high: 0.7 },
+  ])
+  expect(gtDsum.points.at(-1)?.mean).toBeCloseTo(gtDsum.row.accuracy?.mean ?? 0)
+  expect(cser.points).toEqual([])
+})
+
+it('leaves out steps at which a seed was not evaluated, and draws rows with steps of their own', () => {
+  const runs = sweepUnderWay.runs.map((run, i) => {
+    if (i === 0) return { ...run, curve: run.curve.slice(1) }
+    return i === 2 || i === 3 ? { ...run, curve: run.curve.map((point) => ({ ...point, step: point.step + 5 })) } : run
+  })
+  const { rows, lines } = chartOf(curvesOf({ ...sweepUnderWay, runs }))
+  expect(rows.map(({ step, 0: first, 1: second }) => [step, first, second])).toEqual([
+    [15, undefined, expect.closeTo(30)],
+    [20, 60, undefined],
+    [25, undefined, expect.closeTo(70)],
+  ])
+  expect(lines.map(({ name }) => name)).toEqual(['D-SUM', 'GT-DSUM'])
+})
+
+it('sorts numbers by size, and what is missing last in both directions', () => {
+  const values = [10, null, 9, 100]
+  expect(sorted(values, (value) => value, false)).toEqual([9, 10, 100, null])
+  expect(sorted(values, (value) => value, true)).toEqual([100, 10, 9, null])
+})
+
+it.each([
+  ['', /^got an empty file; expected summary.json from the folder of a sweep/],
+  ['{"schema":"tabswarm/summary/1"}', /^schema: got "tabswarm\/summary\/1"; expected .* "tabswarm\/sweep\/1"$/],
+  [JSON.stringify({ ...sweepUnderWay, runCount: -1 }), /^runCount: got -1; .*0/],
+  [
+    JSON.stringify({ ...sweepUnderWay, table: [{ ...sweepUnderWay.table[0], accuracy: { mean: 60 } }] }),
+    /^table.0.accuracy.mean: got 60; .*1/,
+  ],
+])('a wrong file is told with what was expected: %.40s', (text, message) => {
+  expect(() => readSweepSummary(text)).toThrow(message)
+})

@@ -1,0 +1,39 @@
+/* Control runs, which a sweep adds as rows of their own. Each takes one thing away from a run: the label skew, the workers, or their messages. */
+
+import { optimizerOf, ownIndicesOf, type RunConfig } from '../../../engine/index.ts'
+import { type Draft, draftOf } from '../../../library/index.ts'
+
+/** Local optimizer, schedule, frozen BatchNorm, batch size and workers stay, even if the algorithm or its graph has brought them. */
+const alone = (id: string, config: RunConfig): Draft =>
+  draftOf({
+    algorithm: { id },
+    schedule: config.schedule,
+    ...(config.freezeBatchNorm > 0 && { freezeBatchNorm: config.freezeBatchNorm }),
+    batchSize: config.batchSize,
+    workers: config.workers,
+    ...(optimizerOf(config).id !== 'sgd' && { optimizer: optimizerOf(config) }),
+    compressUpdates: false,
+    valueBits: 32,
+  })
+
+export const controls = {
+  // Workers and training set stay, even if the user's own indices have brought them.
+  iid: ({ indices, workers, trainImages }) => draftOf({ partition: 'iid', ...(indices && { workers, trainImages }) }),
+  // As many examples in a step as all workers had together.
+  centralized: (config) => ({
+    ...alone('centralized', config),
+    workers: '1',
+    batchSize: String(config.workers * config.batchSize),
+    ...(config.indices && {
+      indices: JSON.stringify([
+        ownIndicesOf(config)
+          ?.shards.flat()
+          .sort((a, b) => a - b),
+      ]),
+    }),
+  }),
+  'no-communication': (config) => alone('local', config),
+} satisfies Record<string, (config: RunConfig) => Draft>
+
+export type ControlId = keyof typeof controls
+export const controlIds = Object.keys(controls) as ControlId[]

@@ -1,0 +1,58 @@
+/* What the file of a sweep says, once it is read. */
+
+import type { ResolveOptions, RunConfig } from '../../../engine/index.ts'
+import type { Draft } from '../../../library/index.ts'
+import type { Imported } from '../../models/import/index.ts'
+import type { Dealt } from '../../own-data/pipeline/deal.ts'
+import type { TableWords } from '../../own-data/tables/table-words.ts'
+import type { ControlId } from './controls.ts'
+
+/** The settings at one place in the file, by their paths in a draft. */
+export interface SweepEntry {
+  draft: Draft
+  /** the place for errors, such as `sweep.yaml:3:12 axes.alpha` */
+  place: string
+  /** the settings inside an algorithm or compressor, each with its own place */
+  inner?: SweepEntry[]
+  /** the name of a file as it was written, if `draft` has its content */
+  written?: Draft
+  /** the control run that these settings make */
+  control?: ControlId
+}
+
+/** A setting with the values that the sweep tries. */
+export interface Axis {
+  place: string
+  options: SweepEntry[]
+}
+
+/** The content of a sweep's file. The format is described in docs/guides/sweeps.md. */
+export interface SweepFile {
+  name: string
+  base: SweepEntry[]
+  axes: Axis[]
+  tune: Axis[]
+  /** the share of a run's steps that a trial takes, if the file names one */
+  trialLength?: number
+  controls: { id: ControlId; place: string }[]
+  /** the version whose defaults apply to everything that the file leaves out, if it names one */
+  defaults?: number
+  /** sentences for the user about numbers that could be read in two ways */
+  notes: string[]
+  /** what `base` says about user data, if its data set is `table:PLACE` or the like */
+  source?: { prefix: string; place: string; words: TableWords; placesOfWords: Record<string, string> }
+  /** that data, once `withUserData` has read it */
+  data?: DataOfSweep
+  /** the ONNX file that `base` names as its model */
+  onnx?: { file: string; normalization?: string; place: string }
+  /** that model, once the command line has read it */
+  imported?: Imported
+}
+
+export interface DataOfSweep {
+  options: Pick<ResolveOptions, 'data' | 'found'>
+  /** Returns a run's key, which changes with the examples: its settings alone do not say what is in a file. */
+  keyOf(config: RunConfig): string
+  /** @throws LabError */
+  dealtFor(config: RunConfig): Promise<Dealt>
+}

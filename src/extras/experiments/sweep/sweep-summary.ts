@@ -1,0 +1,119 @@
+/* The results of many runs that belong together, as `lab sweep` writes them and the page for sweeps reads them. */
+
+import { z } from 'zod'
+import { evaluationSchema, scoresSchema } from '../../../cluster/index.ts'
+import { shown } from '../../../engine/index.ts'
+
+/** Settings of a row or a run, with the names that they have in the sweep's file. */
+const settings = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]))
+const count = z.int().min(0)
+const size = z.number().min(0)
+const fraction = z.number().min(0).max(1)
+
+/** `interval` is the 95 % confidence interval of the mean over the seeds; null for fewer than two seeds. */
+const estimate = z.object({ mean: fraction, interval: z.tuple([z.number(), z.number()]).nullable() })
+
+const signedEstimate = estimate.extend({ mean: z.number() })
+
+const row = z.object({
+  settings,
+  /** Values chosen on held-out images; null before that, and if nothing is tuned. */
+  tuned: settings.nullable(),
+  planned: count,
+  finished: count,
+  failed: count,
+  /** Accuracy of the averaged model on test images; null before the first run has finished. */
+  accuracy: estimate.nullable(),
+  /** Mean accuracy of the workers' own models. */
+  localAccuracy: estimate.nullable(),
+  /** The same two for a regression, whose accuracies are R², but at least 0. */
+  r2: signedEstimate.nullable().optional(),
+  localR2: signedEstimate.nullable().optional(),
+  /** Their mean accuracy on their own distributions, if a row of the sweep has personalization. */
+  personalizedAccuracy: estimate.nullable().optional(),
+  /** Payload and framing sent by all workers, as a mean over the runs. */
+  sentBytes: size.nullable(),
+  /** All settings of its first run, as in that run's config.json. Null until tuned values are chosen; missing in sweeps of earlier releases. */
+  config: z.record(z.string(), z.unknown()).nullable().optional(),
+})
+
+const run = z.object({
+  /** Name of the run's folder in `runs`. */
+  key: z.string(),
+  /** A `trial` only serves to choose tuned values, and is evaluated on held-out images. */
+  purpose: z.enum(['trial', 'result']),
+  settings,
+  status: z.enum(['finished', 'failed']),
+  /** Why the run failed. */
+  message: z.string().nullable(),
+  /** The failure is a result: the run would diverge again. */
+  diverged: z.boolean(),
+  /** Accuracy of the averaged model at the last evaluation before the run diverged; null or absent if there was none. */
+  reached: fraction.nullable().optional(),
+  machine: z.string().nullable(),
+  steps: count,
+  seconds: size,
+  /** As in the summary of a run. */
+  accuracy: scoresSchema.nullable(),
+  /** The mean over the workers. */
+  personalizedAccuracy: fraction.optional(),
+  /** Only for a regression. */
+  r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
+  consensusDistance: size.nullable(),
+  sentBytes: z.object({ payload: size, framing: size, control: size }).nullable(),
+  /** Only for algorithms with global averages. */
+  relativeCommunicationCost: size.optional(),
+  parametersSha256: z.string().nullable(),
+  curve: z.array(evaluationSchema),
+})
+
+const SCHEMA = 'tabswarm/sweep/1'
+
+const summary = z.object({
+  schema: z.literal(SCHEMA),
+  name: z.string(),
+  /** The version of the settings whose defaults apply to what the sweep's file leaves out; 1 if this is missing, as in sweeps up to 2026-12-21. */
+  defaults: z.int().min(1).optional(),
+  /** about settings that have no effect in some of its runs */
+  notes: z.array(z.string()).optional(),
+  /** An `unfinished` sweep is under way or was interrupted. */
+  status: z.enum(['finished', 'stopped', 'unfinished']),
+  /** Number of runs as far as it is known, including trials. */
+  runCount: count,
+  /** An ISO date; null while there is no estimate. */
+  expectedEnd: z.iso.datetime().nullable(),
+  /** Machines that are working on the sweep; `runs` is their number of current runs. */
+  machines: z.array(z.object({ name: z.string(), threads: count, runs: count })),
+  table: z.array(row),
+  /** Runs that are over. */
+  runs: z.array(run),
+})
+
+/** Content of a sweep's summary.json, which `lab sweep` writes and a page shows; documented in docs/guides/sweeps.md. */
+export type SweepSummary = z.output<typeof summary>
+
+/** Path of the file that `lab sweep show` serves, relative to the page. */
+export const FOLLOWED_SWEEP = 'followed-sweep.json'
+
+/** Thrown for a file that is not the summary of a sweep. */
+export class SweepSummaryError extends Error {
+  readonly kind = 'sweep-summary'
+}
+
+/** Reads a sweep's summary.json, which may come from anybody. @throws SweepSummaryError naming the field, its value and what is allowed */
+export function readSweepSummary(text: string): SweepSummary {
+  let value: unknown
+  try {
+    value = JSON.parse(text)
+  } catch {
+    throw new SweepSummaryError(`got ${text.trim() === '' ? 'an empty file' : shown(text.slice(0, 60))}; ${EXPECTED}`)
+  }
+  const schema = (value as { schema?: unknown } | null)?.schema
+  if (schema !== SCHEMA) throw new SweepSummaryError(`schema: got ${shown(schema)}; ${EXPECTED}`)
+  const result = summary.safeParse(value, { reportInput: true })
+  if (result.success) return result.data
+  const { path, input, message } = result.error.issues[0]
+  throw new SweepSummaryError(`${path.join('.')}: got ${shown(input)}; ${message}`)
+}
+
+const EXPECTED = `expected summary.json from the folder of a sweep, with the schema "${SCHEMA}"`

@@ -1,0 +1,192 @@
+import { type Evaluation, type RunSummary, sentByClients } from '../../../cluster/index.ts'
+import { isPersonalized, meanOf, ruleInOneLine, storedConfig } from '../../../engine/index.ts'
+import { csvOf, markdownTable } from '../../../library/index.ts'
+import type { Settings, SweepPlan } from './plan.ts'
+import type { SweepSummary } from './sweep-summary.ts'
+import { chosenOf, type Records, type RunRecord } from './tuning.ts'
+
+/** A row of the table in a sweep's `summary.json`. */
+export type TableRow = SweepSummary['table'][number]
+
+export type Estimate = NonNullable<TableRow['accuracy']>
+
+export function tableOf({ rows }: Pick<SweepPlan, 'rows'>, records: Records): TableRow[] {
+  const isPersonal = rows.some(({ choices }) => isPersonalized(choices[0].runs[0].config))
+  return rows.map((row) => {
+    const chosen = chosenOf(row, records)
+    const own = chosen?.runs.flatMap(({ key }) => records.get(key) ?? []) ?? []
+    const finished = own.filter(({ status }) => status === 'finished')
+    const bytes = finished.flatMap(({ sentBytes }) => (sentBytes ? sentBytes.payload + sentBytes.framing : []))
+    return {
+      settings: row.settings,
+      tuned: row.choices.length > 1 && chosen ? chosen.tuned : null,
+      planned: row.choices[0].runs.length,
+      finished: finished.length,
+      failed: own.length - finished.length,
+      accuracy: accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.averaged ?? [])),
+      localAccuracy: accuracyOf(finished.flatMap(({ accuracy }) => accuracy?.mean ?? [])),
+      ...(finished.some(({ r2 }) => r2) && {
+        r2: estimateOf(finished.flatMap(({ r2 }) => r2?.averaged ?? [])),
+        localR2: estimateOf(finished.flatMap(({ r2 }) => r2?.mean ?? [])),
+      }),
+      ...(isPersonal && { personalizedAccuracy: accuracyOf(finished.flatMap(({ personalizedAccuracy }) => personalizedAccuracy ?? [])) }),
+      sentBytes: bytes.length > 0 ? meanOf(bytes) : null,
+      config: chosen && storedConfig(chosen.runs[0].config),
+    }
+  })
+}
+
+/** Like `estimateOf`, but limits the interval to between 0 and 1. With few values, it can be wider than that. */
+function accuracyOf(values: number[]): Estimate | null {
+  const estimate = estimateOf(values)
+  if (!estimate?.interval) return estimate
+  const [low, high] = estimate.interval
+  return { ...estimate, interval: [Math.max(0, low), Math.min(1, high)] }
+}
+
+/** The mean and its 95 % confidence interval: mean +- t s / sqrt(n), with Student's t for n - 1 degrees of freedom. */
+export function estimateOf(values: number[]): Estimate | null {
+  const count = values.length
+  if (count === 0) return null
+  const mean = meanOf(values)
+  if (count === 1) return { mean, interval: null }
+  const deviation = Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (count - 1))
+  const margin = (studentT(count - 1) * deviation) / Math.sqrt(count)
+  return { mean, interval: [mean - margin, mean + margin] }
+}
+
+/** By how much the first runs beat the others. Runs with the same seed have the same shards, so they are compared in pairs. */
+export function pairedDifference(runs: readonly RunRecord[], others: readonly RunRecord[]): (Estimate & { seeds: number }) | null {
+  const scoreOf = (run?: RunRecord) => (run?.r2 ?? run?.accuracy)?.averaged ?? Number.NaN
+  const bySeed = new Map(others.map((run) => [run.settings.seed, run]))
+  const differences = runs.map((run) => scoreOf(run) - scoreOf(bySeed.get(run.settings.seed))).filter(Number.isFinite)
+  const estimate = estimateOf(differences)
+  return estimate && { ...estimate, seeds: differences.length }
+}
+
+/** What a sweep keeps of a run, from its summary and the evaluations of its averaged model. */
+export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> {
+  const { steps, wallSeconds, accuracy, consensusDistance, parametersSha256, relativeCommunicationCost } = summary
+  // With clients, this is what they would send to a server.
+  const clientBytes = summary.clientBytes ?? null
+  const { payload, framing, control } = clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
+  return {
+    status: 'finished',
+    message: null,
+    diverged: false,
+    steps,
+    seconds: wallSeconds,
+    accuracy,
+    ...(summary.personalizedAccuracy && { personalizedAccuracy: summary.personalizedAccuracy.mean }),
+    ...(summary.regression && { r2: summary.regression.r2 }),
+    consensusDistance,
+    sentBytes: { payload, framing, control },
+    ...(typeof relativeCommunicationCost === 'number' && { relativeCommunicationCost }),
+    parametersSha256,
+    curve: clientBytes === null ? curve : sentByClients(curve, clientBytes, steps),
+  }
+}
+
+/** The 0.975 quantiles of Student's t for 1, 2, ... degrees of freedom. */
+const T_975 = [12.7062, 4.3027, 3.1824, 2.7764, 2.5706, 2.4469, 2.3646, 2.306, 2.2622, 2.2281]
+
+/** Beyond the table, this uses the series 26.7.5 of Abramowitz and Stegun at the normal quantile 1.96, which is exact to three decimals. */
+const studentT = (degrees: number) => T_975[degrees - 1] ?? 1.95996 + 2.37227 / degrees + 2.8225 / degrees ** 2 + 2.5559 / degrees ** 3
+
+/** A mean with its confidence interval: `54.3 % [52.1, 56.5]` */
+export function estimateText(estimate: Estimate | null): string {
+  if (!estimate) return '-'
+  const percent = (fraction: number) => (100 * fraction).toFixed(1)
+  const { mean, interval } = estimate
+  return `${percent(mean)} %${interval ? ` [${interval.map(percent).join(', ')}]` : ''}`
+}
+
+/** Settings in a sentence: `algorithm gt-dsum, alpha 0.1` */
+export const settingsText = (settings: Settings) =>
+  Object.entries(settings)
+    .map(([name, value]) => `${name} ${settingText(value)}`)
+    .join(', ')
+
+/** A value in a table or sentence. Only a rule can have several lines. */
+export const settingText = (value: string | number | boolean): string =>
+  typeof value === 'string' && value.includes('\n') ? ruleInOneLine(value) : String(value)
+
+/** The table that is printed at the end of a sweep. */
+export function tableText(table: TableRow[]): string {
+  const names = settingNames(table)
+  const isTuned = table.some(({ tuned }) => tuned)
+  const averaged = table.some(({ r2 }) => r2) ? 'R² of the averaged model' : 'averaged model'
+  const isPersonal = table.some(({ personalizedAccuracy }) => personalizedAccuracy)
+  const header = [
+    ...names,
+    ...(isTuned ? ['tuned'] : []),
+    'runs',
+    averaged,
+    "workers' mean",
+    ...(isPersonal ? ['personalized'] : []),
+    'MB sent',
+  ]
+  const cells = table.map(
+    ({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, personalizedAccuracy = null, sentBytes }) => [
+      ...names.map((name) => settingText(settings[name] ?? '')),
+      ...(isTuned ? [tuned ? settingsText(tuned) : '-'] : []),
+      `${finished}${failed > 0 ? `, ${failed} failed` : ''}`,
+      estimateText(r2 ?? accuracy),
+      estimateText(localR2 ?? localAccuracy),
+      ...(isPersonal ? [estimateText(personalizedAccuracy)] : []),
+      sentBytes === null ? '-' : (sentBytes / 1e6).toFixed(1),
+    ],
+  )
+  return markdownTable(header, cells)
+}
+
+export const settingNames = (table: readonly Pick<TableRow, 'settings'>[]) => [
+  ...new Set(table.flatMap(({ settings }) => Object.keys(settings))),
+]
+
+/** The table as CSV, with unrounded numbers and accuracies as fractions. */
+export function tableCsv(table: TableRow[]): string {
+  return csvIn(
+    table.map(({ settings, tuned, finished, failed, accuracy, localAccuracy, r2, localR2, personalizedAccuracy, sentBytes }) => ({
+      ...settings,
+      ...Object.fromEntries(Object.entries(tuned ?? {}).map(([name, value]) => [`tuned ${name}`, value])),
+      finished,
+      failed,
+      accuracy: accuracy?.mean,
+      low: accuracy?.interval?.[0],
+      high: accuracy?.interval?.[1],
+      localAccuracy: localAccuracy?.mean,
+      localLow: localAccuracy?.interval?.[0],
+      localHigh: localAccuracy?.interval?.[1],
+      sentBytes,
+      ...(r2 && { r2: r2.mean, r2Low: r2.interval?.[0], r2High: r2.interval?.[1], localR2: localR2?.mean }),
+      ...(personalizedAccuracy && { personalizedAccuracy: personalizedAccuracy.mean }),
+    })),
+  )
+}
+
+/** All runs as CSV, including trials. */
+export function runsCsv(records: readonly RunRecord[]): string {
+  return csvIn(
+    records.map(({ key, purpose, settings, status, accuracy, r2, sentBytes, steps, seconds, machine }) => ({
+      key,
+      purpose,
+      ...settings,
+      status,
+      accuracy: accuracy?.averaged,
+      localAccuracy: accuracy?.mean,
+      worstAccuracy: accuracy?.worst,
+      payloadBytes: sentBytes?.payload,
+      framingBytes: sentBytes?.framing,
+      steps,
+      seconds,
+      machine,
+      ...(r2 && { r2: r2.averaged, localR2: r2.mean, worstR2: r2.worst }),
+    })),
+  )
+}
+
+function csvIn(rows: Record<string, unknown>[]): string {
+  const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
+  return csvOf([names, ...rows.map((row) => names.map((name) => row[name]))], { lineEnd: '\n' })
+}

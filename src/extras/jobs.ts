@@ -1,0 +1,9 @@
+/* The extras' work for a page's short-lived threads, by the name that `jobsIn` takes. */
+
+import type { JobGroups } from '../app/lab/threads/job-thread.ts'
+
+export const extraJobs: JobGroups = {
+  'own-data': () => import('./own-data/page/jobs.ts'),
+  experiments: () => import('./experiments/page/leaderboard/jobs.ts'),
+  measure: () => import('./measure/device/jobs.ts'),
+}

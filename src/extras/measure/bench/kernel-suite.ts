@@ -1,0 +1,46 @@
+import type { CompiledName, KernelTime, ModelName } from '../../../engine/index.ts'
+import type { BenchHost } from './hosts.ts'
+
+/** Measurements of one kernel in a training step. */
+export interface KernelRow extends KernelTime {
+  model: ModelName
+  batch: number
+  /** gflops divided by the peak; null if gflops is null */
+  shareOfPeak: number | null
+}
+
+export interface KernelResult {
+  adapter: string | null
+  /** what the device reaches with multiply-adds alone, in GFLOP/s: the best result of all models */
+  peakGflops: number
+  /** the whole step of each model */
+  steps: { model: ModelName; batch: number; stepMs: number; gflops: number; shareOfPeak: number }[]
+  rows: KernelRow[]
+}
+
+/** Measures the kernels in a training step of each model, each kernel for about `seconds`. */
+export async function benchKernels(
+  { engine, models, batch, seconds }: { engine: CompiledName; models: ModelName[]; batch: number; seconds: number },
+  host: BenchHost,
+  say: (line: string) => void,
+): Promise<KernelResult> {
+  const profiles = []
+  for (const model of models) {
+    say(`${model}: timing its kernels`)
+    const { port, close } = await host.open()
+    try {
+      profiles.push({ model, batch, ...(await port.profile(engine, model, batch, seconds)) })
+    } finally {
+      await close()
+    }
+  }
+  const peakGflops = Math.max(...profiles.map((profile) => profile.peakGflops))
+  return {
+    adapter: profiles[0].adapter,
+    peakGflops,
+    steps: profiles.map(({ model, stepMs, stepGflops: gflops }) => ({ model, batch, stepMs, gflops, shareOfPeak: gflops / peakGflops })),
+    rows: profiles.flatMap(({ model, kernels }) =>
+      kernels.map((kernel) => ({ model, batch, ...kernel, shareOfPeak: kernel.gflops === null ? null : kernel.gflops / peakGflops })),
+    ),
+  }
+}

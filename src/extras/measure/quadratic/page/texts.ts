@@ -1,0 +1,84 @@
+import { formatNumber } from '../../../../app/base/format.ts'
+import { type Milestones, milestonesOf } from '../curve.ts'
+import { type Experiment, type QuadraticMethodId, quadraticMethods } from '../experiment.ts'
+import type { QuadraticPreset } from '../problem.ts'
+import type { ShownCurve } from './use-curves.ts'
+
+/** The fixed texts of the page. */
+export const texts = {
+  title: 'Compression in 2D',
+  subtitle: "the small experiment of the GMC paper's section 3.2",
+  back: 'To the lab',
+  seen: 'Every worker pulls towards its own minimizer, and sends only the k largest entries. In DGC each worker keeps a momentum of its own, so what it has not sent yet swings the common model round the optimum. In GMC the momentum is the common model’s, and it settles much nearer.',
+  chosen:
+    'The constants are chosen to show this, because the paper’s are lost. That GMC is also faster, as the paper says, does not show: where k is very small it settles nearest but comes near later than DGC.',
+  settings: 'Experiment',
+  results: 'Results',
+  methods: 'Algorithms',
+  presets: { plane: 'Plane', large: '100 dimensions' } satisfies Record<QuadraticPreset, string>,
+  presetHelp: {
+    plane: '2 workers, 2 dimensions: the ways can be drawn.',
+    large: '8 workers, 100 dimensions, drawn from the seed.',
+  } satisfies Record<QuadraticPreset, string>,
+  fields: {
+    preset: 'Problem',
+    methods: 'Algorithms',
+    k: 'k, entries sent',
+    beta: 'Momentum β',
+    learningRate: 'Learning rate',
+    steps: 'Steps',
+    seed: 'Seed',
+  } satisfies Record<keyof Experiment, string>,
+  kHelp: 'Several with commas',
+  reset: 'Defaults',
+  plane: 'Ways to the optimum',
+  planeHelp:
+    'The lines are contours of the objective of all workers together: equal height on each. Every algorithm begins at the start; its marks stand at a few of its steps, the largest at the last.',
+  view: 'Part of the plane',
+  views: { whole: 'Whole way', near: 'Second half, close up' },
+  drawnK: 'k that is drawn',
+  optimum: 'optimum',
+  start: 'start',
+  minimizer: (worker: number) => ['minimizer of', `worker ${worker}`] as const,
+  distance: (k: number) => `Distance to the optimum, k = ${k}`,
+  distanceHelp:
+    'How far the common model is from the optimum after each step. The axis is logarithmic: each line down is ten times nearer.',
+  figures: 'Figures',
+  figuresHelp:
+    'Tail: mean distance over the last 10 % of the steps. Near at: the first step that ends within 20 % of the distance at the start.',
+  columns: { method: 'Algorithm', k: 'k', end: 'At the end', tail: 'Tail', near: 'Near at' },
+  all: 'all',
+  never: 'never',
+  diverged: 'diverged',
+  computing: 'Computing …',
+} as const
+
+/** Distances within this factor count as equal. */
+const EQUAL = 1.25
+
+/** Compares GMC with DGC without masking, at the smallest k. */
+export function sentence(shown: ShownCurve[]): string {
+  const diverged = shown.find(({ curve }) => curve.diverged)
+  if (diverged) return `${quadraticMethods[diverged.curve.method].title} diverges: try a smaller learning rate or less momentum.`
+  const gmc = shown.find(({ curve }) => curve.method === 'gmc')
+  const dgc = shown.find(({ curve }) => curve.method === 'dgc-no-masking' && curve.k === gmc?.curve.k)
+  if (!gmc || !dgc) return 'Choose GMC and DGC without masking to see them side by side.'
+  const [near, far] = [tailOf(gmc), tailOf(dgc)]
+  const words = `At k = ${gmc.curve.k} GMC settles ${formatNumber(near)} from the optimum and DGC without masking ${formatNumber(far)}`
+  if (far > near * EQUAL) return `${words}: ${timesFarther(far / near)} as far.`
+  return near > far * EQUAL ? `${words}: here DGC ends nearer.` : `${words}: about the same.`
+}
+
+const timesFarther = (ratio: number) => (ratio > 1_000 ? 'more than a thousand times' : `${ratio.toFixed(ratio < 10 ? 1 : 0)} times`)
+
+const tailOf = ({ curve, experiment }: ShownCurve): number => milestonesOf(curve, experiment.steps).tailDistance ?? Number.NaN
+
+/** One row of the table. */
+export interface FigureRow {
+  method: QuadraticMethodId
+  k: number | null
+  figures: Milestones
+}
+
+export const figureRows = (shown: ShownCurve[]): FigureRow[] =>
+  shown.map(({ curve, experiment }) => ({ method: curve.method, k: curve.k, figures: milestonesOf(curve, experiment.steps) }))

@@ -1,0 +1,16 @@
+import type { CommandExtra } from '../../../cli/extras.ts'
+import { stateDictBeside } from '../export/state-dict.ts'
+import { evaluateCommand } from './evaluate.ts'
+import { importedBy } from './read-onnx.ts'
+
+export const modelCommands: CommandExtra = {
+  commands: () => [evaluateCommand()],
+  examples: [['evaluate results/RUN/model.safetensors', 'tests a model on all test images of its data set']],
+  addRunFlags: (command) =>
+    command.option(
+      '--normalization <name>',
+      'with --model FILE.onnx: how its input is normalized: dataset (the default), imagenet, none, or MEAN/STD such as 0.5,0.5,0.5/0.2,0.2,0.2',
+    ),
+  findModel: importedBy,
+  filesBeside: stateDictBeside,
+}

@@ -1,0 +1,201 @@
+/*
+ * Writes a model of images for PyTorch: a state_dict in PyTorch's layouts, and a module with one line for each layer, which loads it. A model that was
+ * imported has its own module, and gets only the state_dict.
+ */
+
+import { safetensorsOf } from '../../../cluster/index.ts'
+import {
+  isImported,
+  LabError,
+  type Model,
+  modalityOfModel,
+  modelOf,
+  type Tensor,
+  type TrainedModel,
+  tensorsOf,
+  usesBackbone,
+  WHITENED,
+} from '../../../engine/index.ts'
+import { permuted, STATE_DICT_FILE, writeStateDict } from './state-dict.ts'
+
+/** A layer in Python. `own` is its attribute of the module, and `tensors` are in PyTorch's layouts. */
+interface Written {
+  own?: string
+  call: string
+  tensors?: Record<string, Omit<Tensor, 'name'>>
+}
+
+/** What PyTorch has no module for. A file has those that it uses. */
+const helpers = {
+  EvoNorm: `class EvoNorm(nn.GroupNorm):
+    """EvoNorm-S0 with hard-swish in place of x sigmoid(v x)."""
+
+    def forward(self, x):
+        grouped = x.reshape(len(x), self.num_groups, -1)
+        deviation = (grouped.var(2, correction=0, keepdim=True) + self.eps).sqrt()
+        return (F.hardswish(grouped) / deviation).reshape(x.shape) * self.weight[:, None, None] + self.bias[:, None, None]`,
+  Tokens: `class Tokens(nn.Module):
+    """Puts the class token in front, and adds the position embedding."""
+
+    def __init__(self, count, width):
+        super().__init__()
+        self.first, self.position = nn.Parameter(torch.zeros(width)), nn.Parameter(torch.zeros(count, width))
+
+    def forward(self, x):
+        return torch.cat([self.first.expand(len(x), 1, -1), x], 1) + self.position`,
+  Attention: `class Attention(nn.Module):
+    """Takes query, key and value side by side. Locality self-attention learns its temperature, and no token attends to itself."""
+
+    def __init__(self, heads, locality):
+        super().__init__()
+        self.heads, self.temperature = heads, nn.Parameter(torch.ones(heads)) if locality else None
+
+    def forward(self, x):
+        q, k, v = x.unflatten(2, (3, self.heads, -1)).permute(2, 0, 3, 1, 4)
+        if self.temperature is None:
+            return F.scaled_dot_product_attention(q, k, v).transpose(1, 2).flatten(2)
+        others = ~torch.eye(x.shape[1], dtype=torch.bool, device=x.device)
+        return F.scaled_dot_product_attention(q * self.temperature[:, None, None], k, v, others, scale=1.0).transpose(1, 2).flatten(2)`,
+  patches: `def patches(x, size, shift):
+    """A row for each patch. With a shift, the image is first stacked with four moved copies."""
+    if shift:
+        x = torch.cat([x] + [F.pad(x, (right, -right, down, -down)) for down in (shift, -shift) for right in (shift, -shift)], 1)
+    return x.unfold(2, size, size).unfold(3, size, size).permute(0, 2, 3, 4, 5, 1).flatten(3).flatten(1, 2)`,
+}
+
+const bool = (value: unknown) => (value ? 'True' : 'False')
+
+function written(
+  { layer, shape }: Model['nodes'][number],
+  from: number[],
+  [x, y]: string[],
+  self: string,
+  weights: Map<string, Tensor>,
+): Written | null {
+  const tensor = ({ name }: { name: string }, own = weights.get(name)?.shape ?? [], order = [...own.keys()]) => ({
+    shape: order.map((axis) => own[axis]),
+    values: permuted(weights.get(name)?.values ?? new Float32Array(), own, order),
+  })
+  const call = `${self}(${x})`
+  const affine = 'scale' in layer && { weight: tensor(layer.scale), bias: tensor(layer.bias) }
+  switch (layer.op) {
+    case 'whiten': {
+      const weight = tensor(layer.filters, [WHITENED, WHITENED, from[2], shape[2]], [3, 2, 0, 1])
+      const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${WHITENED}, bias=False).requires_grad_(False)`
+      return { own, call: `${self}(F.pad(${x}, (1, 0, 1, 0), mode="replicate"))`, tensors: { weight } }
+    }
+    case 'conv': {
+      const own = `nn.Conv2d(${from[2]}, ${shape[2]}, ${layer.kernel[0]}, ${layer.stride[0]}, ${layer.pad[0]}, bias=${bool(layer.bias)})`
+      return {
+        own,
+        call,
+        tensors: { weight: tensor(layer.weight, undefined, [3, 2, 0, 1]), ...(layer.bias && { bias: tensor(layer.bias) }) },
+      }
+    }
+    case 'dense': {
+      const own = `nn.Linear(${layer.weight.shape.join(', ')}, bias=${bool(layer.bias)})`
+      return { own, call, tensors: { weight: tensor(layer.weight, undefined, [1, 0]), ...(layer.bias && { bias: tensor(layer.bias) }) } }
+    }
+    case 'batch-norm': {
+      const tensors = { ...affine, running_mean: tensor(layer.mean), running_var: tensor(layer.variance) }
+      return { own: `nn.BatchNorm2d(${shape[2]}, ${layer.epsilon}, ${layer.follow})`, call, tensors }
+    }
+    case 'group-norm':
+    case 'evo-norm':
+      return {
+        own: `${layer.op === 'evo-norm' ? 'EvoNorm' : 'nn.GroupNorm'}(${layer.groups}, ${shape[2]}, ${layer.epsilon})`,
+        call,
+        tensors: { ...affine },
+      }
+    case 'layer-norm':
+      return { own: `nn.LayerNorm(${layer.scale.size}, ${layer.epsilon})`, call, tensors: { ...affine } }
+    case 'tokens':
+      return { own: `Tokens(${shape.join(', ')})`, call, tensors: { first: tensor(layer.classToken), position: tensor(layer.position) } }
+    case 'attention':
+      return {
+        own: `Attention(${layer.heads}, ${bool(layer.temperature)})`,
+        call,
+        tensors: layer.temperature ? { temperature: tensor(layer.temperature) } : {},
+      }
+    case 'relu':
+    case 'gelu':
+      return { call: `F.${layer.op}(${x})` }
+    case 'dropout':
+      return { call: `F.dropout(${x}, ${layer.rate}, self.training)` }
+    case 'pool':
+      return { call: `F.max_pool2d(${x}, ${layer.kernel[0]})` }
+    case 'mean-pool':
+      return { call: `${x}.mean((2, 3))` }
+    case 'add':
+      return { call: `${x} + ${y}` }
+    case 'reshape':
+      return { call: from.length === 3 ? `${x}.permute(0, 2, 3, 1).flatten(1)` : `${x}.flatten(1)` }
+    case 'patches':
+      return { call: `patches(${x}, ${layer.size}, ${layer.shift})` }
+    case 'first-token':
+      return { call: `${x}[:, 0]` }
+    default:
+      return null
+  }
+}
+
+/** Returns the files by name. @throws LabError `model` for text, tables and the pretrained backbone */
+export function torchFiles(trained: TrainedModel): Record<string, string | Uint8Array> {
+  if (isImported(trained)) return { [STATE_DICT_FILE]: writeStateDict(trained) }
+  const refusal = new LabError(
+    'model',
+    `--torch: got the model ${trained.model}; allowed: models of images without the pretrained backbone`,
+  )
+  if (modalityOfModel(trained).whyNot.pixelSettings || usesBackbone(trained)) throw refusal
+  const { classNames, imageShape, mean, std } = trained
+  const model = modelOf(trained)
+  const weights = new Map(tensorsOf(model, trained.weights).map((tensor) => [tensor.name, tensor]))
+  const [modules, lines, tensors]: [string[], string[], Tensor[]] = [[], [], []]
+  for (const [i, node] of [...model.nodes.entries()].slice(1)) {
+    const name = node.name.replace(/\W/g, '_')
+    const inputs = node.inputs.map((input) => `x${input}`)
+    const layer = written(node, model.nodes[node.inputs[0]].shape, inputs, `self.${name}`, weights)
+    if (!layer) throw refusal
+    if (layer.own) modules.push(`self.${name} = ${layer.own}`)
+    lines.push(`x${i} = ${layer.call}`)
+    for (const [part, tensor] of Object.entries(layer.tensors ?? {})) tensors.push({ name: `${name}.${part}`, ...tensor })
+  }
+  const body = (code: string[]) => code.map((line) => `        ${line}`).join('\n')
+  const used = Object.entries(helpers).filter(([name]) => [...modules, ...lines].some((line) => line.includes(`= ${name}(`)))
+  const [height, width, channels] = imageShape
+  // A list of strings in JSON is one in Python too.
+  const module = `"""${trained.model}, trained in Tabswarm. Needs torch and safetensors.
+
+    from model import CLASSES, load
+    CLASSES[load()(images)[0].argmax()]    # images: [batch, ${channels}, ${height}, ${width}], from 0 to 1
+"""
+
+from pathlib import Path
+
+import torch
+import torch.nn.functional as F
+from safetensors.torch import load_file
+from torch import nn
+
+CLASSES = ${JSON.stringify(classNames)}
+MEAN, STD = ${JSON.stringify(mean)}, ${JSON.stringify(std)}
+
+
+${used.map(([, code]) => `${code}\n\n\n`).join('')}class Model(nn.Module):
+    def __init__(self):
+        super().__init__()
+${body(modules)}
+
+    def forward(self, images):
+        x0 = (images - images.new_tensor(MEAN)[:, None, None]) / images.new_tensor(STD)[:, None, None]
+${body(lines)}
+        return x${lines.length}
+
+
+def load():
+    model = Model()
+    model.load_state_dict(load_file(Path(__file__).with_name("${STATE_DICT_FILE}")))
+    return model.eval()
+`
+  return { 'model.py': module, [STATE_DICT_FILE]: safetensorsOf(tensors, { format: 'pt' }) }
+}

@@ -1,0 +1,182 @@
+/* Add, Sub, Mul and Div. They are residual connections and gates, but also the last nodes of Linear, GroupNorm, SiLU, GELU and stochastic depth. */
+
+import { productOf } from '../../../engine/index.ts'
+import { broadcastShape, type Constant, constant, unsupported } from './constants.ts'
+import {
+  type Activation,
+  activationOf,
+  type Call,
+  cannotTake,
+  inOrder,
+  isNear,
+  type Operator,
+  type Stored,
+  shapeOfValue,
+  type Value,
+} from './values.ts'
+import { axisOf, inMemoryOrder, isBatch, shapeOf, sizeOf, type View } from './views.ts'
+
+type Kind = 'add' | 'multiply'
+type Of<Name extends Value['kind']> = Extract<Value, { kind: Name }>
+
+/** Shapes are aligned at their ends. Returns the axes of x in which the other has more than one value, in the order of x's memory. */
+function sharedAxes(x: View, other: number[]): number[] {
+  const shape = shapeOf(x)
+  if (String(broadcastShape(shape, other)) !== String(shape)) throw unsupported(`cannot combine [${shape}] with [${other}]`)
+  const axes = [...shape.keys()].filter((axis) => (other[axis - shape.length + other.length] ?? 1) > 1 && !x.axes[axis].every(isBatch))
+  return axes.sort((a, b) => x.axes[b][0].stride - x.axes[a][0].stride)
+}
+
+const tensorFor = (stored: Stored, axes: number[], rank: number) =>
+  inOrder(
+    stored,
+    axes.map((axis) => axis - rank + stored.shape.length),
+  )
+
+function withNumber(kind: Kind, x: Value, { values, shape }: Constant): Value {
+  const [number] = values
+  if (values.some((value) => value !== number) || !Number.isFinite(number))
+    throw unsupported('computes with a constant that is neither one finite number nor a parameter')
+  if (productOf(broadcastShape(shapeOfValue(x), shape)) !== productOf(shapeOfValue(x))) throw cannotTake(x)
+  if (number === (kind === 'add' ? 0 : 1)) return x
+  if (x.kind === 'activation' || x.kind === 'erf')
+    return kind === 'add' ? { ...x, offset: x.offset + number } : { ...x, factor: x.factor * number, offset: x.offset * number }
+  if (kind === 'multiply' && ((x.kind === 'scores' && !x.isSoftmax) || (x.kind === 'mask' && x.keep !== undefined)))
+    return { ...x, factor: x.factor * number }
+  throw cannotTake(x)
+}
+
+/** A bias, a layer scale or a position embedding. */
+function withParameter(call: Call, kind: Kind, x: Activation, stored: Stored): Activation {
+  const { writer } = call
+  const axes = sharedAxes(x, stored.shape)
+  const tensor = tensorFor(stored, axes, x.axes.length)
+  const size = productOf(tensor[1])
+  const laid = writer.innermost(x, axes, false)
+  const before = writer.stepAt(writer.source(laid.wire))
+  if (kind === 'add' && before?.op === 'dense' && before.tensors?.length === 1 && before.out === size)
+    return activationOf({ axes: laid.axes, wire: writer.add({ ...before, tensors: [...before.tensors, tensor] }) })
+  const all = writer.shapeAt(laid.wire)
+  const shape = all.slice(all.findLastIndex((_, first) => productOf(all.slice(first)) === size))
+  return call.after(laid, { op: kind === 'add' ? 'shift' : 'scale', shape, tensors: [tensor] })
+}
+
+function groupNorm(call: Call, { x, groups, epsilon, scale }: Of<'normalized'>, bias: Stored): Activation {
+  const tensors = [scale ?? bias, bias].map((stored) => tensorFor(stored, [1], 4))
+  if (productOf(tensors[0][1]) !== shapeOf(x)[1] || productOf(tensors[1][1]) !== shapeOf(x)[1])
+    throw unsupported('has no weight for each channel')
+  return call.onImage(x, { op: 'group-norm', groups, epsilon, tensors })
+}
+
+function tokens(call: Call, { token, x, shape }: Of<'prepended'>, position: Stored): Activation {
+  const [, count, width] = shape
+  if (String(position.shape.slice(-2)) !== String([count, width]))
+    throw unsupported(`adds [${position.shape}] to ${count} tokens of ${width}`)
+  const rows = call.writer.reshaped(call.writer.innermost(x, [1, 2], false).wire, [count - 1, width])
+  const tensors = [inOrder(token, [2]), tensorFor(position, [1, 2], 3)]
+  return call.after({ wire: rows, axes: [x.axes[0], axisOf(count, width), axisOf(width, 1)] }, { op: 'tokens', tensors })
+}
+
+/** Dropout2d and stochastic depth */
+function dropped(call: Call, x: Activation, { shape, keep, factor }: Of<'mask'>): Activation {
+  const axes = sharedAxes(x, shape)
+  if (keep === undefined || axes.length > 1 || shape.length !== x.axes.length || shape[0] !== shapeOf(x)[0])
+    throw cannotTake(x, call.input(1))
+  // The lab's dropout divides by the share that it keeps, and does nothing in an evaluation.
+  if (!isNear(factor * keep, 1)) throw unsupported('drops values without scaling the others')
+  const laid = axes.length > 0 ? call.writer.innermost(x, axes) : x
+  return call.after(laid, { op: 'dropout', rate: 1 - keep, per: axes.length > 0 ? 'channel' : 'example' })
+}
+
+/** x (1 + erf(x / sqrt 2)) / 2, as opsets before 20 have it */
+function gelu(call: Call, x: Activation, erf: Of<'erf'>): Activation {
+  const isOfX = erf.x.wire === x.wire && JSON.stringify(erf.x.axes) === JSON.stringify(x.axes) && x.offset === 0 && erf.x.offset === 0
+  if (!isOfX || !isNear(erf.x.factor, Math.SQRT1_2) || !isNear(erf.offset, erf.factor)) throw cannotTake(erf)
+  return { ...call.after(x, { op: 'gelu' }), factor: 2 * x.factor * erf.factor }
+}
+
+const gated = { sigmoid: 'silu', 'hard-sigmoid': 'hard-swish' } as const
+
+/** @param b has the shape of `a`, or is repeated along some of its axes */
+function withActivation(call: Call, kind: Kind, a: Activation, b: Activation): Activation {
+  const { writer } = call
+  if (a.axes.length !== b.axes.length) throw unsupported(`cannot combine [${shapeOf(a)}] with [${shapeOf(b)}]`)
+  if (String(shapeOf(a)) !== String(shapeOf(b))) {
+    const axes = sharedAxes(a, shapeOf(b))
+    const laid = writer.innermost(a, axes)
+    const gate = writer.reshaped(writer.innermost(b, axes).wire, [sizeOf(axes.flatMap((axis) => a.axes[axis]))])
+    return activationOf({ axes: laid.axes, wire: writer.add({ op: kind, from: [laid.wire, gate] }) })
+  }
+  // The sum keeps the simpler layout, so that a channel shuffle is carried out once.
+  if (b.axes.flat().length < a.axes.flat().length) return withActivation(call, kind, b, a)
+  const other = writer.laidOutLike(a, inMemoryOrder(a.axes.flat()), b)
+  const gateOf = (x: number, gate: number) => {
+    const step = writer.stepAt(gate)
+    const fn = kind === 'multiply' && step?.op === 'activation' && step.from[0] === x && gated[step.fn as keyof typeof gated]
+    return fn && call.after({ wire: x, axes: a.axes }, { op: 'activation', fn })
+  }
+  const fused = gateOf(a.wire, other) || gateOf(other, a.wire)
+  if (fused) return fused
+  // The shape that the later of the two has lets the plan fuse the addition with its layer.
+  const shape = writer.shapeAt(Math.max(a.wire, other))
+  return activationOf({ axes: a.axes, wire: writer.add({ op: kind, from: [a.wire, other].map((wire) => writer.reshaped(wire, shape)) }) })
+}
+
+function combined(call: Call, kind: Kind, ...both: [Value, Value]): Value {
+  const order = ['activation', 'erf', 'mask', 'stored', 'constant']
+  const rankOf = (value: Value) => order.indexOf(value.kind)
+  const [a, b] = both.sort((x, y) => rankOf(x) - rankOf(y) || productOf(shapeOfValue(y)) - productOf(shapeOfValue(x)))
+  if (b.kind === 'constant') return withNumber(kind, a, b)
+  if (a.kind === 'normalized' && b.kind === 'stored' && (kind === 'add') === (a.scale !== undefined))
+    return a.scale ? groupNorm(call, a, b) : { ...a, scale: b }
+  if (a.kind === 'prepended' && b.kind === 'stored' && kind === 'add') return tokens(call, a, b)
+  if (a.kind !== 'activation') throw cannotTake(a, b)
+  if (b.kind === 'erf' && kind === 'multiply') return gelu(call, a, b)
+  if (b.kind === 'mask' && kind === 'multiply') return dropped(call, call.applied(a), b)
+  if (b.kind === 'stored') return withParameter(call, kind, call.applied(a), b)
+  if (b.kind === 'activation') return withActivation(call, kind, call.applied(a), call.applied(b))
+  throw cannotTake(a, b)
+}
+
+const mapped = (x: Constant, change: (value: number) => number) => constant(x.shape, (i) => change(x.values[i]), false)
+const minusOne = constant([], () => -1)
+
+function negated(x: Value): Value {
+  if (x.kind === 'stored')
+    throw unsupported(`subtracts ${x.tensor.name}. If the model normalizes its own input, take that out, and set the lab’s normalization`)
+  return x.kind === 'constant' ? mapped(x, (value) => -value) : withNumber('multiply', x, minusOne)
+}
+
+export const arithmetic: Record<string, Operator> = {
+  Add: (call) => combined(call, 'add', call.input(0), call.input(1)),
+  Mul: (call) => combined(call, 'multiply', call.input(0), call.input(1)),
+  Sub: (call) => combined(call, 'add', call.input(0), negated(call.input(1))),
+  Neg: (call) => negated(call.input(0)),
+  Div: (call) =>
+    withNumber(
+      'multiply',
+      call.input(0),
+      mapped(call.constant(1), (value) => 1 / value),
+    ),
+  Erf: (call) => ({ kind: 'erf', x: call.scaled(0), factor: 1, offset: 0 }),
+  RandomUniformLike(call) {
+    call.oneOf('low', [0])
+    call.oneOf('high', [1])
+    return { kind: 'mask', shape: shapeOfValue(call.input(0)), factor: 1 }
+  },
+  Less(call) {
+    const [x, { values }] = [call.input(0), call.constant(1)]
+    if (x.kind !== 'mask' || x.keep !== undefined || values.some((value) => value !== values[0])) throw cannotTake(x)
+    return { ...x, keep: values[0] }
+  },
+  // Attention asks whether a mask has left a row without any weight. There are no masks here.
+  IsNaN(call) {
+    if (call.input(0).kind !== 'scores') throw cannotTake(call.input(0))
+    return constant([], () => 0)
+  },
+  Where(call) {
+    const { values } = call.constant(0)
+    if (values.length !== 1) throw unsupported('chooses by a mask; allowed: a single condition')
+    return call.input(values[0] ? 1 : 2)
+  },
+}

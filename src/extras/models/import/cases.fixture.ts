@@ -1,0 +1,83 @@
+/* Compares an imported model with what PyTorch has computed for it. A case is a safetensors file, as cases.fixture.py writes it. */
+
+import {
+  type Backend,
+  type Batch,
+  buildModel,
+  joinedWeights,
+  modelOf,
+  readLayerGraph,
+  resolve,
+  type Tensor,
+  tensorsOf,
+} from '../../../engine/index.ts'
+import { permuted, writeStateDict } from '../export/state-dict.ts'
+import { importOnnx } from './index.ts'
+
+export function tensorsIn(file: Uint8Array): Map<string, Tensor> {
+  const start = 8 + Number(new DataView(file.buffer, file.byteOffset).getBigUint64(0, true))
+  const { __metadata__: _, ...header } = JSON.parse(new TextDecoder().decode(file.subarray(8, start)))
+  const entries = Object.entries<{ dtype: string; shape: number[]; data_offsets: number[] }>(header)
+  return new Map(
+    entries.map(([name, { dtype, shape, data_offsets }]) => {
+      const { buffer } = new Uint8Array(file.subarray(start + data_offsets[0], start + data_offsets[1]))
+      return [
+        name,
+        { name, shape, values: dtype === 'I64' ? Float32Array.from(new BigInt64Array(buffer), Number) : new Float32Array(buffer) },
+      ]
+    }),
+  )
+}
+
+const norm = (values: Float32Array) => Math.sqrt(values.reduce((all, value) => all + value * value, 0))
+const distance = (a: Float32Array, b: Float32Array) => norm(b.map((value, i) => value - a[i]))
+
+/** Errors in the L2 norm, relative to PyTorch's values. `gradient` and `statistics` are those of the worst tensor. */
+export async function errorsAgainstPytorch(onnx: Uint8Array, computed: Uint8Array, backend: Backend) {
+  const expected = tensorsIn(computed)
+  const of = (name: string) => expected.get(name) as Tensor
+  const imported = await importOnnx(onnx, { name: 'case.onnx' })
+  const { config } = resolve({ dataset: 'shapes10', ...imported.settings })
+  const trained = imported.startOf(config)
+  const graph = readLayerGraph(trained.layers)
+  // The case has no dropout, and its images have the model's own size.
+  const layers = JSON.stringify({ ...graph, steps: graph.steps.map((step) => (step.op === 'dropout' ? { ...step, rate: 0 } : step)) })
+  const model = buildModel('own-layers', { imageShape: graph.input, classes: 10 }, { layers })
+  // The legacy exporter changes the running statistics in its file.
+  for (const { name, values } of tensorsOf(modelOf(trained), trained.weights).slice(model.parameters.length))
+    values.set(of(`state/${name}`).values)
+  const labels = Uint8Array.from(of('labels').values)
+  const batch: Batch = {
+    images: permuted(of('inputs').values, of('inputs').shape, [0, 2, 3, 1]),
+    labels,
+    seeds: new Uint32Array(labels.length),
+  }
+  const runner = backend.runner(model)
+  const [x, g] = [runner.space.zeros(), runner.space.zeros()]
+  try {
+    x.write(trained.weights.subarray(0, model.size))
+    runner.state?.write(trained.weights.subarray(model.size))
+    const relative = (values: Float32Array, name: string) => distance(values, of(name).values) / norm(of(name).values)
+    const evaluation = relative(await runner.logits(x, batch, 'evaluation'), 'eval_logits')
+    const training = relative(await runner.logits(x, batch, 'training'), 'logits')
+    await runner.gradient(x, batch, g)
+    const found = tensorsIn(writeStateDict({ ...trained, weights: joinedWeights(await g.read(), (await runner.state?.read()) ?? null) }))
+    const worst = (prefix: string) => {
+      const all = [...expected.values()].filter(({ name }) => name.startsWith(prefix))
+      // A bias before BatchNorm has the gradient zero.
+      const floor = 1e-3 * Math.max(...all.map(({ values }) => norm(values)))
+      const errorOf = ({ name, shape, values }: Tensor) => {
+        const own = found.get(name.slice(prefix.length))
+        return own && String(own.shape) === String(shape)
+          ? distance(own.values, values) / Math.max(norm(values), floor)
+          : Number.POSITIVE_INFINITY
+      }
+      return Math.max(0, ...all.map(errorOf))
+    }
+    return { evaluation, training, gradient: worst('grad/'), statistics: worst('after/') }
+  } finally {
+    for (const one of [x, g, runner]) one.dispose()
+  }
+}
+
+export const caseNames = ['mixed.good', 'mixed.legacy', 'vit.good', 'vit.legacy']

@@ -1,0 +1,52 @@
+import { Button } from '@mantine/core'
+import { DownloadIcon } from 'lucide-react'
+import { ModelItem } from '../../../app/dashboard/past-runs/ExportItems.tsx'
+import type { PageExtra } from '../../../app/lab/extras.ts'
+import { lazyOf } from '../../../app/lab/Slot.tsx'
+import { hasAdapters, isImported, isOnnxFile, modalityOf, type TrainedModel, usesBackbone } from '../../../engine/index.ts'
+
+const words = { peft: 'LoRA adapter for PEFT (.zip)', onnx: 'For onnxruntime (.onnx)' }
+
+const importing = () => import('./imported-model.ts')
+const saveOnnx = async (name: string, trained: TrainedModel) => (await import('./save.ts')).saveOnnx(name, trained)
+const savePeft = async (name: string, trained: TrainedModel) => (await import('./save.ts')).savePeft(name, trained)
+const onnxAmong = (files: File[]) => files.find(({ name }) => isOnnxFile(name))
+
+export const modelsPage: PageExtra = {
+  parts: {
+    importedModel: { Content: lazyOf(() => import('./ImportedModel.tsx'), 'ImportedModel') },
+    modelExports: {
+      Content: ({ config, model }) => (
+        <>
+          {hasAdapters(config) && (
+            <ModelItem model={model} save={savePeft}>
+              {words.peft}
+            </ModelItem>
+          )}
+          {!modalityOf(config).whyNot.onnx && !usesBackbone(config) && (
+            <ModelItem model={model} save={saveOnnx}>
+              {words.onnx}
+            </ModelItem>
+          )}
+        </>
+      ),
+    },
+    modelButtons: {
+      Content: ({ name, trained }) => (
+        <Button variant="default" leftSection={<DownloadIcon />} onClick={() => void saveOnnx(name, trained)}>
+          ONNX
+        </Button>
+      ),
+      when: (_, { trained }) => !usesBackbone(trained),
+    },
+  },
+  fileTypes: [
+    {
+      priority: 90,
+      takes: (files) => onnxAmong(files) !== undefined,
+      open: async (files) => (await importing()).openOnnx(onnxAmong(files) as File, files),
+    },
+  ],
+  beforeRun: (launch, tab) =>
+    isImported(launch.config) && launch.kind !== 'continued' ? importing().then(({ withWeights }) => withWeights(launch, tab)) : undefined,
+}

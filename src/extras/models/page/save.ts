@@ -1,0 +1,18 @@
+/* A file of its own, so that the first page does without the protobuf library. */
+
+import { download } from '../../../app/base/download.ts'
+import { addToLog } from '../../../app/lab/store.ts'
+import { messageOf, type TrainedModel } from '../../../engine/index.ts'
+import { writeOnnx } from '../export/onnx.ts'
+import { peftZip } from '../export/peft.ts'
+
+/** Saves a model for onnxruntime. The log says why if that is not possible. */
+export function saveOnnx(name: string, trained: TrainedModel): void {
+  try {
+    download(`${name}.onnx`, new Blob([writeOnnx(trained)]))
+  } catch (error) {
+    addToLog('error', messageOf(error))
+  }
+}
+
+export const savePeft = (name: string, trained: TrainedModel): void => download(`${name}.zip`, new Blob(peftZip(trained)))

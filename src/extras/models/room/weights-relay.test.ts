@@ -1,0 +1,67 @@
+import { expect, it, vi } from 'vitest'
+import { config, freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import { hashOfWeights } from '../../../cluster/index.ts'
+import { type LayerGraph, parseRunConfig } from '../../../engine/index.ts'
+import { weightsRelayOf } from './weights-relay.ts'
+
+const world = freshWorld()
+
+const graph: LayerGraph = {
+  file: 'mlp.onnx',
+  input: [32, 32, 3],
+  normalization: 'dataset',
+  steps: [
+    { op: 'reshape', from: [0], shape: [3_072] },
+    { op: 'dense', from: [1], out: 100, tensors: [['hidden.weight', [100, 3_072], [1, 0]]] },
+    { op: 'dense', from: [2], out: 10, tensors: [['head.weight', [10, 100], [1, 0]]] },
+  ],
+}
+const values = Float32Array.from({ length: 308_200 }, (_, i) => i)
+const sha256 = hashOfWeights(values)
+const names = { layers: JSON.stringify(graph), parent: JSON.stringify({ from: { file: graph.file, sha256 } }) }
+const run = parseRunConfig({ ...config, model: 'own-layers', ...names })
+
+function start(page: Page, sent: Float32Array = values) {
+  world.pages.forEach(weightsRelayOf)
+  return Promise.all([weightsRelayOf(page).start(run, { ...names, values: sent }), world.settle(3_000)])
+}
+const startsOf = ({ orders }: Page) =>
+  orders.flatMap((order) => (order.type === 'restore' ? hashOfWeights(order.worker.algorithm.vectors.model) : []))
+
+it.each([0, 2])('the weights of tab %i reach each other tab once, with progress, and not again for the next run', async (opener) => {
+  const pages = await world.join(3)
+  const spies = pages.map(({ room }) => vi.spyOn(room, 'sendData'))
+  await start(pages[opener])
+  expect(pages[0].state.tabs.get(pages[1].id)?.preparing).toEqual({ stage: 'weights', fraction: 1 })
+  await pages[0].coordinator.stop()
+  await start(pages[1], weightsRelayOf(pages[1]).held?.values)
+  expect(pages.map(startsOf)).toEqual(pages.map(() => [sha256, sha256]))
+  const pieces = spies.flatMap(({ mock }) => mock.calls.map(([, , piece]) => piece.byteLength - 4))
+  expect(pieces.reduce((all, bytes) => all + bytes)).toBe(2 * values.byteLength)
+})
+
+it('a host that does not train passes them on', async () => {
+  const [host, opener, other] = await world.join(3)
+  host.coordinator.decide({ assignment: { ...host.state.assignment, sitOut: [host.id] } })
+  await start(opener)
+  expect([host, opener, other].map(startsOf)).toEqual([[], [sha256], [sha256]])
+})
+
+it('weights that do not have the run’s hash reach no other worker, and only their sender is blamed', async () => {
+  const [host, opener, other] = await world.join(3)
+  const [byHost, byOther] = [host, other].map(({ room }) => vi.spyOn(room, 'accuse'))
+  await start(opener, values.with(0, 7))
+  expect([host, other].map(startsOf)).toEqual([[], []])
+  expect(byHost).toHaveBeenCalledWith(opener.id, expect.stringContaining('other weights'))
+  expect(byOther).not.toHaveBeenCalled()
+})
+
+it('nobody gets them once their run is over', async () => {
+  const [host, other] = await world.join(2)
+  await start(host)
+  await host.coordinator.stop()
+  const sendData = vi.spyOn(host.room, 'sendData')
+  other.room.send(host.id, { type: 'askWeights', run: host.run, offset: 0 })
+  await world.settle()
+  expect(sendData).not.toHaveBeenCalled()
+})

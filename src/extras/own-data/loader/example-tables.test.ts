@@ -1,0 +1,48 @@
+import { expect, it } from 'vitest'
+import { simulate, trainedIn } from '../../../cluster/index.ts'
+import { chooseBackend, meanOf, openBackend, parseRunConfig, tableRecipe } from '../../../engine/index.ts'
+import { agreeHere } from '../pipeline/table-source.ts'
+import { aloneAndTogether } from '../tables/alone-and-together.ts'
+import { encodeTable } from '../tables/encode.ts'
+import { exampleTables } from '../tables/examples.ts'
+import type { TableModel } from '../tables/findings.ts'
+import { readTable } from '../tables/read/index.ts'
+import { byNameIn, type Column, tablesByOwner } from '../tables/table.ts'
+import { ownDataSource } from './index.ts'
+
+it.each([
+  ['hospitals', 465, 2],
+  ['wine', 178, 3],
+  ['breast-cancer', 569, 2],
+])('the example %s is read without a guess, and has its classes', async (name, rows, classes) => {
+  const [{ file, label }] = exampleTables.filter((example) => example.name === name)
+  const table = await readTable(await file(), name)
+  expect(table).toMatchObject({ rows, notes: [] })
+  expect(agreeHere([table], { label }).layout).toMatchObject({ rows, label: { categories: { length: classes } } })
+})
+
+it('each made-up hospital does better together than alone', { timeout: 120_000 }, async () => {
+  const [{ file, label, owners = '' }] = exampleTables
+  const table = await readTable(await file(), 'hospitals')
+  const parts = tablesByOwner(table, byNameIn(table.columns)(owners) as Column, ['City', 'Hillside', 'Lakeview'])
+  const { layout } = agreeHere(parts, { label })
+  const gains = parts.map((): number[] => [])
+  for (const seed of [1, 2, 3, 4, 5]) {
+    const config = parseRunConfig({ ...tableRecipe(layout, parts.length), seed })
+    let weights: Float32Array = new Float32Array()
+    await simulate({
+      run: 'hospitals',
+      config,
+      backend: await openBackend(await chooseBackend('simd')),
+      place: { sources: [ownDataSource] },
+      brought: parts.map((part) => encodeTable(part, layout)),
+      onInsight(insight) {
+        if (insight.type === 'models') weights = insight.own
+      },
+    })
+    const found = await aloneAndTogether(trainedIn(config, weights) as TableModel, config, parts)
+    for (const [i, { alone, together }] of found.owners.entries()) gains[i].push(together - (alone ?? 1))
+  }
+  for (const own of gains) expect(own.filter((gain) => gain > 0).length).toBeGreaterThanOrEqual(3)
+  expect(meanOf(gains.flat())).toBeGreaterThan(0.05)
+})

@@ -1,0 +1,27 @@
+import { Button, FileButton } from '@mantine/core'
+import { FileUpIcon } from 'lucide-react'
+import { addToLog } from '../../../app/lab/store.ts'
+import { readSafetensors } from '../../../cluster/index.ts'
+import { LabError, type TrainedModel } from '../../../engine/index.ts'
+import { teachTexts as words } from './images/texts.ts'
+
+/** Opens a model from a safetensors file. @param onOpen may throw a LabError whose message goes on from the file's name */
+export function OpenModelButton({ onOpen }: { onOpen(trained: TrainedModel, name: string): Promise<void> | void }) {
+  const take = async (file: File | null) => {
+    if (!file) return
+    try {
+      await onOpen(readSafetensors(new Uint8Array(await file.arrayBuffer())), file.name)
+    } catch (error) {
+      addToLog('error', error instanceof LabError ? `${file.name} ${error.message}.` : words.notOpened(file.name, String(error)))
+    }
+  }
+  return (
+    <FileButton accept=".safetensors" onChange={take} inputProps={{ 'aria-label': words.openFile }}>
+      {(props) => (
+        <Button {...props} variant="subtle" leftSection={<FileUpIcon />}>
+          {words.openModel}
+        </Button>
+      )}
+    </FileButton>
+  )
+}

@@ -1,0 +1,28 @@
+import { Button, Group } from '@mantine/core'
+import { DownloadIcon } from 'lucide-react'
+import { useTrained } from '../../../app/lab/predictions/insight-store.ts'
+import { useLab } from '../../../app/lab/store.ts'
+import { nounsOf, type TrainedModel } from '../../../engine/index.ts'
+
+const hints = {
+  images: 'Saves the model as a page. Open it, and it says what is in an image, also offline.',
+  table: 'Saves the model as a page with a form for a new row, which also works offline.',
+}
+
+/** Offers what the finished run on screen has learned as a page. */
+export function TakeAlong() {
+  const run = useLab((state) => state.run)
+  const model = useTrained(run)
+  if (!model) return null
+  return (
+    <Group gap="6px 12px">
+      <Button size="sm" variant="light" leftSection={<DownloadIcon />} onClick={() => void savePageLater(model.name, model.trained)}>
+        Try it on your own {nounsOf(run?.config.dataset).examples}
+      </Button>
+      <span className="dim">{model.trained.layout ? hints.table : hints.images}</span>
+    </Group>
+  )
+}
+
+export const savePageLater = async (name: string, trained: TrainedModel): Promise<void> =>
+  (await import('./save-page.ts')).savePage(name, trained)

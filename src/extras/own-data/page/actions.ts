@@ -1,0 +1,38 @@
+import { useMemo } from 'react'
+import { type LabActions, quietly, tellingRefusal, useActions } from '../../../app/lab/actions.ts'
+import { addToLog } from '../../../app/lab/store.ts'
+import { parentOf, workersFrom } from '../../../cluster/index.ts'
+import { parseRunConfig, type RunConfigInput, type TrainedModel } from '../../../engine/index.ts'
+import { chooseColumns } from '../room/index.ts'
+import { nameClass, removeClass } from '../room/taught-classes.ts'
+import type { ColumnChoice } from '../tables/fit.ts'
+import { configureTables, useNextTables } from './tables/room-tables.ts'
+
+/** What a user can ask of the room with own data. Refusals appear in the log, and functions that return a promise also reject with them. */
+export function useDataActions() {
+  const actions = useActions()
+  return useMemo(() => dataActionsOf(actions), [actions])
+}
+
+const dataActionsOf = ({ tab, launch, start }: LabActions) => ({
+  start,
+
+  nameClass: (key: string, name: string) => tellingRefusal(() => nameClass(tab.coordinator, key, name)),
+  removeClass: (key: string) => quietly(() => removeClass(tab.coordinator, key)),
+  chooseColumns: (choice: ColumnChoice) => quietly(() => chooseColumns(tab.coordinator, choice)),
+
+  /** Starts a run with the usual settings for tables. */
+  learnFromTables: (wishes: { model?: RunConfigInput['model']; isPrivate: boolean }) =>
+    tellingRefusal(async () => {
+      const { isSimulated } = useNextTables.getState()
+      return launch({ config: await configureTables(tab, wishes), simulated: isSimulated, kind: 'agreed' })
+    }),
+
+  /** For the host: continues from a trained model in a run with `config.workers` tabs. */
+  startFrom: (trained: TrainedModel, input: RunConfigInput) =>
+    tellingRefusal(() => {
+      const config = parseRunConfig({ ...input, parent: parentOf(trained) })
+      addToLog('info', 'If the model has learned from some of these examples before, its test results are too good: they are split anew.')
+      return tab.coordinator.start(config, workersFrom(trained, config))
+    }),
+})

@@ -1,0 +1,23 @@
+import { isEmbedded } from '../../../app/base/embedded.ts'
+import type { Session } from '../../../app/lab/extras.ts'
+import { modalityOfModel } from '../../../engine/index.ts'
+import { modelRelayOf } from '../room/model-relay.ts'
+import type { TableModel } from '../tables/findings.ts'
+import { keepTeaching, takeShared } from './images/teaching.ts'
+import { ownExamplesFor } from './own-examples.ts'
+import { keepTables, takeTableModel } from './tables/learning.ts'
+import { keepOwnTexts } from './text/share-own-texts.ts'
+import { keepTextSamples } from './text/text-samples.ts'
+import { takeWriter } from './text/writing-store.ts'
+
+/** From now on, the page tells its room what it has of own data, keeps that for a reload, and takes the models that others have trained. */
+export function connectOwnData({ tab, runAside }: Session): void {
+  tab.offer(ownExamplesFor)
+  keepTextSamples()
+  if (isEmbedded) return
+  void keepTeaching(tab, runAside())
+  keepOwnTexts(tab)
+  keepTables(tab)
+  const takers = { images: takeShared, embeddings: takeShared, text: takeWriter, tabular: takeTableModel }
+  modelRelayOf(tab).listen((trained) => takers[modalityOfModel(trained).id](trained as TableModel))
+}

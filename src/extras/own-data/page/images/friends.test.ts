@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest'
+import { type Line, pictureOf } from '../../../../app/base/pen.ts'
+import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
+import { simulate, trainedIn } from '../../../../cluster/index.ts'
+import { chooseBackend, openBackend, parseRunConfig, type TrainedModel } from '../../../../engine/index.ts'
+import { atSize } from '../../images/own-images.ts'
+import { ownDataSource } from '../../loader/index.ts'
+import { drawingsOf } from './drawings.ts'
+import { friendsIn, picturesOfFriends } from './friends.ts'
+import { answersOf } from './taught-models.ts'
+import { adviceOn, teachingRun } from './teaching-run.ts'
+
+const classes = ['Fish', 'Sun', 'House'].map((name) => ({ key: name.toLowerCase(), name }))
+const own = memberOf('a', 0, { pictures: [{ key: 'fish', count: 5 }] })
+const room = { ...roomWith([own]), classes }
+
+it('whoever is alone has a friend for each class that this tab has no pictures of', () => {
+  expect(friendsIn(room).map(({ draws }) => draws)).toEqual(['Sun', 'House'])
+  expect(adviceOn(room)).toMatchObject({ workers: 3, missing: null })
+  const begun = { ...own, pictures: [{ key: 'fish', count: 4 }] }
+  expect(adviceOn({ ...room, tabs: [begun] }).missing, 'four are too few, but not none').toMatch(/^Only tabs with 5 pictures .* Fish/)
+  expect(adviceOn({ ...room, tabs: [{ ...own, pictures: [] }] }).missing).toMatch(/^First draw or take some pictures of Fish/)
+  const drewSun = { ...own, pictures: [...own.pictures, { key: 'sun', count: 1 }] }
+  expect(friendsIn({ ...room, tabs: [drewSun] }).map(({ draws }) => draws)).toEqual(['House'])
+  expect(friendsIn({ ...room, tabs: [own, memberOf('b', 1)] })).toEqual([])
+  // Every object has this property.
+  expect(friendsIn({ ...room, classes: [{ key: 'constructor', name: 'constructor' }] })).toEqual([])
+})
+
+/** A house as somebody draws it who has never seen those of the friend. */
+const house: Line[] = [
+  [
+    [0.25, 0.5],
+    [0.25, 0.85],
+    [0.75, 0.85],
+    [0.75, 0.5],
+  ],
+  [
+    [0.2, 0.5],
+    [0.5, 0.2],
+    [0.8, 0.5],
+    [0.2, 0.5],
+  ],
+]
+
+it('after five drawings of fish, this tab recognizes a house, which only its friend has drawn', async () => {
+  const config = parseRunConfig({ ...teachingRun(['Fish', 'Sun', 'House'], 3, 60), workers: 3 })
+  const drawn = drawingsOf('Fish', 5).map((picture) => atSize(picture, config.pictureSize))
+  const images = new Uint8Array(drawn.length * drawn[0].length)
+  drawn.forEach((picture, i) => images.set(picture, i * picture.length))
+  const models: TrainedModel[] = []
+  await simulate({
+    run: 'friends',
+    config,
+    place: { sources: [ownDataSource] },
+    brought: [{ images, labels: new Uint8Array(drawn.length) }, ...picturesOfFriends(room, config)],
+    backend: await openBackend(await chooseBackend('simd')),
+    onInsight(insight) {
+      if (insight.type === 'models') models.push(trainedIn(config, insight.averaged))
+    },
+  })
+  const { together } = await answersOf(
+    { together: models[models.length - 1], own: null, alone: null },
+    pictureOf(house, config.pictureSize),
+  )
+  expect(together?.indexOf(Math.max(...together))).toBe(2)
+})

@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest'
+import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
+import { parseRunConfig } from '../../../../engine/index.ts'
+import { fineTuningRun, isWorthFineTuning, photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
+
+const pictures = [{ key: 'Cat', count: 20 }]
+
+it('a room looks closely if it wants to and no device that learns is too slow for that', () => {
+  const fast = memberOf('a', 0, { pictures, largePicturesSeconds: 2.4 })
+  const slow = memberOf('b', 1, { pictures, largePicturesSeconds: 200 })
+  expect(pictureSizeIn(roomWith([fast, slow]), false)).toMatchObject({ size: 32 })
+  expect(pictureSizeIn(roomWith([fast]), true)).toEqual({ size: 64, text: expect.stringContaining('about 3 seconds') })
+  expect(pictureSizeIn(roomWith([fast, slow]), true)).toEqual({
+    size: 32,
+    text: expect.stringMatching(/^Tab b would need about 3 minutes/),
+  })
+  // A tab that only watches may be as slow as it likes.
+  expect(pictureSizeIn(roomWith([fast, { ...slow, pictures: [] }]), true)).toMatchObject({ size: 64 })
+})
+
+it('the photo network is needed in tabs that learn, and tabs of older releases could not even watch', () => {
+  const room = roomWith([
+    memberOf('a', 0, { pictures, photos: 'ready', self: false }),
+    memberOf('b', 1, { pictures, photos: 'busy' }),
+    memberOf('c', 2, { pictures, photos: 'missing' }),
+    memberOf('d', 3, { photos: 'missing' }),
+    memberOf('e', 4, { pictures, photos: 'busy', sitsOut: true }),
+    memberOf('f', 5, { photos: undefined }),
+  ])
+  expect(photoAdviceOn(room)).toEqual({ lacking: ['Tab c', 'Tab f'], busy: ['Tab b'] })
+})
+
+it('offers fine-tuning for many pictures on which a linear probe errs, in a run of bounded length', () => {
+  expect([isWorthFineTuning(510, 0.91), isWorthFineTuning(60, 0.8), isWorthFineTuning(510, 0.99)]).toEqual([true, false, false])
+  const config = parseRunConfig({ ...fineTuningRun(['cat', 'dog'], 3, 20_000), workers: 3 })
+  expect(config).toMatchObject({ model: 'dinov2-small', learningRate: 0.004, steps: 125 })
+})

@@ -1,0 +1,127 @@
+import { Menu } from '@mantine/core'
+import { UsersRoundIcon } from 'lucide-react'
+import { lazy } from 'react'
+import { isEmbedded } from '../../../app/base/embedded.ts'
+import { pageTexts } from '../../../app/base/texts/page.ts'
+import { Door } from '../../../app/base/widgets/Door.tsx'
+import { ModelItem } from '../../../app/dashboard/past-runs/ExportItems.tsx'
+import type { PageExtra } from '../../../app/lab/extras.ts'
+import { revealViews, showScreen } from '../../../app/lab/page-actions.ts'
+import { shownEnd } from '../../../app/lab/past-runs/replay.ts'
+import { lazyOf } from '../../../app/lab/Slot.tsx'
+import { hasOwnData, type LabState, untilLab, useLab } from '../../../app/lab/store.ts'
+import { showsText } from '../../../app/record/cluster-view.ts'
+import { asSentence, isText, modalityOf, type RunConfig, type TrainedModel, userDataOf } from '../../../engine/index.ts'
+import { embeddingLine, imagesToEmbed, MAX_EMBEDDING_THREADS } from '../embeddings/duration.ts'
+import { modelRelayOf } from '../room/model-relay.ts'
+import { entryTexts } from './entry-texts.ts'
+import { OwnDataButtons } from './OwnDataButtons.tsx'
+import { savePageLater, TakeAlong } from './TakeAlong.tsx'
+import { hasStoredData } from './tab-store.ts'
+
+declare module '../../../app/lab/store.ts' {
+  interface Screens {
+    teach: true
+    table: true
+  }
+}
+declare module '../../../app/lab/extras.ts' {
+  interface Places {
+    /** beside the buttons that save the model of “Teach it together” */
+    modelButtons: { name: string; trained: TrainedModel }
+  }
+}
+
+/** Connects this extra with the page's tab. Set by `start`; only the first call does anything. */
+let connect: () => Promise<void>
+
+/** Loads a module of this extra, once the extra follows the page. */
+const connected =
+  <Module,>(load: () => Promise<Module>) =>
+  async () =>
+    (await Promise.all([load(), connect()]))[0]
+
+const textsCard = connected(() => import('./text/OwnTextsCard.tsx'))
+const openTables = async (files: File[]) => (await connected(() => import('./tables/own-table.ts'))()).openTables(files)
+const collectsTexts = ({ draft }: LabState) => draft.dataset === 'own-texts'
+const isOfUse = (dataset: unknown) => userDataOf({ dataset }) !== undefined || isText(dataset)
+
+/** Whether this tab or another one in its room has begun anything with own data. */
+const isWanted = ({ screen, room, draft, run }: LabState) =>
+  hasOwnData(screen) ||
+  [draft.dataset, run?.config.dataset].some(isOfUse) ||
+  room.classes.length > 0 ||
+  room.tabs.some(({ table, passages }) => table !== null || passages !== null)
+
+export const ownDataPage: PageExtra = {
+  screens: [
+    {
+      name: 'teach',
+      title: entryTexts.images.title,
+      Content: lazy(connected(() => import('./images/Teach.tsx'))),
+      keepsTo: 'pictures',
+      follows: ({ dataset }) => dataset === 'own',
+      hasOwnSettings: true,
+    },
+    {
+      name: 'table',
+      title: entryTexts.table.title,
+      Content: lazy(connected(() => import('./tables/TableScreen.tsx'))),
+      keepsTo: 'table',
+      follows: ({ dataset }) => dataset === 'own-table',
+    },
+  ],
+  views: [
+    { name: 'predictions', label: pageTexts.views.writing, Content: lazy(connected(() => import('./text/Writing.tsx'))), when: showsText },
+  ],
+  parts: {
+    firstDoors: { Content: () => <Door icon={<UsersRoundIcon />} text={entryTexts.door} go={() => showScreen('teach')} /> },
+    belowForm: { Content: OwnDataButtons },
+    // Own images have their embeddings already.
+    runLength: { Content: EmbeddingTime, when: (_, { config }) => modalityOf(config).needsBackbone && !userDataOf(config) },
+    belowCharts: { Content: TakeAlong, when: (state) => shownEnd(state) === 'finished' && !isText(state.run?.config.dataset) },
+    shards: { Content: lazyOf(textsCard, 'OwnTextsCard'), when: (_, { dataset }) => dataset === 'own-texts' },
+    lessonMenu: {
+      Content: () => (
+        <Menu.Item onClick={() => showScreen('teach')}>
+          <strong>{entryTexts.images.title}</strong>
+          <span className="dim small">{entryTexts.images.summary}</span>
+        </Menu.Item>
+      ),
+    },
+    modelExports: {
+      Content: ({ config, model }) => (
+        <ModelItem model={model} save={savePageLater}>
+          {entryTexts.pages[modalityOf(config).id]}
+        </ModelItem>
+      ),
+    },
+  },
+  fileTypes: [
+    // “Teach it together” accepts images on a class only. Dropped elsewhere, they are ignored.
+    { priority: 100, takes: (_, { screen }) => screen === 'teach', open() {} },
+    { priority: 80, takes: (_, { screen }) => screen === 'table', open: openTables },
+    { priority: 60, takes: (_, state) => collectsTexts(state), open: async (files) => (await textsCard()).takeTextFiles(files) },
+    { priority: 10, takes: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)), open: openTables },
+  ],
+  hasBegun: (state) => state.room.classes.length > 0 || collectsTexts(state),
+  beforeRun: (launch, tab) =>
+    userDataOf(launch.config) && connected(() => import('./own-examples.ts'))().then(({ withOwnData }) => withOwnData(launch, tab)),
+  start(session) {
+    let connecting: Promise<void> | undefined
+    connect = () => (connecting ??= import('./connect.ts').then(({ connectOwnData }) => connectOwnData(session)))
+    void untilLab(isWanted).then(connect)
+    if (isEmbedded) return
+    // A latecomer may be sent the model of a run that it has not seen.
+    modelRelayOf(session.tab).listen(() => void connect())
+    void hasStoredData().then((isStored) => (isStored ? connect() : undefined))
+    // The views have the place for people's own texts.
+    useLab.subscribe((state, before) => collectsTexts(state) && !collectsTexts(before) && revealViews())
+    if (Object(history.state).screen === 'table' && !useLab.getState().lesson) showScreen('table')
+  },
+}
+
+function EmbeddingTime({ config }: { config: RunConfig }) {
+  const cores = useLab((state) => Math.min(state.cores, MAX_EMBEDDING_THREADS))
+  return <p className="wide small dim">{asSentence(embeddingLine(imagesToEmbed(config), cores))}</p>
+}

@@ -1,0 +1,83 @@
+import type { Launch } from '../../../app/lab/extras.ts'
+import { pastRunTexts } from '../../../app/lab/past-runs/texts.ts'
+import { addToLog, useLab } from '../../../app/lab/store.ts'
+import { RunRefused, Tab } from '../../../cluster/index.ts'
+import {
+  type Examples,
+  modalityOf,
+  nounsOf,
+  parseRunConfig,
+  type RunConfig,
+  sum,
+  type UserData,
+  userDataOf,
+} from '../../../engine/index.ts'
+import { deal } from '../pipeline/deal.ts'
+import { picturesOfFriends } from './images/friends.ts'
+import { ownPicturesFor } from './images/own-images.ts'
+import { ownRowsFor } from './tables/own-table.ts'
+import { layoutFor, tablesIn } from './tables/room-tables.ts'
+import { ownPassages } from './text/own-texts.ts'
+
+/** How the page handles a kind of own data. */
+interface OwnKind {
+  /** what this tab brings to a run */
+  examplesFor(config: RunConfig): Examples
+  /** the shard of each simulated worker, if the page knows whose the examples are */
+  ownedShards(config: RunConfig): Examples[] | null
+}
+
+const kinds: Readonly<Record<UserData['brought'], OwnKind>> = {
+  pictures: {
+    examplesFor: ownPicturesFor,
+    ownedShards(config) {
+      const friends = picturesOfFriends(useLab.getState().room, config)
+      // Friends have pictures of their own, so those of this tab need not be dealt. With too few of them, this tab only watches.
+      return friends.length > 0 && config.workers <= friends.length + 1 ? [ownPicturesFor(config), ...friends].slice(-config.workers) : null
+    },
+  },
+  table: {
+    examplesFor: ownRowsFor,
+    ownedShards: (config) => tablesIn(config.workers)?.map((table) => ownRowsFor(config, table)) ?? null,
+  },
+  passages: { examplesFor: ownPassages, ownedShards: () => null },
+}
+
+const kindOf = (config: RunConfig) => kinds[modalityOf(config).user.brought]
+
+/** What this tab brings to a run with own data: its pictures, its texts or its rows. */
+export const ownExamplesFor = (config: RunConfig): Examples => kindOf(config).examplesFor(config)
+
+/** All examples from which the simulated workers of a run learn. */
+export const simulatedExamplesFor = (config: RunConfig): Examples[] => kindOf(config).ownedShards(config) ?? [ownExamplesFor(config)]
+
+/** What each simulated worker gets of them. If nobody says whose they are, they cannot be divided by owner. */
+export function dealtShards(config: RunConfig): Examples[] | undefined {
+  if (!userDataOf(config)) return undefined
+  const owned = kindOf(config).ownedShards(config)
+  if (owned) return owned
+  const { shards, notes } = deal(
+    { parts: [ownExamplesFor(config)], areShards: false },
+    config.partition === 'owners' ? { ...config, partition: 'iid' } : config,
+  )
+  for (const note of notes) addToLog('warning', note)
+  return shards
+}
+
+/** As `beforeRun` of a PageExtra, for a run with own data. @throws RunRefused, LabError `dataset` */
+export async function withOwnData(launch: Launch, tab: Tab): Promise<Launch> {
+  const { simulated, kind, earlierShards } = launch
+  let { config } = launch
+  if (config.dataset === 'own-table' && kind === 'new' && (simulated || !tab.haveShards))
+    config = { ...config, table: JSON.stringify(await layoutFor(tab, simulated ? parseRunConfig(config).workers : null)) }
+  if (!simulated) return { ...launch, config }
+  const whole = parseRunConfig(config)
+  if (earlierShards) refuseOtherData(whole, sum(earlierShards.flat()))
+  return { ...launch, config, brought: dealtShards(whole) }
+}
+
+/** @throws RunRefused if this page has other data than that from which the workers of an interrupted run learned */
+function refuseOtherData(config: RunConfig, before: number): void {
+  const now = sum(simulatedExamplesFor(config).map(({ labels }) => labels.length))
+  if (now !== before) throw new RunRefused(pastRunTexts.interrupted.dataMissing(nounsOf(config.dataset).examples, before, now))
+}

@@ -1,0 +1,144 @@
+import { formatCount, formatNumber, isolated } from '../../../../app/base/format.ts'
+import { DEFAULT_EPSILON, MAX_COLUMNS } from '../../../../engine/index.ts'
+import type { Comparison } from '../../tables/alone-and-together.ts'
+import { MIN_OF_CATEGORY } from '../../tables/outline.ts'
+import { MAX_CELLS, MAX_ROWS } from '../../tables/table.ts'
+import { entryTexts } from '../entry-texts.ts'
+
+const percent = (share: number) => `${Math.round(100 * share)} %`
+const rows = (count: number) => `${formatCount(count)} ${count === 1 ? 'row' : 'rows'}`
+const quoted = (name: string) => `“${isolated(name)}”`
+
+/** The words of the screen “Learn from a table”. */
+export const tableTexts = {
+  ...entryTexts.table,
+  instead: 'I have a spreadsheet instead',
+  private: 'Your rows never leave this tab. Others see the names of your columns and categories, and the sizes of your classes.',
+  begun: (name: string) => `${isolated(name)} has brought a table. Add yours to learn together.`,
+  noModelOfPictures: 'is the model of a table, and cannot name pictures',
+  yours: 'your table',
+  noTable: 'This run needs a table with something to predict. Choose “Bring your own table” first.',
+  controls: { missing: '“Also counts as missing”', notMissing: '“Never counts as missing”', types: '“Type of a column”' },
+
+  file: {
+    title: 'Your table',
+    choose: 'Choose a CSV or Excel file',
+    chooseOther: 'Choose another file',
+    drop: 'or drop it here, or paste cells from a spreadsheet',
+    limits: `One row for each case, with a header. Up to ${formatCount(MAX_ROWS)} rows, ${formatCount(MAX_COLUMNS)} columns and ${formatCount(MAX_CELLS)} cells.`,
+    pasted: 'Pasted cells',
+    reading: 'Reading the table',
+    tooMany: (count: number, most: number) => `These are ${count} files; allowed: ${most}, one for each simulated owner.`,
+    whileTraining: 'Wait until the run is over: a table cannot be changed while a model learns from it.',
+    size: (count: number, columns: number) => `${rows(count)}, ${formatCount(columns)} columns`,
+    remove: 'Remove',
+    removed: 'Your table was removed from this tab.',
+    notKept: 'It is too large for the browser to keep, so choose it again after a reload.',
+    examples: 'Or try an example',
+    save: 'Save this file',
+    more: 'Missing values, column types and sheets',
+    missing: 'Also counts as missing',
+    missingHelp: 'Empty cells, n/a and the like already do. Separate others with semicolons: -999; unknown',
+    notMissing: 'Never counts as missing',
+    notMissingHelp: 'For example NA, if that is a region',
+    typeOf: 'Type of a column',
+    holds: 'It holds',
+    types: { '': 'what it looks like', number: 'numbers', category: 'categories', date: 'dates' },
+    sheet: 'Sheet of the Excel file',
+    readAgain: 'Read again',
+    owners: 'Divide the rows',
+    undivided: 'Not at all',
+    thirds: 'Into three parts, in turns',
+    byColumn: (name: string) => `By ${name}`,
+    part: (number: number) => `Part ${number}`,
+    only: 'This tab has',
+    all: 'All of them',
+  },
+
+  columns: {
+    title: 'Columns',
+    help: 'The same choice holds for every tab. Columns are matched by name, in any order and letter case.',
+    label: 'Predict',
+    as: 'What is predicted',
+    kinds: { class: 'a class', number: 'a number' },
+    from: 'From',
+    numbers: (least: number, most: number) => `${formatNumber(least)} to ${formatNumber(most)}`,
+    dates: (first: string, last: string) => `${first} to ${last}`,
+    categories: (names: readonly string[]) =>
+      names.slice(0, 4).map(isolated).join(', ') + (names.length > 4 ? ` and ${names.length - 4} more` : ''),
+    kindOf: { number: 'numbers', date: 'dates' },
+    gaps: (count: number) => `${formatCount(count)} missing`,
+    audit: 'Worth a look',
+    misfits: 'These do not fit, and are left out:',
+    showAll: (count: number) => `Show all ${formatCount(count)} columns`,
+    nothing: `Nothing here can be predicted: that takes a column of numbers, or of classes with at least ${MIN_OF_CATEGORY} rows each.`,
+  },
+
+  train: {
+    title: 'Training',
+    alone: 'Train',
+    together: 'Train together',
+    again: 'Train again',
+    agreeing: 'Agreeing on columns and scales…',
+    training: (workers: number, done: number) => `${workers === 1 ? 'Training' : `${workers} tables train together`}: ${percent(done)}`,
+    model: 'Model',
+    models: { '': 'Chosen by validation', logistic: 'Linear', 'mlp-ple': 'MLP' },
+    modelHelp: 'An MLP (a small neural network) can learn curves and how columns work together, but needs more rows.',
+    private: 'Differential privacy',
+    privateHelp: `Noise limits what training reveals about any one row, to about ε = ${DEFAULT_EPSILON}. It costs accuracy, and does not cover averages, class sizes or test results.`,
+    simulated: 'All of these are simulated in this tab.',
+    masked: 'Sums and models are masked: nobody sees those of a single table.',
+    twoTables: 'With two tables, each can work out the other’s averages and model. From three on, these are masked.',
+    noMasks: 'Averages and models are not masked, because a page here was opened without https.',
+    lonely: 'Invite others with tables like yours, or divide your rows to see what learning together gives.',
+    watching: 'Without a table, this tab still gets the model at the end.',
+    owners: 'Who has a table',
+    rows,
+  },
+
+  findings: {
+    title: 'Alone and together',
+    titleAlone: 'How good it is',
+    empty: 'Train a model to see how good it is, and to try it on a new row.',
+    comparing: 'Training alone, to compare…',
+    failed: (reason: string) => `The comparison with training alone has failed: ${reason}`,
+    verdict: ({ alone, together }: Comparison, label: string, isNumber: boolean, isMine: boolean) => {
+      const [one, all] = [alone ?? 0, together].map(isNumber ? formatNumber : percent)
+      if (alone === null)
+        return isNumber
+          ? `The model is off by ${all} on ${quoted(label)}, on average.`
+          : `The model gets ${quoted(label)} right for ${all} of new rows.`
+      const who = isMine ? 'Your table alone' : 'Each table alone'
+      return isNumber
+        ? `${who} is off by ${one} on ${quoted(label)}, on average; together by ${all}.`
+        : `${who} gets ${quoted(label)} right for ${one} of new rows; together for ${all}.`
+    },
+    basis: ({ rows: count, guessing, alone, isClear }: Comparison, isNumber: boolean) =>
+      [
+        `Tested on ${rows(count)} that were set aside.`,
+        isNumber
+          ? `Always saying the mean is off by ${formatNumber(guessing)}.`
+          : `Always saying the commonest class is right for ${percent(guessing)}.`,
+        ...(alone === null || isClear ? [] : ['A difference like this one can be chance.']),
+      ].join(' '),
+    ofAll: 'On the test rows of all tables',
+    recall: (name: string) => `Recall of ${quoted(name)}`,
+    epsilon: 'Privacy loss per row (ε)',
+    heads: { owner: 'Table', rows: 'Tested rows', alone: 'Alone', together: 'Together' },
+    score: (value: number, isNumber: boolean) => (isNumber ? formatNumber : percent)(value),
+    columns: 'Which columns matter most',
+    columnsHelp:
+      'How much the answers change when a column is shuffled among your rows. This is what the model relies on, and not what causes what.',
+    share: percent,
+    toDashboard: 'See what it cost in bytes, or try another method, on the dashboard',
+  },
+
+  trial: {
+    title: 'Try a new row',
+    help: 'An empty field counts as missing.',
+    unknown: 'unknown',
+    usual: (mean: number) => `mean ${formatNumber(mean)}`,
+    answer: (label: string) => `Predicted ${isolated(label)}`,
+    pageHint: 'A single file with this form, which works offline and without the lab',
+  },
+}

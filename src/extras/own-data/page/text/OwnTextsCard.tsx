@@ -1,0 +1,120 @@
+import type { Places } from '../../../../app/lab/extras.ts'
+import './own-texts.css'
+import { ActionIcon, Button, FileButton, Group, Stack, Textarea } from '@mantine/core'
+import { FileUpIcon, Trash2Icon, XIcon } from 'lucide-react'
+import { useMemo } from 'react'
+import { isActive } from '../../../../app/base/state.ts'
+import { pageTexts } from '../../../../app/base/texts/page.ts'
+import { Card } from '../../../../app/base/widgets/Card.tsx'
+import { WorkerName } from '../../../../app/dashboard/room/WorkerName.tsx'
+import type { Deal } from '../../../../app/dashboard/shards/use-deal.ts'
+import { simulatedWorkers } from '../../../../app/lab/run/check-run.ts'
+import { addToLog, useLab } from '../../../../app/lab/store.ts'
+import { ownRank } from '../../../../app/record/cluster-view.ts'
+import { MIN_EXAMPLES } from '../../../../engine/index.ts'
+import { addTextFiles, countPassages, hasTexts, removeFile, removeTexts, setTyped, useOwnTexts } from './own-texts.ts'
+import { ownTextTexts as words } from './texts.ts'
+
+const TEXT_FILES = '.txt,.md,.zip,text/plain,text/markdown,application/zip'
+
+/** Adds files, and says which ones are of no use. Only one message is on screen at a time, so all of it is one. */
+export async function takeTextFiles(files: readonly File[]): Promise<void> {
+  const problems = await addTextFiles(files)
+  if (problems.length > 0) addToLog('warning', problems.join(' '))
+}
+
+/** Where people add texts of their own, and see how much the others have. During a run, and in a recording, only the latter is shown. */
+export function OwnTextsCard({ deal }: Places['shards']) {
+  const hasRun = useLab(({ run }) => run?.phase === 'replay' || isActive(run))
+  return (
+    <Card gap={10} title={words.title} help={words.help}>
+      {!hasRun && <Collect />}
+      <People run={hasRun ? deal.run : null} shards={deal.shards} />
+    </Card>
+  )
+}
+
+function Collect() {
+  const own = useOwnTexts()
+  const passages = useMemo(() => countPassages(own), [own])
+  const workers = useLab(simulatedWorkers)
+  const fewest = MIN_EXAMPLES * (workers ?? 1)
+  return (
+    <Stack gap={8}>
+      <Textarea
+        size="sm"
+        aria-label={words.typed}
+        placeholder={words.typed}
+        rows={5}
+        value={own.typed}
+        onChange={(event) => {
+          const problem = setTyped(event.currentTarget.value)
+          if (problem) addToLog('warning', problem)
+        }}
+      />
+      {own.files.length > 0 && (
+        <Group component="ul" className="text-files" gap="4px 10px">
+          {own.files.map((file) => (
+            <Group component="li" key={file.name} gap={2}>
+              <bdi>{file.name}</bdi>
+              <ActionIcon size="xs" variant="subtle" color="gray" aria-label={words.removeFile(file.name)} onClick={() => removeFile(file)}>
+                <XIcon size={12} />
+              </ActionIcon>
+            </Group>
+          ))}
+        </Group>
+      )}
+      <Group gap="6px 10px">
+        <FileButton multiple accept={TEXT_FILES} onChange={takeTextFiles} inputProps={{ 'aria-label': words.filesLabel }}>
+          {(props) => (
+            <Button {...props} variant="light" leftSection={<FileUpIcon />}>
+              {words.files}
+            </Button>
+          )}
+        </FileButton>
+        {hasTexts(own) && (
+          <Button variant="subtle" color="gray" leftSection={<Trash2Icon />} onClick={removeTexts}>
+            {words.remove}
+          </Button>
+        )}
+        <span className="dim">{words.dropHint}</span>
+      </Group>
+      <p role="status">
+        <strong>{words.have(passages)}</strong> {passages < fewest && words.needed(fewest)}{' '}
+        {workers !== null ? words.shared(workers) : passages < fewest && words.watch}
+      </p>
+      <p className="dim">{words.private}</p>
+    </Stack>
+  )
+}
+
+/** The number of passages of each tab, or of each worker of the run on screen. */
+function People({ run, shards }: Pick<Deal, 'run' | 'shards'>) {
+  const tabs = useLab(({ room }) => room.tabs)
+  const simulated = useLab((state) => state.simulated)
+  const own = useLab(ownRank)
+  const counts = run
+    ? (shards ?? []).map((shard, rank) => ({
+        rank,
+        self: rank === own,
+        name: run.workers[rank]?.name ?? pageTexts.worker(rank),
+        count: shard.reduce((sum, count) => sum + count, 0),
+      }))
+    : tabs.map(({ place, name, self, passages }) => ({ rank: place, self, name, count: passages ?? 0 }))
+  if (counts.length < 2 || (!run && simulated)) return null
+  const most = Math.max(1, ...counts.map(({ count }) => count))
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be reachable by keyboard
+    <section className="text-people scroll" tabIndex={0} aria-label={words.people}>
+      <ul>
+        {counts.map(({ rank, self, name, count }) => (
+          <li key={rank}>
+            <WorkerName rank={rank} name={name} self={self} />
+            <span className="bar" style={{ width: `${(100 * count) / most}%` }} aria-hidden="true" />
+            <span className="number dim">{words.count(count)}</span>
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}

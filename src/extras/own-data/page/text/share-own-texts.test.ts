@@ -1,0 +1,87 @@
+import { beforeEach, expect, it, vi } from 'vitest'
+import { memberOf, roomWith, runWith } from '../../../../app/base/state.fixture.ts'
+import { takeInsight, useInsight } from '../../../../app/lab/predictions/insight-store.ts'
+import { useLab } from '../../../../app/lab/store.ts'
+import { type Tab, trainedIn } from '../../../../cluster/index.ts'
+import { buildModel, parseRunConfig } from '../../../../engine/index.ts'
+import { modelRelayOf } from '../../room/model-relay.ts'
+import { removeTexts, setTyped } from './own-texts.ts'
+import { keepOwnTexts } from './share-own-texts.ts'
+import { takeWriter } from './writing-store.ts'
+
+const told = vi.fn()
+const tab = { coordinator: { say: told }, room: { receive() {}, subscribe() {} } } as unknown as Tab
+const share = vi.spyOn(modelRelayOf(tab), 'share').mockImplementation(() => {})
+const alone = roomWith([memberOf('a', 0)])
+const withOther = (passages: number | null) => roomWith([memberOf('a', 0), memberOf('b', 1, { passages })])
+
+const begin = useLab.getInitialState()
+beforeEach(() => {
+  vi.useFakeTimers()
+  removeTexts()
+  useLab.setState({ ...begin, room: alone })
+})
+
+it('the room hears how much text a tab has, while that brings texts', async () => {
+  keepOwnTexts(tab)
+  setTyped('ship '.repeat(2_000))
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(told).not.toHaveBeenCalled()
+  useLab.setState({ draft: { dataset: 'own-texts' } })
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(told.mock.calls).toEqual([[{ passages: expect.any(Number) }]])
+  expect(told.mock.lastCall?.[0].passages).toBeGreaterThan(10)
+  useLab.setState({ draft: {} })
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(told.mock.lastCall).toEqual([{ passages: null }])
+})
+
+it('a tab brings texts when another one begins, unless it is busy, and the user can undo that', async () => {
+  keepOwnTexts(tab)
+  useLab.setState({ draft: { dataset: 'mnist' }, run: runWith(['a', 'b'], 'running'), room: withOther(null) })
+  useLab.setState({ room: withOther(3) })
+  expect(useLab.getState().draft).toEqual({ dataset: 'mnist' })
+
+  useLab.setState({ run: null, room: withOther(null) })
+  useLab.setState({ room: withOther(0) })
+  expect(useLab.getState()).toMatchObject({ draft: { dataset: 'own-texts' }, view: 'predictions' })
+  useLab.getState().notice?.way?.go()
+  useLab.setState({ room: withOther(5) })
+  expect(useLab.getState()).toMatchObject({ draft: { dataset: 'mnist' }, view: 'charts' })
+})
+
+it('in a locked room, only the host makes the others bring texts', async () => {
+  keepOwnTexts(tab)
+  const locked = (room: typeof alone) => ({ ...room, locked: true })
+  useLab.setState({ room: locked(withOther(null)) })
+  useLab.setState({ room: locked(withOther(3)) })
+  expect(useLab.getState().draft).toEqual({})
+  const led = (passages: number | null) => locked(roomWith([memberOf('a', 0, { self: false, passages }), memberOf('b', 1, { self: true })]))
+  useLab.setState({ room: led(null), screen: 'teach' })
+  useLab.setState({ room: led(3) })
+  expect(useLab.getState(), 'wherever this tab is').toMatchObject({ draft: { dataset: 'own-texts' }, screen: 'dashboard' })
+})
+
+it('whoever was alone trains with the tabs that come', async () => {
+  keepOwnTexts(tab)
+  useLab.setState({ draft: { dataset: 'own-texts' }, simulated: true })
+  useLab.setState({ room: withOther(null) })
+  expect(useLab.getState().simulated).toBe(false)
+})
+
+it('after a run of the room, workers share their model, and tabs without texts write with it', async () => {
+  keepOwnTexts(tab)
+  const config = parseRunConfig({ dataset: 'own-texts', workers: 2 })
+  const weights = new Float32Array(buildModel('gpt-tiny', { imageShape: [1, 1, 1], classes: 1 }).size).fill(0.5)
+  useLab.setState({ run: runWith(['a', 'b'], 'running', { config }) })
+  takeInsight('r1', { type: 'models', rank: 0, step: 9, own: weights, averaged: weights })
+  useLab.setState({ run: runWith(['a', 'b'], 'finished', { config }) })
+  expect(share).toHaveBeenCalledWith({
+    ...trainedIn(config, weights),
+    provenance: expect.objectContaining({ dataset: 'own-texts' }),
+  })
+
+  useLab.setState({ run: runWith(['b', 'c'], 'finished', { id: 'r2', config }) })
+  takeWriter(trainedIn(config, weights))
+  expect(useInsight.getState()).toMatchObject({ run: 'r2', models: new Map([[0, { averaged: weights }]]) })
+})

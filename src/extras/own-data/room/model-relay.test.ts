@@ -1,0 +1,138 @@
+import { expect, it } from 'vitest'
+import { config, freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import { trainedIn, writeSafetensors } from '../../../cluster/index.ts'
+import { buildModel, shapes10, type TrainedModel } from '../../../engine/index.ts'
+import { shareRecordings } from '../../classroom/assignments/share-recordings.ts'
+import { ownDataInRoom } from './index.ts'
+import { ModelRelay } from './model-relay.ts'
+
+const world = freshWorld(ownDataInRoom)
+const { size, stateSize } = buildModel('cnn-tiny', { ...shapes10.manifest, classes: 2 })
+const taught = (value: number) =>
+  trainedIn(
+    { dataset: 'own', model: 'cnn-tiny', classNames: ['Cat', 'Dog'], pictureSize: 32 },
+    new Float32Array(size + stateSize).fill(value),
+  )
+
+function equip(page: Page) {
+  const { room, coordinator } = page
+  const heard: TrainedModel[] = []
+  const relay = new ModelRelay(room, coordinator)
+  relay.listen((trained) => heard.push(trained))
+  return { relay, heard, room, page }
+}
+
+type Equipped = ReturnType<typeof equip>
+
+const own: typeof config = { ...config, dataset: 'own', model: 'cnn-tiny', classNames: ['Cat', 'Dog'], pictureSize: 32 }
+
+/** Trains with the pictures of these pages on a slow network, and lets them share their model. */
+async function teach(host: Page, workers: Equipped[], model = taught(0.5)): Promise<void> {
+  await begin(host, workers)
+  for (const { page } of workers) page.finish()
+  await world.settle(2_000)
+  expect(host.state.phase).toBe('finished')
+  for (const { relay } of workers) relay.share(model)
+  await world.settle(4_000)
+}
+
+async function begin(host: Page, workers: Equipped[]): Promise<void> {
+  for (const { page } of workers) page.coordinator.say({ pictures: [{ key: 'aaaaaaaa', count: 9 }] })
+  await world.settle(1_000)
+  await host.coordinator.start(own)
+  await world.settle(1_000)
+  await world.allReady(workers.map(({ page }) => page))
+  await world.settle(5_000)
+}
+
+async function enter(storage?: Page['storage']): Promise<Equipped> {
+  const tab = equip(world.enter(storage))
+  await world.settle(15_000)
+  return tab
+}
+
+it.each([false, true])('gives all who only watch the model of those who trained; the host watches, too: %s', async (hostWatches) => {
+  const tabs = (await world.slowRoom(5, 1)).map(equip)
+  const workers = tabs.slice(hostWatches ? 1 : 0, 3)
+  await teach(tabs[0].page, workers)
+  expect(tabs.map(({ heard }) => heard)).toEqual(tabs.map((tab) => (workers.includes(tab) ? [] : [taught(0.5)])))
+})
+
+it('takes no model from a tab that only watches, and removes a worker that sends nonsense', async () => {
+  const [host, worker, watcher] = (await world.slowRoom(3, 1)).map(equip)
+  await begin(host.page, [worker])
+  worker.page.finish()
+  await world.settle(2_000)
+  watcher.relay.share(taught(9))
+  watcher.page.coordinator.say({ model: { run: worker.page.run, has: true } })
+  await world.settle(1_000)
+  watcher.room.sendData(host.page.id, 'model', writeSafetensors(taught(9)).buffer)
+  worker.room.sendData(host.page.id, 'model', new Uint8Array(16).buffer)
+  await world.settle(1_000)
+  expect(host.heard).toEqual([])
+  expect(host.room.getState().tabs.map(({ id }) => id)).toEqual([host.page.id, watcher.page.id])
+})
+
+it.each([1, 2, 3])('gives a latecomer the model once, whoever is host by then and whoever still has it (seed %i)', async (seed) => {
+  const [host, worker, watcher] = (await world.slowRoom(3, seed)).map(equip)
+  await teach(host.page, [host, worker])
+  const late = await enter()
+  await world.leave(host.page)
+  const reloaded = await enter(host.page.storage)
+  expect(reloaded.room.isHost).toBe(true)
+  // Only tabs that did not train are left to have it.
+  await world.leave(worker.page)
+  await world.leave(reloaded.page)
+  const again = await enter(host.page.storage)
+  expect(again.room.isHost).toBe(true)
+  const last = await enter()
+  expect([watcher, late, reloaded, again, last].map(({ heard }) => heard.length)).toEqual([1, 1, 1, 1, 1])
+  expect(last.heard).toEqual([taught(0.5)])
+})
+
+it('hands out no model once the next run has begun, and then that of the next run', async () => {
+  const [host, watcher] = (await world.slowRoom(2, 1)).map(equip)
+  await teach(host.page, [host])
+  await host.page.coordinator.start(own)
+  const late = await enter()
+  await host.page.coordinator.stop()
+  await world.settle(2_000)
+  expect(late.heard).toEqual([])
+  await teach(host.page, [host], taught(2))
+  expect(late.heard).toEqual([taught(2)])
+  expect(watcher.heard).toEqual([taught(0.5), taught(2)])
+})
+
+it('gives the model to a page of an older version, which does not ask for it', async () => {
+  const [host, older] = await world.slowRoom(2, 1)
+  const files: ArrayBuffer[] = []
+  older.room.receive('model', { allowedBytes: () => Number.POSITIVE_INFINITY, onArrival: (_, file) => files.push(file) })
+  older.coordinator.say({ model: undefined })
+  await teach(host, [equip(host)])
+  expect(files).toEqual([writeSafetensors(taught(0.5)).buffer])
+})
+
+function equipForRecordings({ room }: Page) {
+  const heard: number[][] = []
+  const share = shareRecordings(room, async (file) => {
+    heard.push([...file])
+    return file[0] !== 13
+  })
+  return { share, heard, room }
+}
+
+it('brings the recording of one tab to all others, and removes a tab that sends nonsense', async () => {
+  const pages = await world.join(3)
+  const tabs = pages.map(equipForRecordings)
+  tabs[0].share(new Uint8Array([1, 200]))
+  tabs[1].share(new Uint8Array([2]))
+  await world.settle()
+  expect(tabs[0].heard).toEqual([[2]])
+  expect(tabs[1].heard).toEqual([[1, 200]])
+  expect(tabs[2].heard).toEqual([[1, 200], [2]])
+  tabs[1].share(new Uint8Array([13]))
+  await world.settle()
+  expect(tabs[0].heard).toEqual([[2], [13]])
+  expect(tabs[2].heard).toHaveLength(2)
+  expect(pages[0].room.getState().tabs.find(({ id }) => id === pages[1].id)?.link).not.toBe('open')
+})

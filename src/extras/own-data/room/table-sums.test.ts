@@ -1,0 +1,136 @@
+import { expect, it, vi } from 'vitest'
+import { freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import { type TableLayout, tableRecipe } from '../../../engine/index.ts'
+import { Room } from '../../../p2p/index.ts'
+import { agreeHere } from '../pipeline/table-source.ts'
+import { flats } from '../tables/tables.fixture.ts'
+import { chooseColumns, ownDataInRoom } from './index.ts'
+import { TableSums } from './table-sums.ts'
+
+const world = freshWorld(ownDataInRoom)
+
+const equip = (page: Page) => Object.assign(page, { sums: new TableSums(page.room, page.coordinator) })
+
+const towns = Array.from({ length: 12 }, (_, i) => flats(`Town ${i}`, 40 + 10 * i, i, 20 + 5 * i))
+
+/** Lets the clock run, and the browser's cryptography work, until the tabs have agreed or given up. */
+async function agreed({ sums }: { sums: TableSums }): Promise<TableLayout | string> {
+  let result: TableLayout | string | undefined
+  sums.agree().then(
+    (layout) => (result = layout),
+    (error: Error) => (result = error.message),
+  )
+  while (result === undefined) {
+    await world.settle(50)
+    await Promise.all(working.splice(0))
+  }
+  await world.settle(2_000)
+  return result
+}
+
+/** Cryptography takes real time, in which the tests' clock must stand still. */
+const working: Promise<unknown>[] = []
+for (const name of ['generateKey', 'exportKey', 'importKey', 'deriveBits', 'deriveKey', 'encrypt'] as const) {
+  const real = crypto.subtle[name].bind(crypto.subtle) as (...given: unknown[]) => Promise<never>
+  vi.spyOn(crypto.subtle, name).mockImplementation((...given: unknown[]) => {
+    const work = real(...given)
+    working.push(work)
+    return work
+  })
+}
+
+async function room(tabs: number, tables: number, seed = 1) {
+  const pages = (await world.slowRoom(tabs, seed)).map(equip)
+  const ids = pages[0].room.getState().tabs.map(({ id }) => id)
+  pages.sort((a, b) => ids.indexOf(a.id) - ids.indexOf(b.id))
+  for (const [i, page] of pages.slice(0, tables).entries()) page.sums.bring(towns[i])
+  await world.settle(3_000)
+  return pages
+}
+
+it.each([
+  [1, 1],
+  [2, 2],
+  [3, 3],
+  [4, 3],
+  [12, 12],
+])('%i tabs with %i tables agree on a slow network on what one process gets, whoever asks', async (tabs, tables) => {
+  const pages = await room(tabs, tables)
+  const { layout } = agreeHere(towns.slice(0, tables), { label: 'dear' })
+  expect(await agreed(pages[tabs - 1])).toEqual(layout)
+  expect(await agreed(pages[0])).toEqual(layout)
+  expect(pages[0].sums.tables.isMasked).toBe(tables >= 3)
+})
+
+it('sends other bytes for the same sums each time, once there are three tables', async () => {
+  const pages = await room(3, 3)
+  const send = vi.spyOn(pages[1].room, 'sendData')
+  const sent = async () => {
+    const frames: Uint8Array[] = []
+    send.mockImplementation((to, kind, frame) => {
+      frames.push(new Uint8Array(frame.slice(0)))
+      Room.prototype.sendData.call(pages[1].room, to, kind, frame)
+    })
+    await agreed(pages[0])
+    // After a key for each of the two partners comes the first share of the sums.
+    return frames[2]
+  }
+  const [first, second] = [await sent(), await sent()]
+  expect(first.filter((byte, i) => byte === second[i]).length).toBeLessThan(0.1 * first.length)
+})
+
+it('uses the columns that any tab has chosen, and trains only with tables that have them', async () => {
+  const pages = await room(4, 3)
+  pages[3].sums.bring({ ...towns[3], columns: towns[3].columns.filter(({ name }) => name !== 'rent') })
+  void chooseColumns(pages[2].coordinator, { label: 'RENT', ignored: ['dear'] })
+  await world.settle(3_000)
+  const name = pages[3].room.getState().tabs[3].name
+  expect(pages[1].sums.tables.fit?.outside).toEqual([`${name} has no column “RENT”.`])
+  const layout = (await agreed(pages[1])) as TableLayout
+  expect([layout.label, ...layout.columns].map((column) => column.name)).toEqual(['rent', 'area', 'district', 'floor'])
+  await pages[0].coordinator.start(tableRecipe(layout, 3))
+  await world.settle(3_000)
+  expect(pages.map(({ state }) => state.participates)).toEqual([true, true, true, false])
+  expect(await agreed(pages[0])).toBe('A run is under way. Stop it first.')
+})
+
+it.each([1, 2, 3])('agrees although frame %i between two tabs is lost with their channel', async (lost) => {
+  const [, sender, receiver] = await room(3, 3)
+  let frames = 0
+  vi.spyOn(sender.room, 'sendData').mockImplementation((to, kind, frame) => {
+    if (to === receiver.id && ++frames === lost) world.rooms.network.sever(sender.id, to)
+    else Room.prototype.sendData.call(sender.room, to, kind, frame)
+  })
+  expect(await agreed(receiver)).toEqual(agreeHere(towns.slice(0, 3), { label: 'dear' }).layout)
+  expect(frames).toBeGreaterThan(3)
+})
+
+it('says when a tab leaves meanwhile, and agrees without it afterwards', async () => {
+  const pages = await room(4, 4)
+  world.kill(pages[2])
+  expect(await agreed(pages[0])).toMatch(
+    /has changed meanwhile|have not agreed on their columns within 30 seconds; this one waited for Tab/,
+  )
+  await world.settle(30_000)
+  expect(await agreed(pages[0])).toEqual(agreeHere([towns[0], towns[1], towns[3]], { label: 'dear' }).layout)
+})
+
+it('sends no sums to a tab that may not start runs, or that asks for other tabs or columns than the room has', async () => {
+  const pages = await room(3, 3)
+  const send = vi.spyOn(pages[1].room, 'sendData')
+  pages[2].coordinator.say({ asksSums: { id: 'mine', about: 'only the second tab' } })
+  await world.settle(5_000)
+  pages[2].coordinator.say({ asksSums: null })
+  pages[0].room.setLocked(true)
+  await world.settle(2_000)
+  expect(await agreed(pages[2])).toBe('The room is locked: only its host can start runs.')
+  expect(send).not.toHaveBeenCalled()
+})
+
+it('refuses a table whose outline the room could not pass on', async () => {
+  const pages = await room(2, 0)
+  const columns = Array.from({ length: 1_000 }, (_, i) => ({ name: `${i} ${'long '.repeat(18)}`, kind: 'text' as const }))
+  pages[0].sums.bring({ name: 'wide', rows: 20, columns, notes: [] })
+  await world.settle(3_000)
+  expect(() => pages[1].sums.bring({ name: 'wide', rows: 20, columns, notes: [] })).toThrow('allowed: 160,000 characters of all tables')
+})

@@ -1,0 +1,72 @@
+import { expect, it } from 'vitest'
+import { decodeAs } from '../../../engine/index.ts'
+import { guessedTextLines, leftOutTextLines, openText } from './text-files.ts'
+
+/** A file in an encoding that has a byte for each character. */
+function fileIn(encoding: string, text: string): Blob {
+  const characters = Array.from({ length: 256 }, (_, byte) => {
+    try {
+      return decodeAs(encoding, Uint8Array.of(byte))
+    } catch {
+      return null
+    }
+  })
+  return new Blob([Uint8Array.from(text, (character) => characters.indexOf(character))])
+}
+
+async function read(file: Blob): Promise<string> {
+  const opened = await openText(file)
+  if (typeof opened === 'string') return opened
+  let text = opened.guessed === null ? '' : `${opened.guessed}: `
+  for await (const piece of opened.pieces()) text += piece
+  return text
+}
+
+const letters = {
+  'windows-1252': 'Liebe Grüße aus Köln – „bis bald“. Für 5 € gibt’s hier schöne Äpfel.\n',
+  'windows-1250': 'Litwo! Ojczyzno moja! ty jesteś jak zdrowie. Ile cię trzeba cenić, ten tylko się dowie, kto cię stracił.\n',
+  'windows-1251': 'Все счастливые семьи похожи друг на друга, каждая несчастливая семья несчастлива по-своему.\n',
+  'windows-1255': 'היה היה פעם איש זקן שהיו לו שלושה בנים. הם גרו בבית קטן ליד הים ודגו דגים בכל יום.\n',
+}
+
+it.each(Object.entries(letters))('reads an old letter in %s, also among much English', async (encoding, letter) => {
+  expect(await read(fileIn(encoding, letter))).toBe(`${encoding}: ${letter}`)
+  const long = `${'Anna wrote on this day that the garden has tulips.\n'.repeat(2_000)}${letter}`
+  expect(await read(fileIn(encoding, long))).toBe(`${encoding}: ${long}`)
+})
+
+it('reads Unicode, and leaves out white space around the text', async () => {
+  expect(await read(new Blob([' \n', 'a  \r\nb', ' '.repeat(100_000), 'c\n\n']))).toBe(`a  \nb${' '.repeat(100_000)}c\n`)
+  expect(await read(new Blob([Buffer.from('Борис пишет каждый день', 'utf16le')]))).toBe('Борис пишет каждый день\n')
+})
+
+it('says why a file is no text that can be read', async () => {
+  const files: [string, BlobPart][] = [
+    ['rich.txt', '{\\rtf1\\ansi Hello}'],
+    ['page.txt', '\ufeff\n<!DOCTYPE html><p>Hello'],
+    ['unicode-page.txt', Buffer.from('<html><p>Hello', 'utf16le')],
+    ['paper.txt', '%PDF-1.7'],
+    ['word.txt', 'PK\x03\x04............word/document.xml'],
+    ['office.txt', 'PK\x03\x04............mimetypeapplication/vnd.oasis.opendocument.text'],
+    ['chinese.txt', Uint8Array.of(0xc4, 0xe3, 0xba, 0xc3, 0xa3, 0xac, 0xca, 0xc0, 0xbd, 0xe7)],
+    ['dos.txt', Buffer.from('Gr\x81\xe1e aus K\x94ln. Sch\x94ne \x8epfel f\x81r dich.', 'latin1')],
+    ['photo.txt', Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 13, 10, 26, 10, 0, 0, 0, 13)],
+    ['damaged.txt', 'Hello\0 and goodbye'],
+    ['blank.txt', ' \n'],
+  ]
+  const leftOut = []
+  for (const [file, content] of files) {
+    const why = await openText(new Blob([content]))
+    if (typeof why !== 'string') throw new Error(`${file} was read`)
+    leftOut.push({ file, why })
+  }
+  expect(leftOutTextLines(leftOut)).toEqual([
+    'Left out rich.txt, page.txt, unicode-page.txt, paper.txt, word.txt and 1 more, which have formatting. Save them as plain text (.txt)',
+    'Left out chinese.txt, dos.txt, whose encodings are unclear. Save them again with the encoding UTF-8',
+    'Left out photo.txt, damaged.txt, which are not text files',
+    'Left out blank.txt, which is empty',
+  ])
+  expect(guessedTextLines([{ file: 'oma.txt', encoding: 'windows-1252' }])).toEqual([
+    'Read oma.txt as windows-1252, which is a guess. If letters are wrong, save it again with the encoding UTF-8',
+  ])
+})

@@ -1,8 +1,0 @@
-export { commandOf, datasetFlagOf, IN_CHECKOUT, type PastRun, repetitionOf, sweepOf, sweepText } from './command.ts'
-export type { DatasetStatus, DatasetStatuses } from './dataset-status.ts'
-export * from './draft.ts'
-export * from './fields.ts'
-export * from './file-settings.ts'
-export { fieldAdvice, fieldNote, issueText, numberIn, numberNote, withNumbers } from './issue-text.ts'
-export * from './length.ts'
-export { type TableWords, tableWords } from './table-words.ts'

@@ -1,0 +1,150 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { describeRange, parseRunConfig } from '../../engine/index.ts'
+import { activeFields, changed, checkDraft, type Draft, draftOf, isAsked } from './draft.ts'
+import { allFields, fieldsOf, runFields } from './fields.ts'
+
+describe('fieldsOf', () => {
+  it('gives every field of the run schema with its help', () => {
+    const schemaFields = Object.keys(parseRunConfig({}))
+    expect(runFields.map((field) => field.path.split('.')[0]).sort()).toEqual(schemaFields.sort())
+    for (const field of allFields(runFields)) expect(field.help).not.toBe('')
+  })
+
+  it('reads choices, switches, numbers with their ranges, and unions', () => {
+    const fields = fieldsOf(
+      z.object({
+        color: z.enum(['red', 'blue']).default('blue').describe('which'),
+        size: z.literal([1, 2]).default(2),
+        on: z.boolean().default(true),
+        title: z.string().default('none'),
+        count: z.int().min(2).max(9).default(3),
+        rate: z.number().positive().default(0.1),
+        method: z
+          .discriminatedUnion('id', [
+            z.object({ id: z.literal('a'), beta: z.number().min(0).lt(1).default(0.9) }),
+            z.object({ id: z.literal('b') }),
+          ])
+          .prefault({ id: 'b' }),
+      }),
+    )
+    expect(fields).toEqual([
+      { path: 'color', help: 'which', kind: 'choice', options: ['red', 'blue'], initial: 'blue' },
+      { path: 'size', help: '', kind: 'choice', options: ['1', '2'], initial: '2', isNumeric: true },
+      { path: 'on', help: '', kind: 'switch', initial: true },
+      { path: 'title', help: '', kind: 'text', initial: 'none' },
+      { path: 'count', help: '', kind: 'number', integer: true, initial: 3, min: 2, max: 9 },
+      { path: 'rate', help: '', kind: 'number', integer: false, initial: 0.1, above: 0 },
+      {
+        path: 'method.id',
+        help: '',
+        kind: 'variant',
+        options: ['a', 'b'],
+        initial: 'b',
+        variants: { a: [{ path: 'method.beta', help: '', kind: 'number', integer: false, initial: 0.9, min: 0, below: 1 }], b: [] },
+      },
+    ])
+  })
+
+  it('refuses a field that no input can edit, by name', () => {
+    expect(() => fieldsOf(z.object({ title: z.record(z.string(), z.string()) }))).toThrow(/cannot edit the field title/)
+  })
+
+  it('describes ranges in words', () => {
+    expect(describeRange({ min: 10, max: 50_000 })).toBe('10 to 50,000')
+    expect(describeRange({ above: 0, max: 100 })).toBe('above 0, at most 100')
+    expect(describeRange({ min: 0, below: 1 })).toBe('at least 0, below 1')
+    expect(describeRange({})).toBe('')
+  })
+})
+
+describe('drafts', () => {
+  it('offer the models that can learn from the data set, and none of its looks for text', () => {
+    const modelOf = (draft: Draft) => activeFields(draft).find(({ path }) => path === 'model')
+    expect(modelOf({})).toMatchObject({ initial: 'cnn-tiny', options: expect.not.arrayContaining(['gpt-tiny']) })
+    expect(modelOf({ dataset: 'speeches' })).toMatchObject({ initial: 'gpt-tiny', options: ['gpt-tiny', 'gpt-small'] })
+    const text = changed({ model: 'vit', shift: 'blur', steps: '7' }, 'dataset', 'speeches')
+    expect(checkDraft(text).config).toMatchObject({ model: 'gpt-tiny', shift: 'none', steps: 7 })
+    expect(checkDraft(changed({ ...text, model: 'gpt-small' }, 'dataset', 'mnist')).config?.model).toBe('cnn-tiny')
+    expect(changed({ model: 'vit' }, 'dataset', 'mnist')).toEqual({ model: 'vit', dataset: 'mnist' })
+  })
+
+  it('are the default configuration when empty', () => {
+    expect(checkDraft({})).toEqual({ config: parseRunConfig({}), issues: {} })
+  })
+
+  it('keep what was typed and say what is wrong beside its field', () => {
+    const { config, issues } = checkDraft({ alpha: '-1', batchSize: 'abc', learningRate: '', 'algorithm.beta': '1' })
+    expect(config).toBeNull()
+    expect(Object.keys(issues).sort()).toEqual(['algorithm.beta', 'alpha', 'batchSize', 'learningRate'])
+    expect(issues.batchSize).toContain('"abc"')
+  })
+
+  it('have numbers as people write them', () => {
+    const typed = { learningRate: '0,005', trainImages: '1,000', steps: '1 500', alpha: '1.000', 'algorithm.beta': '0,5' }
+    const { config, issues } = checkDraft(typed)
+    expect(issues).toEqual({})
+    expect(config).toMatchObject({ learningRate: 0.005, trainImages: 1_000, steps: 1_500, alpha: 1, algorithm: { beta: 0.5 } })
+  })
+
+  it('have the size of own images as a number, and say which there are', () => {
+    const own = { dataset: 'own', classNames: 'cat, dog' }
+    expect(checkDraft({ ...own, pictureSize: '64' }).config?.pictureSize).toBe(64)
+    expect(checkDraft({ ...own, pictureSize: '48' }).issues).toEqual({ pictureSize: 'got "48"; allowed: 32, 64' })
+    expect(checkDraft({ pictureSize: '64' }).config?.pictureSize, 'other images are not scaled').toBe(32)
+  })
+
+  it('leave out fields of variants that are not chosen', () => {
+    const draft = { 'algorithm.id': 'd-psgd', 'algorithm.beta': 'nonsense' }
+    expect(checkDraft(draft).config?.algorithm).toEqual({ id: 'd-psgd' })
+    expect(activeFields(draft).map((field) => field.path)).not.toContain('algorithm.beta')
+  })
+
+  it.each([
+    ['d-psgd', ['topology', 'float16', 'maxStaleRounds', 'dropRate']],
+    ['gt-dsum', ['topology', 'float16', 'dropRate']],
+    ['gmc', ['compressor.id', 'aggregation', 'float16']],
+    ['local', []],
+  ])('of %s have of the exchange only what it uses', (id, used) => {
+    const exchange = ['compressor.id', 'resetCompressor.id', 'topology', 'aggregation', 'float16', 'maxStaleRounds', 'dropRate']
+    const active = activeFields({ 'algorithm.id': id }).map((field) => field.path)
+    expect(exchange.filter((path) => active.includes(path)).sort()).toEqual([...used].sort())
+  })
+
+  it('ask for an optimizer where the algorithm leaves it open, and then for no momentum of the algorithm', () => {
+    const active = (draft: Record<string, string>) => activeFields(draft).map((field) => field.path)
+    expect(active({ 'algorithm.id': 'd-sum', 'optimizer.id': 'adam' })).not.toContain('optimizer.id')
+    expect(active({ 'algorithm.id': 'diloco' })).toEqual(expect.arrayContaining(['optimizer.id', 'algorithm.beta']))
+    const withAdam = active({ 'algorithm.id': 'diloco', 'optimizer.id': 'adam' })
+    expect(withAdam).toEqual(expect.arrayContaining(['optimizer.beta1', 'optimizer.epsilon', 'algorithm.outerBeta']))
+    expect(withAdam).not.toContain('algorithm.beta')
+  })
+
+  it('give back the configuration they were made of', () => {
+    const config = parseRunConfig({ algorithm: { id: 'gossip-msgd', option: 'nesterov' }, weightDecay: 1e-4, augment: false })
+    expect(checkDraft(draftOf(config)).config).toEqual(config)
+  })
+
+  it('never throw, whatever is typed', () => {
+    const path = fc.oneof(
+      fc.constantFrom(...allFields(runFields).map((field) => field.path)),
+      fc.string(),
+      fc.constantFrom('__proto__', 'constructor', 'algorithm', 'algorithm.__proto__.x'),
+    )
+    fc.assert(
+      fc.property(fc.dictionary(path, fc.oneof(fc.string(), fc.boolean())), (draft) => {
+        const { config, issues } = checkDraft(draft)
+        expect(config === null).toBe(Object.keys(issues).length > 0)
+      }),
+    )
+    expect(({} as Record<string, unknown>).x).toBeUndefined()
+  })
+})
+
+it('the dashboard asks only for what matters, and for the number of workers only where they are simulated', () => {
+  expect(isAsked('alpha', {}, false)).toBe(true)
+  expect(isAsked('alpha', { partition: 'iid' }, false)).toBe(false)
+  expect(isAsked('workers', {}, true)).toBe(true)
+  expect(isAsked('workers', {}, false)).toBe(false)
+})

@@ -1,8 +1,0 @@
-export { MAX_SWEEP_BYTES } from './bounded-yaml.ts'
-export { type ControlId, controlIds, controls } from './controls.ts'
-export * from './plan.ts'
-export * from './read-sweep.ts'
-export * from './rows.ts'
-export type * from './sweep-file.ts'
-export * from './table.ts'
-export * from './tuning.ts'
