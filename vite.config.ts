@@ -130,7 +130,11 @@ function zodWithoutEval(): Plugin {
  * WebKit evaluates a worker's entry again when a chunk imports from it: the second copy then takes the messages, and knows of nothing that
  * the first was told. So what workers share with their chunks is a chunk of its own, and a build in which it is not fails.
  */
-const sharedInWorkers: Rolldown.CodeSplittingGroup = { name: 'shared', tags: ['$initial'], test: (id) => !/\/src\/app\/(thread|lab\/threads\/switchboard)\.ts/.test(id) }
+const sharedInWorkers: Rolldown.CodeSplittingGroup = {
+  name: 'shared',
+  tags: ['$initial'],
+  test: (id) => !/\/src\/app\/(thread|lab\/threads\/switchboard)\.ts/.test(id),
+}
 
 /** These layers, and the extras' logic, do nothing when they are imported, so a page or thread leaves out the modules that it does not use, with their schemas. */
 const treeshake = {

@@ -1,5 +1,4 @@
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './algorithms/box.ts'
-export { withCompression } from './algorithms/compressed/updates.ts'
 export { tryRule } from './algorithms/from-rule/trial.ts'
 export { type AlgorithmConfig, algorithms, findAlgorithm, optimizerOf, partnersOf, stepsPerRound } from './algorithms/index.ts'
 export { pullOf } from './algorithms/pull.ts'
@@ -108,7 +107,6 @@ export {
   loadEvaluationSet,
   loadShard,
   loadShardSample,
-  partitionOf,
 } from './data/shard.ts'
 export { shifted } from './data/shift.ts'
 export { speeches } from './data/speeches.ts'
@@ -207,12 +205,13 @@ export { canLearn, modelsFor, plainModelOf } from './settings/fields/model.ts'
 export { groupNames } from './settings/fields/setting.ts'
 export { calibratedByEach, imagesPerWorker } from './settings/fields/training.ts'
 export { type DataFacts, type Origin, scriptDefaults } from './settings/layers.ts'
+export { partitionOf } from './settings/partition-of.ts'
 export { UNMASKED } from './settings/recipes/data.ts'
 export { epochOf, SET_ASIDE } from './settings/recipes/epoch.ts'
 export { forSlowNetworks, namedRecipes, type RecipeName, recipeNames } from './settings/recipes/named.ts'
 export { DEFAULT_EPSILON, tableRecipe } from './settings/recipes/tables.ts'
 export { isKept, parseRunConfig, type Resolved, type ResolveOptions, resolve, textsOf, tryResolve } from './settings/resolve.ts'
-export { evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './settings/rounds.ts'
+export { compressedAlgorithmOf, evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './settings/rounds.ts'
 export {
   aliases,
   isPrivacySwitch,
@@ -222,6 +221,7 @@ export {
   storedValue,
   switchedPrivacy,
 } from './settings/versions/aliases.ts'
+export { behaviorOf, frontEndBehaviorOf } from './settings/versions/behavior.ts'
 export {
   assumedVersion,
   type CorrectedDefault,
@@ -256,7 +256,7 @@ export {
 export { MAX_GRAPH_FILE_LENGTH, readGraph, topologyOf } from './topology/own-graph.ts'
 export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
 export { type CalibrationParts, calibrate } from './trainer/calibration.ts'
-export { STEPS_IN_TURN } from './trainer/client-rounds.ts'
+export { STEPS_IN_TURN } from './trainer/client-turn.ts'
 export {
   beginExchange,
   type Communicator,

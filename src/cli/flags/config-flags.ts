@@ -9,6 +9,7 @@ import {
   chosenOf,
   correctedDefaults,
   differentialPrivacyOf,
+  frontEndBehaviorOf,
   hasSecureAggregation,
   isChoosable,
   parseJsonText,
@@ -238,7 +239,8 @@ export async function givenSettings(flags: Record<string, unknown>, resumed?: Ru
   const ofFiles = valuesWhere(draft, (path) => fileSettings.some((file) => path === file.path || path === file.content))
   const { values, origins } = tryResolve(ofFiles)
   const file = typeof flags.config === 'string' ? await readConfigFile(flags.config) : undefined
-  const isLeftToData = (path: string) => path === 'pipelineVersion' && Number(file?.version) > 6 && file?.origins[path] === 'schema'
+  const isLeftToData = (path: string) =>
+    path === 'pipelineVersion' && file && frontEndBehaviorOf(file.version).findsGivenSplit && file.origins[path] === 'schema'
   const given: Record<string, unknown> = {
     ...(file && draftOf(valuesWhere(file.values, (path) => !isLeftToData(path)))),
     ...(origins.workers === 'implied' && { workers: values.workers }),

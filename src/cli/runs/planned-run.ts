@@ -4,8 +4,10 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { parentOf, type RunSummary, type SavedWorkers, trainedIn, workersFrom } from '../../cluster/index.ts'
 import {
+  CONFIG_VERSION,
   ConfigError,
   type Examples,
+  frontEndBehaviorOf,
   type Insight,
   isPretrained,
   loraOf,
@@ -92,7 +94,10 @@ export async function plannedRun(
 /** Adds the flags that follow from a trained model. Its data set is among them, unless something else may name one, or stored settings are meant. */
 function flagsForModel(trained: TrainedModel, flags: Record<string, unknown>): Record<string, unknown> {
   const { dataset } = trained.provenance ?? {}
-  const isOpen = flags.config === undefined && Number(flags.defaults ?? 7) > 6 && flags.recipe === undefined
+  const isOpen =
+    flags.config === undefined &&
+    frontEndBehaviorOf(Number(flags.defaults ?? CONFIG_VERSION)).takesDatasetFromModel &&
+    flags.recipe === undefined
   return {
     model: trained.model,
     layers: trained.layers,

@@ -18,38 +18,93 @@ export interface OwnMember {
   restoreOwn(worker: SimulatedWorkerState): unknown
 }
 
+type Order = 'pause' | 'resume' | 'stop'
+
+interface SeenRun {
+  id: string
+  phase: string
+  backends: (BackendChoice | null)[]
+  events: MetricEvent[]
+}
+
 export interface OwnRoom {
   /** @param isRestored whether each worker waits for its state */
   start(isRestored: boolean): unknown
   /** The run once it exists, and the metrics since the last look. Throws if it has failed. */
-  look(): Promise<{ id: string; phase: string; backends: (BackendChoice | null)[]; events: MetricEvent[] } | null>
-  steer(order: 'pause' | 'resume' | 'stop'): Promise<unknown>
+  look(): Promise<SeenRun | null>
+  steer(order: Order): Promise<unknown>
   members(): OwnMember[]
 }
 
 export type RoomListener = Pick<RunRecorder, 'onEvent' | 'signal'> & Partial<RunRecorder>
 
+/** What this process is doing about the run. */
+type Steering =
+  | { is: 'training'; saveAtMs: number }
+  /** It has asked for a pause, in which it takes a checkpoint. */
+  | { is: 'pausing'; sinceMs: number }
+  | { is: 'stopping' }
+
 /** Resolves when the run has ended. The signal stops it, after a last checkpoint if the listener takes any. */
 export async function runInRoom(room: OwnRoom, config: RunConfig, listener: RoomListener, saved?: SavedWorkers): Promise<RunSummary> {
-  const { signal, onSave } = listener
-  let summary: RunningSummary | null = null
-  const unread: MetricEvent[][] = []
-  let restored = saved ? 0 : config.workers
-  let saveAtMs = performance.now() + SAVE_AFTER.leastMs
-  let pausedAtMs: number | null = null
-  let isStopping = false
-  // The run may have ended since the last look.
-  const steer = (order: Parameters<OwnRoom['steer']>[0]) => room.steer(order).catch(() => {})
+  const save = listener.onSave && (async () => listener.onSave?.(workersOf(room, config)))
+  const restoreMore = restorerOf(room, config, saved)
+  const follow = followerOf(config, listener)
+  let steering: Steering = { is: 'training', saveAtMs: performance.now() + SAVE_AFTER.leastMs }
   await room.start(saved !== undefined)
   for (; ; await sleep(POLL_MS)) {
     const run = await room.look()
     if (!run) continue
-    for (; restored < config.workers; restored++) {
-      const member = await memberWith(room, restored)
-      if (!member) break
-      await member.restoreOwn((await savedWorker(saved, restored)) as SimulatedWorkerState)
+    await restoreMore()
+    const summary = follow(run)
+    if (run.phase === 'finished' && listener.savesEnd) await save?.()
+    if (summary && (run.phase === 'finished' || run.phase === 'stopped')) return summary.now(run.phase)
+    const [next, order] = await steer(steering, run.phase, listener.signal.aborted, save)
+    steering = next
+    // The run may have ended since the last look.
+    if (order) await room.steer(order).catch(() => {})
+  }
+}
+
+/** Takes a checkpoint if one is due. Returns what follows, and the order for the room. */
+export async function steer(
+  now: Steering,
+  phase: string,
+  isInterrupted: boolean,
+  save?: () => Promise<unknown>,
+): Promise<[Steering, Order?]> {
+  const stop: [Steering, Order] = [{ is: 'stopping' }, 'stop']
+  const nowMs = performance.now()
+  if (now.is === 'stopping') return [now]
+  if (!save || phase === 'preparing') return isInterrupted ? stop : [now]
+  // Somebody else may have paused the run, which is saved then only if it is interrupted.
+  if (phase === 'paused' && (now.is === 'pausing' || isInterrupted)) {
+    await save()
+    const { leastMs, mostMs, timesCost } = SAVE_AFTER
+    const afterMs = Math.min(mostMs, Math.max(leastMs, timesCost * (performance.now() - nowMs + POLL_MS)))
+    return isInterrupted ? stop : [{ is: 'training', saveAtMs: performance.now() + afterMs }, 'resume']
+  }
+  if (now.is === 'pausing') return isInterrupted && nowMs - now.sinceMs > PAUSING_MS ? stop : [now]
+  return phase === 'running' && (isInterrupted || nowMs > now.saveAtMs) ? [{ is: 'pausing', sinceMs: nowMs }, 'pause'] : [now]
+}
+
+/** Returns a function that gives their saved states to the workers that wait for them by now. */
+function restorerOf(room: OwnRoom, { workers }: RunConfig, saved?: SavedWorkers): () => Promise<void> {
+  let next = saved ? 0 : workers
+  return async () => {
+    for (; next < workers; next++) {
+      const member = await memberWith(room, next)
+      if (!member) return
+      await member.restoreOwn((await savedWorker(saved, next)) as SimulatedWorkerState)
     }
-    const { id, phase, backends, events } = run
+  }
+}
+
+/** Returns a function that passes on the events of each look. They wait until the run has begun, and has a summary. */
+function followerOf(config: RunConfig, listener: RoomListener): (run: SeenRun) => RunningSummary | null {
+  let summary: RunningSummary | null = null
+  const unread: MetricEvent[][] = []
+  return ({ id, phase, backends, events }) => {
     if (phase !== 'preparing' && !summary) {
       summary = new RunningSummary({ run: id, config, backends, simulated: false })
       listener.onBegin?.(summary)
@@ -59,25 +114,7 @@ export async function runInRoom(room: OwnRoom, config: RunConfig, listener: Room
       summary?.add(event)
       listener.onEvent(event)
     }
-    if (phase === 'finished' && listener.savesEnd) await onSave?.(workersOf(room, config))
-    if (summary && (phase === 'finished' || phase === 'stopped')) return summary.now(phase)
-    if (isStopping) continue
-    const nowMs = performance.now()
-    const canSave = onSave && phase !== 'preparing'
-    const isSaved = canSave && phase === 'paused' && (pausedAtMs !== null || signal.aborted)
-    if (isSaved) await onSave(workersOf(room, config))
-    if (signal.aborted && (!canSave || isSaved || nowMs - (pausedAtMs ?? nowMs) > PAUSING_MS)) {
-      isStopping = true
-      await steer('stop')
-    } else if (isSaved) {
-      const { leastMs, mostMs, timesCost } = SAVE_AFTER
-      saveAtMs = performance.now() + Math.min(mostMs, Math.max(leastMs, timesCost * (performance.now() - nowMs + POLL_MS)))
-      pausedAtMs = null
-      await steer('resume')
-    } else if (canSave && phase === 'running' && pausedAtMs === null && (signal.aborted || nowMs > saveAtMs)) {
-      pausedAtMs = nowMs
-      await steer('pause')
-    }
+    return summary
   }
 }
 

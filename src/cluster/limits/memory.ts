@@ -4,6 +4,7 @@
  */
 
 import {
+  compressedAlgorithmOf,
   compressorsOf,
   findAlgorithm,
   hasClients,
@@ -16,7 +17,6 @@ import {
   modelOf,
   plainVectors,
   type RunConfig,
-  withCompression,
 } from '../../engine/index.ts'
 import { gatherSteps } from '../../p2p/index.ts'
 
@@ -129,7 +129,7 @@ function vectorsOf(config: RunConfig): { kept: number; evaluated: number } {
   const definition = findAlgorithm(id)
   const algorithm =
     definition &&
-    withCompression(definition, config).create(hyperparameters, {
+    compressedAlgorithmOf(config).create(hyperparameters, {
       model: memory.vector('model'),
       memory,
       ...compressorsOf(config, place),

@@ -1,6 +1,6 @@
 import {
+  compressedAlgorithmOf,
   compressorsOf,
-  findAlgorithm,
   hasSecureAggregation,
   isChanging,
   ownStepsPerRound,
@@ -11,7 +11,6 @@ import {
   randomStream,
   sharedPart,
   stepsPerRound,
-  withCompression,
   withGroups,
 } from '../../engine/index.ts'
 import type { LinkModel } from '../../p2p/index.ts'
@@ -40,8 +39,6 @@ const WORK = 4e6
  * clocks. The vectors are shorter than the model, and the links slower in proportion.
  */
 export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Rehearsal): Promise<number> {
-  const definition = findAlgorithm(config.algorithm)
-  if (!definition) throw new RangeError(`no algorithm ${config.algorithm.id}`)
   const workers = gradientSeconds.length
   const parameters = parametersOf(config)
   const period = Math.max(stepsPerRound(config), Number(config.algorithm.resetInterval ?? 1))
@@ -63,7 +60,7 @@ export async function secondsPerStep({ config, gradientSeconds, linksFrom }: Reh
         curvature: Array.from({ length: workers }, () => new Array<number>(dimension).fill(1)),
         minimizer: Array.from({ length: workers }, () => Array.from({ length: dimension }, () => random.uniform() - 0.5)),
       },
-      definition: withCompression(definition, config),
+      definition: compressedAlgorithmOf(config),
       hyperparameters,
       ...compressorsOf(config, place),
       matrices: Array.from({ length: isGraphChanging ? ROUNDS : 1 }, (_, round) => matrixAt(workers, round)),

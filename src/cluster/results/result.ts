@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import {
+  behaviorOf,
   type EvaluationEvent,
   type FinishedEvent,
   imagesOf,
@@ -94,7 +95,7 @@ export function runResult(evaluations: readonly EvaluationEvent[], tested?: Eval
 export function testedOn(tested: RunResult['tested'] | undefined, config: RunConfig): { averaged: string | null; own: string | null } {
   const [averaged, fewest, most] = [tested?.averaged, tested?.fewest, tested?.most].map((count) => count?.toLocaleString('en-US'))
   const examples = `${config.heldOutImages > 0 ? 'held-out' : 'test'} ${nounsOf(config.dataset).examples}`
-  const whose = config.trainerVersion > 6 && !userDataOf(config) ? 'worker 0' : 'whoever tests, which no single file has'
+  const whose = behaviorOf(config).firstTestsAveraged && !userDataOf(config) ? 'worker 0' : 'whoever tests, which no single file has'
   return {
     averaged: averaged ? `${averaged} ${examples}${config.personal === 'none' ? '' : `, with the personal tensors of ${whose}`}` : null,
     own: most ? `${fewest === most ? most : `${fewest} to ${most}`} ${examples} each` : null,

@@ -4,6 +4,7 @@ import {
   algorithms,
   type Backend,
   chooseBackend,
+  compressedAlgorithmOf,
   compressorsOf,
   findAlgorithm,
   openBackend,
@@ -12,7 +13,6 @@ import {
   pullOf,
   type RunConfigInput,
   randomStream,
-  withCompression,
 } from '../../engine/index.ts'
 import { smallRun, trained, withBatchNorm } from '../gpu/small-run.fixture.ts'
 import { runQuadratic } from '../reference/quadratic-run.ts'
@@ -69,7 +69,7 @@ describe('on quadratics whose optima differ', () => {
     const run = {
       ...{ workers, dimension, steps, problem, learningRate, weightDecay: 0, initial: zeros, pull: pullOf(config) },
       ...compressorsOf(config, { size: dimension, seed: 1, worker: 0 }),
-      definition: withCompression(findAlgorithm(config.algorithm) ?? expect.fail(), config),
+      definition: compressedAlgorithmOf(config),
       hyperparameters: config.algorithm,
       matrices: (config.topology === 'base-2' ? [0, 1] : [0]).map((round) => mixingOf(config)(workers, round)),
       exchange: { aggregation: config.aggregation },

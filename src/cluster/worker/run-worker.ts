@@ -6,6 +6,7 @@
 import {
   type AlgorithmDefinition,
   type Backend,
+  compressedAlgorithmOf,
   findAlgorithm,
   hasClients,
   hasPublicNoise,
@@ -25,9 +26,8 @@ import {
   type TrainerParts,
   type WorkerState,
   weakenedAggregation,
-  withCompression,
 } from '../../engine/index.ts'
-import { type PeerId, type Roster, type Stall, type Transport } from '../../p2p/index.ts'
+import type { PeerId, Roster, Stall, Transport } from '../../p2p/index.ts'
 import type { DataLoader } from './data-loader.ts'
 import { refuseMissingTopology, standInFor } from './partners.ts'
 import { startOf } from './run-model.ts'
@@ -184,7 +184,7 @@ function algorithmOf(config: RunConfig): AlgorithmDefinition {
   const algorithm = findAlgorithm(config.algorithm)
   if (!algorithm) throw new LabError('model', `algorithm: got ${config.algorithm.id}, which is not built in`)
   // Clients compress in their own turns.
-  return hasClients(config) ? algorithm : withCompression(algorithm, config)
+  return hasClients(config) ? algorithm : compressedAlgorithmOf(config)
 }
 
 /** How the trainer gets back to a known model: when its device is lost, and with secure aggregation when the roster changes. */

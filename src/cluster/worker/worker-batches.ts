@@ -4,6 +4,7 @@ import {
   type AlgorithmDefinition,
   BatchStream,
   balancedChoice,
+  behaviorOf,
   ClientBatches,
   type Communicator,
   calibratedByEach,
@@ -78,7 +79,7 @@ export class WorkerBatches {
       pixelProducts: config.whitening ? () => this.pixelProducts() : undefined,
     } satisfies Partial<TrainerParts>
     if (data.clients) {
-      const batches = new ClientBatches(data.clients, data.table, batching)
+      const batches = new ClientBatches(data.clients, data.table, { ...batching, ...behaviorOf(config) })
       return { ...common, batches, clients: { batches, isWeighted: weighsWorkers(config), kept: definition.keptByClients ?? [] } }
     }
     const batches = stream(config.seed)

@@ -1,6 +1,7 @@
 /* A worker's exchange, as the run's settings want it. */
 
 import {
+  behaviorOf,
   expectedByzantine,
   findAlgorithm,
   hasSecureAggregation,
@@ -115,7 +116,7 @@ export class WorkerExchange extends Exchange {
 
 /** Whether a receiver tells of a loss, so that a link fails in both directions. The mixing matrix of an undirected graph then stays doubly stochastic. */
 export const agreesOnLosses = (config: RunConfig): boolean =>
-  config.dropRate > 0 && config.trainerVersion > 6 && Boolean(findAlgorithm(config.algorithm)?.tracksSums)
+  config.dropRate > 0 && behaviorOf(config).losesBothDirections && Boolean(findAlgorithm(config.algorithm)?.tracksSums)
 
 /** Decides whether a message is lost. The result is the same in tabs, in the simulation with any number of threads, and after an interruption. */
 function isLost({ dropRate, seed }: RunConfig, round: number, from: number, to: number): boolean {

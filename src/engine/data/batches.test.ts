@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest'
+import { partitionOf } from '../settings/partition-of.ts'
 import { BatchStream } from './batches.ts'
 import { PASSAGE_BYTES, textFormat } from './passages.ts'
 import { IMAGE_BYTES } from './sets/cifar.fixture.ts'
 import { shapes10 } from './shapes10.ts'
-import { loadEvaluationSet, loadShard, partitionOf } from './shard.ts'
+import { loadEvaluationSet, loadShard } from './shard.ts'
 import { byteTable, normalize, REFLECTED, type StoredImages } from './stored-images.ts'
 
 const table = byteTable({ mean: [0.5, 0.25, 0], std: [0.5, 0.25, 1] })

@@ -5,7 +5,15 @@ it('asks clients for their loss in proportion to their images, each once, and no
   const sizes = [0, 10, 20, 30, 40]
   const starts = Uint32Array.from([0, ...sizes.map((_, client) => sizes.slice(0, client + 1).reduce((a, b) => a + b))])
   const shards = clientsInMemory({ images: new Uint8Array(100), labels: new Uint8Array(100) }, starts)
-  const options = { clients: 5, clientsPerRound: 1, localEpochs: 1, seed: 3, batchSize: 4, augment: false, drawVersion: 5 } as const
+  const options = {
+    clients: 5,
+    clientsPerRound: 1,
+    localEpochs: 1,
+    seed: 3,
+    batchSize: 4,
+    augment: false,
+    asksClientsBySize: true,
+  } as const
   const batches = new ClientBatches(shards, new Float32Array(), options)
   const times = [0, 0, 0, 0, 0]
   for (let round = 0; round < 4_000; round++) for (const { client } of batches.asked(round, 1)) times[client]++

@@ -6,7 +6,7 @@
 import { randomStream, shuffle } from '../base/random.ts'
 import { type Batches, type BatchPosition, BatchStream } from './batches.ts'
 import type { Dataset } from './dataset.ts'
-import type { DrawVersion, Partition } from './partition.ts'
+import type { Partition } from './partition.ts'
 import { readScattered, SCATTERED_GAP } from './scattered.ts'
 import { type Examples, examplesAt, placesOfPieces } from './shard.ts'
 import type { Batch } from './stored-images.ts'
@@ -87,7 +87,7 @@ export interface Turn {
 }
 
 export interface ClientOptions {
-  drawVersion: DrawVersion
+  asksClientsBySize: boolean
   clients: number
   clientsPerRound: number
   localEpochs: number
@@ -125,8 +125,8 @@ export class ClientBatches implements Batches {
 
   /** The clients that are asked for their loss. Those with more images are likelier to be among them (Cho, Wang and Joshi 2020). */
   asked(round: number, count: number): Turn[] {
-    const { seed, drawVersion } = this.options
-    if (drawVersion === 4) return this.turnsOf(drawnClients({ ...this.options, clientsPerRound: count }, round))
+    const { seed, asksClientsBySize } = this.options
+    if (!asksClientsBySize) return this.turnsOf(drawnClients({ ...this.options, clientsPerRound: count }, round))
     // Whoever owns the next image of all, in random order, is drawn in proportion to what it has.
     const owners = new Set(shuffle(this.owners(), randomStream(seed, 'candidates', round)))
     return this.turnsOf([...owners].slice(0, count).sort((a, b) => a - b))

@@ -2,11 +2,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
 import { randomStream, shuffle } from '../base/random.ts'
+import { partitionOf } from '../settings/partition-of.ts'
 import { resolve, textsOf } from '../settings/resolve.ts'
 import { identityOf, storedConfig } from '../settings/versions/stored.ts'
 import { readIndices } from './own-indices.ts'
 import { shapes10 } from './shapes10.ts'
-import { indicesOfPartition, loadEvaluationSet, loadShard, partitionOf } from './shard.ts'
+import { indicesOfPartition, loadEvaluationSet, loadShard } from './shard.ts'
 
 const own = (shards: unknown, more: object = {}) => ({ partition: 'own-indices', indices: JSON.stringify(shards), ...more })
 const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, i) => first + i)

@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { partitionOf } from '../settings/partition-of.ts'
 import { parseRunConfig } from '../settings/resolve.ts'
 import type { Dataset } from './dataset.ts'
 import { partitionByOwner, placesByOwner } from './owners.ts'
 import { shapes10 } from './shapes10.ts'
-import { loadShard, loadShardSample, partitionOf } from './shard.ts'
+import { loadShard, loadShardSample } from './shard.ts'
 
 it('gives each worker whole owners, each image once, and about as many owners as the others', () => {
   const someOwners = fc.array(fc.array(fc.nat(40), { maxLength: 200 }), { minLength: 1, maxLength: 8 })

@@ -55,7 +55,7 @@ describe('partition', () => {
           expect(total(sizes)).toBe(100 * each)
           expect(Math.min(...sizes)).toBeGreaterThanOrEqual(1)
           expect(Math.max(...sizes)).toBeGreaterThan(2 * Math.min(...sizes))
-          const before = partition({ ...options, drawVersion: 4 }).counts.map(total)
+          const before = partition({ ...options, variesTinyShards: false }).counts.map(total)
           if (each <= 10) expect(new Set(before)).toEqual(new Set([each]))
         },
       ),

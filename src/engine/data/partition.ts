@@ -41,8 +41,8 @@ export interface PartitionOptions {
   classesPerWorker?: number
   /** Dirichlet parameter of the shards' sizes, where the scheme makes them equal; 0 leaves them equal */
   sizeAlpha?: number
-  /** as in the settings; default: today's */
-  drawVersion?: DrawVersion
+  /** whether shards of ten images or fewer can differ in size; default: yes */
+  variesTinyShards?: boolean
   /** what to call the images in messages; default: pictures */
   records?: string
 }
@@ -84,7 +84,17 @@ export function partition(options: PartitionOptions): Partition {
 
 /** Decides how many images of each class each worker gets, as counts[worker][class]. */
 function countsOf(
-  { classCounts, workers, scheme, alpha, seed, classesPerWorker = 2, sizeAlpha = 0, drawVersion, records = 'images' }: PartitionOptions,
+  {
+    classCounts,
+    workers,
+    scheme,
+    alpha,
+    seed,
+    classesPerWorker = 2,
+    sizeAlpha = 0,
+    variesTinyShards,
+    records = 'images',
+  }: PartitionOptions,
   random: RandomSource,
 ) {
   if (scheme === 'classes') return fixedClasses(classCounts, workers, classesPerWorker, random)
@@ -98,7 +108,7 @@ function countsOf(
   })
   shuffle(labels, random)
   const sequence = scheme === 'iid' ? runsOf(labels) : dirichletSequence(labels, classCounts.length, workers, alpha, random, records)
-  return cut(sequence, classCounts.length, shardSizes(Math.floor(total / workers), workers, sizeAlpha, seed, drawVersion))
+  return cut(sequence, classCounts.length, shardSizes(Math.floor(total / workers), workers, sizeAlpha, seed, variesTinyShards))
 }
 
 interface Run {
@@ -178,17 +188,12 @@ function openProportions(draw: () => number, held: number[], capacity: number): 
 /** Fewest images in a shard of uneven size, unless that is more than half of the mean. */
 const MIN_SHARD_SIZE = 10
 
-/** The versions of the settings that have changed how shards and clients are drawn. */
-export const drawVersions = [4, 5] as const
-export type DrawVersion = (typeof drawVersions)[number]
-
 /** Divides the images of equal shards unevenly: proportions ~ Dirichlet(alpha), with a few images for everybody. */
-function shardSizes(shardSize: number, workers: number, alpha: number, seed: number, version: DrawVersion = 5): number[] {
+function shardSizes(shardSize: number, workers: number, alpha: number, seed: number, variesTinyShards = true): number[] {
   if (alpha === 0) return new Array<number>(workers).fill(shardSize)
   const draw = gamma(randomStream(seed, 'sizes'), alpha)
   const weights = drawn(draw, workers)
-  // In version 4, shards of ten images or fewer all had the same size.
-  const fewest = Math.min(MIN_SHARD_SIZE, version === 4 ? shardSize : Math.max(1, Math.floor(shardSize / 2)))
+  const fewest = Math.min(MIN_SHARD_SIZE, variesTinyShards ? Math.max(1, Math.floor(shardSize / 2)) : shardSize)
   const rest = (shardSize - fewest) * workers
   const total = sum(weights)
   let share = 0

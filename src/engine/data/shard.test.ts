@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
+import { partitionOf } from '../settings/partition-of.ts'
 import { imageBytes } from './dataset.ts'
 import { shapes10 } from './shapes10.ts'
-import { loadShard, loadShardSample, partitionOf } from './shard.ts'
+import { loadShard, loadShardSample } from './shard.ts'
 
 it('samples images from each class of a shard, and none of classes that the worker lacks', async () => {
   const choice = { trainImages: 1_000, workers: 4, partition: 'dirichlet', alpha: 0.1, seed: 3 } as const

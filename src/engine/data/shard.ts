@@ -5,7 +5,7 @@ import { sum } from '../base/sums.ts'
 import { type Dataset, imageBytes, recordsIn } from './dataset.ts'
 import { type OwnIndices, ownIndicesOf } from './own-indices.ts'
 import { NOBODY, partitionByOwner, placesByOwner } from './owners.ts'
-import { type DrawVersion, type Partition, type PartitionName, type Piece, partition } from './partition.ts'
+import { type Partition, type PartitionName, type PartitionOptions, type Piece, partition } from './partition.ts'
 import { readScattered, SCATTERED_GAP } from './scattered.ts'
 import { datasetFormats, isFormatName } from './sets/index.ts'
 
@@ -58,49 +58,13 @@ export interface PartitionChoice {
   seed: number
   classesPerWorker?: number
   sizeAlpha?: number
-  drawVersion?: DrawVersion
 }
 
-/** The last partition of each data set, because all workers of a simulation need the same one. */
-const partitions = new WeakMap<Dataset, { key: string; partition: Promise<Partition> }>()
-
-/**
- * Divides the first `trainImages` records of a data set, without those held out, among workers or clients. By owner, it takes whole owners instead until there
- * are so many images. To do so, it only reads the record numbers, not the images. The result is shared, so it must not be changed.
- * @throws LabError `partition` or `dataset`
- */
-export function partitionOf(dataset: Dataset, choice: PartitionChoice): Promise<Partition> {
-  const { trainImages, heldOutImages, clients, partition, indices, alpha, seed, classesPerWorker, sizeAlpha, drawVersion } = choice
-  const workers = clients || choice.workers
-  const key = JSON.stringify([
-    trainImages,
-    heldOutImages,
-    workers,
-    partition,
-    indices,
-    alpha,
-    seed,
-    classesPerWorker,
-    sizeAlpha,
-    drawVersion,
-  ])
-  const known = partitions.get(dataset)
-  if (known?.key === key) return known.partition
-  const made = makePartition(dataset, { ...choice, workers }).catch((error) => {
-    throw clients ? aboutClients(error) : error
-  })
-  partitions.set(dataset, { key, partition: made })
-  made.catch(() => partitions.delete(dataset))
-  return made
-}
-
-/** Partitions call everybody who gets images a worker. */
-const aboutClients = (error: unknown): unknown =>
-  error instanceof LabError && error.kind === 'partition'
-    ? new LabError('partition', error.message.replace(/\bworker/g, 'client'), { cause: error })
-    : error
-
-async function makePartition(dataset: Dataset, choice: PartitionChoice): Promise<Partition> {
+/** As `partitionOf`, among `workers`, and each time anew. */
+export async function makePartition(
+  dataset: Dataset,
+  choice: PartitionChoice & Pick<PartitionOptions, 'variesTinyShards'>,
+): Promise<Partition> {
   const { trainImages, heldOutImages = 0, partition: scheme } = choice
   const first = trainImages - heldOutImages
   if (scheme === 'own-indices') return partitionByIndices(dataset, ownIndicesOf(choice), first)

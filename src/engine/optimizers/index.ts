@@ -22,13 +22,18 @@ export const optimizers = { sgd, momentum, adam, adamw, muon, 'muon-sgd': muonSg
 export const decayOfGradients = ({ id }: OptimizerConfig, weightDecay: number): number => (optimizers[id].decaysModel ? 0 : weightDecay)
 
 /** What an optimizer must know of a model's tensors: by default of the shared ones, otherwise of these groups, in a vector that begins at `start`. */
-export function tensorsFor(model: Model, run: { trainerVersion: number }, groups: (Group | undefined)[] = [undefined], start = 0) {
+export function tensorsFor(
+  model: Model,
+  run: { skipsConstants: boolean; orthogonalizesInFloat32: boolean },
+  groups: (Group | undefined)[] = [undefined],
+  start = 0,
+) {
   const moved = <Part extends { offset: number }>(part: Part) => ({ ...part, offset: part.offset - start })
-  const constants = model.parameters.filter(({ rate, group }) => rate === 0 && groups.includes(group) && run.trainerVersion > 6)
+  const constants = model.parameters.filter(({ rate, group }) => rate === 0 && groups.includes(group) && run.skipsConstants)
   return {
     matrices: groups.flatMap((group) => innerMatrices(model, group)).map(moved),
     constants: constants.map(moved),
-    inFloat32: run.trainerVersion > 6,
+    inFloat32: run.orthogonalizesInFloat32,
   }
 }
 

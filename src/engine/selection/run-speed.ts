@@ -12,6 +12,7 @@ import { commonParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 import { localStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
+import { behaviorOf } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
 import { labLoop, SEED } from './training-loop.ts'
 import { cpuStepMs, gpuStepMs, type Workload, workloadOf } from './workload.ts'
@@ -84,7 +85,7 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
   if (!('matrixBeta' in optimizer)) return 0
   const memory = new Memory(backend.vectors(model.size))
   const [x, gradient] = [memory.scratch(), memory.scratch()]
-  const takeStep = localStep({ memory, optimizer, matrices: innerMatrices(model), inFloat32: config.trainerVersion > 6 })
+  const takeStep = localStep({ memory, optimizer, matrices: innerMatrices(model), inFloat32: behaviorOf(config).orthogonalizesInFloat32 })
   return fastestSeconds(async () => {
     gradient.write(commonParameters(model, SEED))
     await takeStep(x, gradient, config)

@@ -108,35 +108,35 @@ function attempt(typed: Values, options: ResolveOptions, withdrawn: readonly str
   const isOpen = file && editionOf(file).followsChoices && !isComplete(file.chosen)
   const isReplaced = (path: string) => (isPrivacySwitch(path) && 'privacy.id' in typed) || (path === 'epochs' && 'steps' in typed)
   const chosen = isOpen ? { ...valuesWhere(file.chosen, (path) => !isReplaced(path)), ...typed } : typed
-  let layers: Layer[] = []
-  const mergeWithout = (dropped: ReadonlySet<string>) => {
-    layers = [
-      { origin: 'file', values: file && !isOpen ? fixedBy(file) : {} },
-      { origin: 'dataset', above: 'recipe', values: options.found ?? {} },
-      { origin: 'user', values: chosen },
-    ]
-    let merged = merge(layers, dropped)
-    for (const stage of stages) {
-      const added = stage({
-        ...options,
-        ...(isOpen && { file: undefined, frontEnd: 'file' }),
-        run: merged.config,
-        given: merged.given,
-        chosen,
-        edition,
-      })
-      const kept = added.filter((layer): layer is Layer => Boolean(layer) && !withdrawn.includes((layer as Layer).optional ?? ''))
-      layers.push(...kept)
-      if (kept.length > 0) merged = merge(layers, dropped)
-    }
-    return merged
-  }
-  const judged = judge(mergeWithout, { ...options, chosen, typed, edition })
+  const given: Layer[] = [
+    { origin: 'file', values: file && !isOpen ? fixedBy(file) : {} },
+    { origin: 'dataset', above: 'recipe', values: options.found ?? {} },
+    { origin: 'user', values: chosen },
+  ]
+  const input = { ...options, ...(isOpen && { file: undefined, frontEnd: 'file' as const }), chosen, edition }
+  const judged = judge((dropped) => withRecipes(given, input, { dropped, withdrawn }), { ...options, chosen, typed, edition })
   const { config, values, origins } = judged
   const derived = { ...derivedFrom(config), steps: stepsOf(config) }
   for (const [path, value] of Object.entries(derived)) if (value !== (values[path] ?? 'scratch')) origins[path] = 'implied'
   if (config.epochs > 0 || config.rounds > 0) origins.steps = 'implied'
-  return { ...judged, config: withDerived(config, derived), values: { ...values, ...derived } as Merged['values'], chosen, version, layers }
+  return { ...judged, config: withDerived(config, derived), values: { ...values, ...derived } as Merged['values'], chosen, version }
+}
+
+/** Adds the layers of all recipes to those given, and merges them. `dropped` are settings, and `withdrawn` optional layers, that are left out. */
+function withRecipes(
+  given: readonly Layer[],
+  input: Omit<StageInput, 'run' | 'given'>,
+  { dropped, withdrawn }: { dropped: ReadonlySet<string>; withdrawn: readonly string[] },
+): Merged & { layers: Layer[] } {
+  const layers = [...given]
+  let merged = merge(layers, dropped)
+  for (const stage of stages) {
+    const added = stage({ ...input, run: merged.config, given: merged.given })
+    const kept = added.filter((layer): layer is Layer => Boolean(layer) && !withdrawn.includes((layer as Layer).optional ?? ''))
+    layers.push(...kept)
+    if (kept.length > 0) merged = merge(layers, dropped)
+  }
+  return { ...merged, layers }
 }
 
 /** Each sees what those before it have decided. That is not the order of their layers: the model's recipe depends on a named one, which wins over it. */

@@ -1,8 +1,11 @@
+import { withCompression } from '../algorithms/compressed/updates.ts'
 import { findAlgorithm, partnersOf, stepsPerRound } from '../algorithms/index.ts'
+import type { AlgorithmDefinition } from '../algorithms/types.ts'
 import { hasSecureAggregation } from '../protection/privacy.ts'
 import type { Topology } from '../topology/graphs.ts'
 import { topologyOf } from '../topology/own-graph.ts'
 import type { RunConfig } from './fields/index.ts'
+import { behaviorOf } from './versions/behavior.ts'
 
 type Rounds = Pick<RunConfig, 'algorithm'>
 type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio'>> &
@@ -74,3 +77,7 @@ export function exchangeGraph({
   const dense = !isCompressed({ algorithm, compressUpdates }) || (compressor.id === 'identity' && valueBits === 32)
   return aggregation === 'ring' && dense ? 'ring' : 'complete'
 }
+
+/** A run's algorithm with the compression that the run asks for. */
+export const compressedAlgorithmOf = (config: RunConfig): AlgorithmDefinition =>
+  withCompression(findAlgorithm(config.algorithm) as AlgorithmDefinition, { ...config, ...behaviorOf(config) })

@@ -10,22 +10,19 @@
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
 import { scalarCount, type VectorKind } from '../base/message.ts'
 import { normal } from '../base/random.ts'
-import { meanOf } from '../base/sums.ts'
+import { meanOf, squaredDistance } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { createCompressor } from '../compression/index.ts'
 import { type ClientBatches, type Turn, turnsOf } from '../data/clients.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
+import { LAST_STEP, takeTurn } from './client-turn.ts'
 import type { RoundArray } from './communicator.ts'
 import type { Losses } from './losses.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { StepContexts } from './step-contexts.ts'
 import type { Tally } from './tally.ts'
 import type { TrainerParts } from './trainer.ts'
-
-/** How many steps a round has for an algorithm with clients, and their numbers: one inside a client's turn, and its last one. */
-export const STEPS_IN_TURN = 2
-const [INSIDE, LAST] = [0, 1]
 
 /** value of 1 in a sum */
 const UNIT = 2 ** 32
@@ -42,13 +39,24 @@ export interface PlayedClients {
 const LONG_ROUND_MS = 2_000
 const TELL_EVERY_MS = 500
 
-/** Thrown by `average` to end a client's turn. */
-class TurnOver {}
-
 type Kept = Record<string, Float32Array>
 
-/** Where a client begins: its vectors by what they hold, those that are not here at zero. */
-type Start = { model: Float32Array } & Partial<Record<VectorKind, Float32Array | null>>
+/** What all clients of a round have in common, and what they add up. */
+interface Round {
+  number: number
+  context: StepContext
+  noise: ReturnType<typeof differentialPrivacyOf>
+  /** The share of a client in the sums. */
+  shareOf(turn: Turn): number
+  /** With clipping: the longest update, and the vectors with which a client begins, by what they hold. Those that are not here begin at zero. */
+  clipping: { norm: number; start: { model: Float32Array } & Partial<Record<VectorKind, Float32Array | null>> } | null
+  /** With compression: the common model. */
+  common: Vector | null
+  sums: WholeSums
+  losses: Promise<number>[]
+  /** what this round's clients keep until they take part again */
+  kept: Kept
+}
 
 export class ClientRounds {
   /** what clients keep until they take part again, and the memory in which it is saved with the worker */
@@ -70,103 +78,128 @@ export class ClientRounds {
   }
 
   /** Plays this worker's clients of a round, and takes the step that all of them make together. `loss` is their mean loss, null if there were none. */
-  async play(round: number): Promise<{ loss: Promise<number> | null }> {
-    const { batches, isWeighted, kept } = this.played
-    const { algorithm, memory, runner } = this.device.now
+  async play(number: number): Promise<{ loss: Promise<number> | null }> {
+    const { batches, kept } = this.played
+    const { memory, runner } = this.device.now
     const { config, communicator } = this.parts
-    const context = this.contexts.at(round)
-    const drawn = config.candidates > 0 ? await this.withHighestLoss(batches.asked(round, config.candidates)) : batches.drawn(round)
-    const noise = differentialPrivacyOf(config)
-    if (drawn.length === 0 && !noise) return { loss: null }
-    // With noise, no client may count more than others, and one without images counts as one that has learned nothing.
-    const weightOf = ({ images }: Turn) => (isWeighted && !noise ? images : 1)
-    const all = noise ? config.clientsPerRound : drawn.reduce((sum, turn) => sum + weightOf(turn), 0)
-    const participation = { share: (noise ? config.clientsPerRound : drawn.length) / config.clients, own: true }
-    const longest = noise ? noise.clip : config.clipClients
-    const sums = new WholeSums()
-    const learned: Promise<number>[] = []
-    const stored = this.clientsIn(memory)
-    const changed: Kept = {}
+    const context = this.contexts.at(number)
+    const drawn = config.candidates > 0 ? await this.withHighestLoss(batches.asked(number, config.candidates)) : batches.drawn(number)
+    if (drawn.length === 0 && !differentialPrivacyOf(config)) return { loss: null }
 
+    const stored = this.clientsIn(memory)
     memory.mark()
     const state = runner.state && (await runner.state.read())
-    const start: Start | null = longest > 0 ? { model: await algorithm.model.read(), state } : null
-    const common = config.compressUpdates ? memory.space.zeros().set(algorithm.model) : null
-    const begin = () => {
+    const round = await this.begin(number, context, drawn, state)
+    const backToCommon = () => {
       memory.back()
       if (state) runner.state?.write(state)
     }
-    const gradient = async (at: Parameters<StepContext['gradient']>[0]) => {
-      const g = await context.gradient(at)
-      learned.push(this.losses.ofGradient())
-      return g
-    }
     const turns = turnsOf(drawn, communicator, kept.length > 0)
-    const tell = this.progressOf(round, turns.length)
+    const tell = this.progressOf(number, turns.length)
     try {
       for (const [before, turn] of turns.entries()) {
         await yieldToMessages()
         if (this.isStopped()) return { loss: null }
-        begin()
-        for (const name of kept) {
-          const own = stored.value[keyOf(name, turn.client)]
-          if (own) memory.known(name)?.write(own)
-          else memory.known(name)?.zero()
-        }
-        let share = 1
-        const average = async (vectors: Exchanged, numbers?: Float32Array) => {
-          if (noise && numbers)
-            throw new Error(`${config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`)
-          const saved = common && vectors.model ? await this.compress(vectors.model, common, turn.client, round) : 0
-          const arrays = await this.contexts.copies(vectors)
-          if (start) {
-            share = shareWithin(longest, arrays[0].values, start.model)
-            for (const { kind, values } of arrays) goBack(values, start[kind], share)
-          } else this.contexts.check(round, arrays)
-          if (numbers) arrays.push({ kind: 'state', values: numbers })
-          sums.add(arrays, weightOf(turn) / all)
-          const scalars = arrays.reduce((sum, { values }) => sum + values.length, 0)
-          this.tally.countAtServer(scalars - saved, scalars)
-          throw new TurnOver()
-        }
-        const count = await batches.begin(turn.client, round)
-        for (let i = 1; i <= count; i++) {
-          await untilOver(algorithm.step({ ...context, step: i < count ? INSIDE : LAST, participation, gradient, average }))
-          tell(before + i / count)
-        }
-        for (const name of kept) {
-          const own = await memory.known(name)?.read()
-          const key = keyOf(name, turn.client)
-          if (own) changed[key] = goBack(own, stored.value[key], share)
-        }
+        backToCommon()
+        await this.playTurn(round, turn, stored.value, (fraction) => tell(before + fraction))
       }
     } finally {
-      begin()
-      common?.dispose()
+      backToCommon()
+      round.common?.dispose()
     }
+    await this.takeServerStep(round, drawn.length)
+    if (kept.length > 0) stored.value = { ...stored.value, ...round.kept }
+    const losses = round.clipping ? (await Promise.all(round.losses)).filter(Number.isFinite) : round.losses
+    return { loss: losses.length === 0 ? null : Promise.all(losses).then(meanOf) }
+  }
+
+  private async begin(number: number, context: StepContext, drawn: readonly Turn[], state: Float32Array | null): Promise<Round> {
+    const { config } = this.parts
+    const { algorithm, memory } = this.device.now
+    const noise = differentialPrivacyOf(config)
+    // With noise, no client may count more than others, and one without images counts as one that has learned nothing.
+    const weightOf = ({ images }: Turn) => (this.played.isWeighted && !noise ? images : 1)
+    const all = noise ? config.clientsPerRound : drawn.reduce((sum, turn) => sum + weightOf(turn), 0)
+    const norm = noise ? noise.clip : config.clipClients
+    return {
+      number,
+      context: { ...context, participation: { share: (noise ? config.clientsPerRound : drawn.length) / config.clients, own: true } },
+      noise,
+      shareOf: (turn) => weightOf(turn) / all,
+      clipping: norm > 0 ? { norm, start: { model: await algorithm.model.read(), state } } : null,
+      common: config.compressUpdates ? memory.space.zeros().set(algorithm.model) : null,
+      sums: new WholeSums(),
+      losses: [],
+      kept: {},
+    }
+  }
+
+  /** @param stored what all clients have kept from earlier rounds */
+  private async playTurn(round: Round, turn: Turn, stored: Kept, onProgress: (fraction: number) => void): Promise<void> {
+    const { algorithm, memory } = this.device.now
+    const kept = this.played.kept.map((name) => ({ name, key: `${name} ${turn.client}` }))
+    for (const { name, key } of kept)
+      if (stored[key]) memory.known(name)?.write(stored[key])
+      else memory.known(name)?.zero()
+    const gradient: StepContext['gradient'] = async (at) => {
+      const g = await round.context.gradient(at)
+      round.losses.push(this.losses.ofGradient())
+      return g
+    }
+    let unclipped = 1
+    const steps = await this.played.batches.begin(turn.client, round.number)
+    await takeTurn(algorithm, { ...round.context, gradient }, steps, {
+      send: async (vectors, numbers) => {
+        unclipped = await this.addUpdate(round, turn, vectors, numbers)
+      },
+      onStep: (done) => onProgress(done / steps),
+    })
+    for (const { name, key } of kept) {
+      const own = await memory.known(name)?.read()
+      if (own) round.kept[key] = goBack(own, stored[key], unclipped)
+    }
+  }
+
+  /** Compresses and clips what a client sends, and adds it to the sums. Returns the share of its update that clipping has left. */
+  private async addUpdate(round: Round, turn: Turn, vectors: Exchanged, numbers?: Float32Array): Promise<number> {
+    const { noise, common, clipping } = round
+    if (noise && numbers)
+      throw new Error(`${this.parts.config.algorithm.id} sends numbers that noise does not hide; name it in engine/protection/privacy.ts`)
+    const saved = common && vectors.model ? await this.compress(vectors.model, common, turn.client, round.number) : 0
+    const arrays = await this.contexts.copies(vectors)
+    const unclipped = clipping ? shareWithin(clipping.norm, arrays[0].values, clipping.start.model) : 1
+    if (clipping) for (const { kind, values } of arrays) goBack(values, clipping.start[kind], unclipped)
+    else this.contexts.check(round.number, arrays)
+    if (numbers) arrays.push({ kind: 'state', values: numbers })
+    round.sums.add(arrays, round.shareOf(turn))
+    const scalars = arrays.reduce((sum, { values }) => sum + values.length, 0)
+    this.tally.countAtServer(scalars - saved, scalars)
+    return unclipped
+  }
+
+  /** The algorithm steps once more, as a worker that rests, and gets the average over the clients of all workers. */
+  private async takeServerStep({ number, context, noise, clipping, sums }: Round, drawn: number): Promise<void> {
+    const { config, communicator } = this.parts
     // One worker adds the noise for all, and the model of those without images.
-    if (noise && start && communicator.rank === 0) {
-      const draw = normal(this.parts.randomness(round), (noise.noise * noise.clip) / all)
-      const idle = 1 - drawn.length / all
-      sums.add([{ kind: 'model', values: start.model.map((value) => idle * value + draw()) }], 1)
+    if (noise && clipping && communicator.rank === 0) {
+      const draw = normal(this.parts.randomness(number), (noise.noise * noise.clip) / config.clientsPerRound)
+      const idle = 1 - drawn / config.clientsPerRound
+      sums.add([{ kind: 'model', values: clipping.start.model.map((value) => idle * value + draw()) }], 1)
     }
     // One that went astray has been left out, so its loss must not end the run.
-    if (start) this.losses.skip()
-    await algorithm.step({
+    if (clipping) this.losses.skip()
+    await this.device.now.algorithm.step({
       ...context,
-      step: LAST,
+      step: LAST_STEP,
       rests: true,
-      participation: { ...participation, own: false },
+      participation: context.participation && { ...context.participation, own: false },
       gradient: async () => this.device.gradient.zero(),
       average: (vectors, numbers) =>
-        this.contexts.exchangeWith(round, vectors, numbers, async (arrays) => {
+        this.contexts.exchangeWith(number, vectors, numbers, async (arrays) => {
           const means = await communicator.addWhole(arrays.map(({ kind, values }, a) => ({ kind, whole: sums.at(a, values.length) })))
           for (const [a, { values }] of arrays.entries()) values.set(means[a])
         }),
     })
-    if (kept.length > 0) stored.value = { ...stored.value, ...changed }
-    const losses = start ? (await Promise.all(learned)).filter(Number.isFinite) : learned
-    return { loss: losses.length === 0 ? null : Promise.all(losses).then(meanOf) }
   }
 
   /**
@@ -224,24 +257,12 @@ export class ClientRounds {
 
 type TrainerMemory = RecoverableDevice['now']['memory']
 
-const keyOf = (name: string, client: number) => `${name} ${client}`
-
-async function untilOver(step: Promise<void>): Promise<void> {
-  try {
-    await step
-  } catch (error) {
-    if (!(error instanceof TurnOver)) throw error
-  }
-}
-
 /**
  * How much of a client's way from the common model may count, so that it is at most this long (McMahan et al. 2018). Nothing counts of a client whose
  * model is not finite.
  */
 function shareWithin(longest: number, model: Float32Array, start: Float32Array): number {
-  let squares = 0
-  for (let k = 0; k < model.length; k++) squares += (model[k] - start[k]) * (model[k] - start[k])
-  const length = Math.sqrt(squares)
+  const length = Math.sqrt(squaredDistance(model, start))
   return Number.isFinite(length) ? Math.min(1, longest / length) : 0
 }
 

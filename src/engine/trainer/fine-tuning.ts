@@ -9,6 +9,7 @@ import type { Batches } from '../data/batches.ts'
 import { sizeOfGroup } from '../models/groups.ts'
 import { tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
+import { behaviorOf } from '../settings/versions/behavior.ts'
 import { finishGradient } from './gradient.ts'
 import { isFrozenAt } from './model-state.ts'
 import { plainSteps } from './own-tensors.ts'
@@ -27,7 +28,7 @@ export const fineTuning =
     const memory = new Memory(space)
     try {
       const [x, g] = [memory.vector('model', start), memory.scratch()]
-      const takeStep = plainSteps(config, memory, tensorsFor(model, config, [undefined, 'personal']))
+      const takeStep = plainSteps(config, memory, tensorsFor(model, behaviorOf(config), [undefined, 'personal']))
       const trained = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {
         await yieldToMessages()

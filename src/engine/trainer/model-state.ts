@@ -9,6 +9,7 @@ import type { ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
 import { filtersFrom } from '../models/whitening.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
+import { behaviorOf } from '../settings/versions/behavior.ts'
 import { type Communicator, exchangeVectors, type RoundArray } from './communicator.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import type { TrainerParts } from './trainer.ts'
@@ -22,7 +23,7 @@ export const isFrozenAt = ({ freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBa
   step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
 
 /** Workers that never exchange have different models, which the statistics of all would not fit. */
-export const keepsOwnState = (config: RunConfig): boolean => partnersOf(config) === 'nobody' && config.trainerVersion > 6
+export const keepsOwnState = (config: RunConfig): boolean => partnersOf(config) === 'nobody' && behaviorOf(config).keepsOwnStatistics
 
 export class ModelState {
   /** the state at the first step, once it has the whitening filters */
@@ -60,7 +61,7 @@ export class ModelState {
   get freezesAlike(): boolean {
     const { config } = this.parts
     if (this.device.now.calibrate) return !keepsOwnState(config)
-    return Boolean(findAlgorithm(config.algorithm)?.commonModel) && config.trainerVersion > 6
+    return Boolean(findAlgorithm(config.algorithm)?.commonModel) && behaviorOf(config).freezesCommonStatistics
   }
 
   /** All-reduce sends no model with which the state could travel. DMSGD with its own momentum sends only what its paper counts. */

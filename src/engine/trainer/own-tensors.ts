@@ -10,6 +10,7 @@ import type { Vector } from '../base/vector.ts'
 import { sharedPart, sizeOfGroup } from '../models/groups.ts'
 import { localStep, tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
+import { behaviorOf } from '../settings/versions/behavior.ts'
 import { SNAPSHOT_MS } from './recoverable-device.ts'
 import type { Snapshot } from './worker-state.ts'
 
@@ -29,7 +30,7 @@ export function plainSteps(config: RunConfig, memory: Memory, tensors: ReturnTyp
     typeof beta === 'number' ? { beta } : undefined,
   )
   // DPA's large rate needs its warm-up and its averaging, which these steps lack.
-  const factor = (config.trainerVersion > 6 && findAlgorithm(config.algorithm)?.recipe?.rateFactor) || 1
+  const factor = (behaviorOf(config).keepsPersonalRate && findAlgorithm(config.algorithm)?.recipe?.rateFactor) || 1
   return (x: Vector, g: Vector, { learningRate }: { learningRate: number }) =>
     take(x, g, { learningRate: learningRate / Math.max(1, factor) })
 }
@@ -64,7 +65,7 @@ export class OwnTensors {
     if (personal > 0) {
       const memory = new Memory(backend.vectors(personal), kept?.memory)
       const g = memory.scratch().setPart(0, this.joined, part.size, personal)
-      const tensors = tensorsFor(model, config, ['personal'], part.size)
+      const tensors = tensorsFor(model, behaviorOf(config), ['personal'], part.size)
       this.personal = { memory, x: memory.vector('model', g), g, takeStep: plainSteps(config, memory, tensors) }
     }
     this.whole = {

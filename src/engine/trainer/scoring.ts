@@ -1,14 +1,16 @@
 /* Tests one model on a range of examples. */
 
 import type { ModelRunner } from '../backends/types.ts'
+import { relativeTo, sum } from '../base/sums.ts'
 import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import { stretchesIn, wholePassages } from '../data/passages.ts'
 import type { Examples } from '../data/shard.ts'
 import type { ViewCount } from '../data/stored-images.ts'
 import { charactersIn } from '../data/vocabulary.ts'
+import type { Model } from '../models/types.ts'
 import type { Predictions } from './insight.ts'
-import { errorSums } from './metrics.ts'
+import { balancedAccuracyOf, errorSums, explainedIn, regressionMetrics } from './metrics.ts'
 import { evaluateViews } from './test-time-augmentation.ts'
 
 export interface ScoringParts {
@@ -20,6 +22,8 @@ export interface ScoringParts {
   views?: { count: ViewCount; canFlip: boolean }
   /** number of classes; for text, of authors */
   classes: number
+  /** for regression: by what the targets were divided */
+  targetDeviation?: number
 }
 
 /** The columns of a text's `confusion`: how many tokens of each author were predicted correctly, and how many were not. */
@@ -87,4 +91,43 @@ async function scoreText(parts: ScoringParts, at: Vector, start: number, end: nu
     tested += charactersIn(batch.labels)
   }
   return { confusion, errors: [], lossSum, tested, classes: new Uint8Array(), probabilities: new Float32Array() }
+}
+
+/** Returns the predictions at these positions; 0 where there is none. */
+export function predictionsAt({ classes, probabilities }: Predictions, positions: number[]): Predictions {
+  return {
+    classes: Uint8Array.from(positions, (position) => classes[position] ?? 0),
+    probabilities: Float32Array.from(positions, (position) => probabilities[position] ?? 0),
+  }
+}
+
+/** Whether a model names classes. Others predict numbers or tokens. */
+export const classifies = ({ positions, extras }: Model): boolean => positions === 1 && !extras.number && !extras.regression
+
+/** The number of examples of each class. */
+export const supportOf = (confusion: Uint32Array, classes: number): number[] => rowsOf(confusion, classes).map((row) => sum(row))
+
+function rowsOf(confusion: Uint32Array, classes: number): Uint32Array[] {
+  const columns = confusion.length / classes
+  return Array.from({ length: classes }, (_, label) => confusion.subarray(label * columns, (label + 1) * columns))
+}
+
+/**
+ * Returns the share of correct predictions, that of each class (0 for a class without images), and the mean cross-entropy. With text, every token
+ * after the first of a passage is a prediction, and belongs to the passage's author; the loss is that of a character.
+ */
+export function metricsOf({ runner: { model }, classes, targetDeviation }: ScoringParts, score: Omit<Score, keyof Predictions>) {
+  const { confusion, errors, lossSum, tested } = score
+  const loss = lossSum / tested
+  if (errors.length > 0) {
+    const metrics = regressionMetrics(errors, tested, targetDeviation)
+    return { accuracy: Math.max(0, metrics.r2), examples: tested, loss, classAccuracy: [], balancedAccuracy: null, ...metrics }
+  }
+  const [rows, support] = [rowsOf(confusion, classes), supportOf(confusion, classes)]
+  const correct = rows.map((row, label) => row[model.positions > 1 ? RIGHT : label])
+  const classAccuracy = correct.map((count, label) => relativeTo(count, support[label]))
+  const accuracy = model.extras.number ? explainedIn(rows) : sum(correct) / sum(confusion)
+  const balancedAccuracy = classifies(model) ? balancedAccuracyOf(classAccuracy, support) : null
+  const examples = Math.round(sum(confusion) / model.positions)
+  return { accuracy, examples, loss, classAccuracy, balancedAccuracy, r2: null, rmse: null, mae: null }
 }

@@ -11,7 +11,8 @@ export interface GossipSettings {
   consensusStepSize: number
   compressor: CompressorConfig
   valueBits?: number
-  trainerVersion?: number
+  gossipsInOneMessage: boolean
+  quantizesModelsToSigns: boolean
 }
 
 /** Public copies lag behind by about 1 / ratio rounds, or a third of that if the largest changes go first. Longer steps than this overshoot. */
@@ -26,10 +27,10 @@ export function compressedGossip(
   parts: AlgorithmParts,
   run: GossipSettings,
 ): Algorithm {
-  const { valueBits = 32, trainerVersion = 7 } = run
+  const { valueBits = 32, quantizesModelsToSigns } = run
   const gamma = stepSizeOf(run)
-  const isTogether = !parts.isGraphChanging && trainerVersion > 6
-  const sendsSigns = isTogether && definition.hasCloseModels && run.compressor.id === 'identity' && valueBits <= 4
+  const isTogether = run.gossipsInOneMessage && !parts.isGraphChanging
+  const sendsSigns = quantizesModelsToSigns && isTogether && definition.hasCloseModels && run.compressor.id === 'identity' && valueBits <= 4
   const all = (definition.compressible ?? []).map((kind) => ({
     kind,
     compressor: kind === 'model' && sendsSigns ? quantizer(1) : parts.compressor,

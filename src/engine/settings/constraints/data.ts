@@ -13,6 +13,7 @@ import { hasClients } from '../fields/clients.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
 import { ownedDatasets } from '../fields/data.ts'
 import { stepsOf } from '../fields/training.ts'
+import { behaviorOf } from '../versions/behavior.ts'
 import {
   algorithmsWith,
   type Constraint,
@@ -60,7 +61,7 @@ export const ofData: Constraint[] = [
     (run) =>
       userDataOf(run) &&
       !has(run, 'testImages') &&
-      `of own ${run.modality.nouns.data} ${run.pipelineVersion > 6 ? 'the given test set is used whole' : 'up to a fifth is set aside to evaluate on'}`,
+      `of own ${run.modality.nouns.data} ${behaviorOf(run).keepsGivenSplit ? 'the given test set is used whole' : 'up to a fifth is set aside to evaluate on'}`,
   ),
   inert('testImages', (run) => run.heldOutImages > 0 && !userDataOf(run) && `${run.name('heldOutImages')} takes the place of the test set`),
   refused(

@@ -43,62 +43,92 @@ export function judgedOf(
 /** `typed` is the part of `chosen` that is not from a file. */
 type Choices = ResolveOptions & { chosen: Values; typed: Values; edition: Edition }
 
-/** @returns also `conflicts`: the issues, and the user's choices that have no effect */
-export function judge(mergeWithout: (dropped: ReadonlySet<string>) => Merged, options: Choices) {
-  const { chosen, typed, edition, frontEnd } = options
-  const isLenient = frontEnd === 'form' || frontEnd === 'sweep'
-  const isWhole = isComplete(chosen)
+/** A setting that a row has found to be without effect, or with less than its name promises. */
+interface Finding {
+  path: string
+  verdict: Verdict
+  reason: string
+  /** the run and what its layers said when the row looked at them */
+  run: Judged
+  given: Values
+}
+
+/**
+ * @param mergeWithout resolves the run as if nobody had given these settings
+ * @returns also `conflicts`: the issues, and the user's choices that have no effect
+ */
+export function judge<Layered extends Merged>(mergeWithout: (dropped: ReadonlySet<string>) => Layered, options: Choices) {
+  const first = mergeWithout(new Set())
+  const { merged, run, findings, unused } = withoutUnused(first, mergeWithout, options)
+  const told = findings.flatMap((finding) => toldOf(finding, options) ?? [])
+  const refusals = told.flatMap(({ refusal }) => refusal ?? [])
+  // A wrong value makes others look unused, so each kind of mistake is only told if there is none of the kinds before it.
+  const wrong = [...unknownIn(options.chosen), ...(isLenient(options) ? merged : first).issues]
+  const issues = wrong.length > 0 ? wrong : refusals.length > 0 ? refusals : refusedIn(run, merged.values)
+  const notes = told.flatMap(({ note }) => note ?? [])
+  return { ...merged, issues, notes, unused, conflicts: [...issues, ...told.flatMap(({ idle }) => idle ?? [])] }
+}
+
+/** Goes through the table. After a row that drops a setting, the run is resolved again, because recipes may have followed that setting. */
+function withoutUnused<Layered extends Merged>(first: Layered, mergeWithout: (dropped: ReadonlySet<string>) => Layered, options: Choices) {
   const [dropped, unused] = [new Set<string>(), new Map<string, Verdict>()]
-  const [notes, idle, refusals]: [Note[], ConfigIssue[], ConfigIssue[]] = [[], [], []]
-  let merged = mergeWithout(dropped)
-  let run = judgedOf(merged, options)
-  const malformed = merged.issues
-
-  function tell(path: string, verdict: Verdict, reason: string): void {
-    const value = chosen[path] ?? (options.file?.origins[path] === 'user' ? merged.given[path] : undefined)
-    if (value === undefined || value === offValueOf(path) || (verdict === 'doubtful' && (isWhole || !(path in chosen)))) return
-    const isDefault = String(value) === String(path === 'steps' ? stepsOf(run) : defaultIn(run, path))
-    // A stored configuration names every setting.
-    if (isDefault && (isWhole || !(path in chosen))) return
-    const text = shortened(String(standardValue(path, value)))
-    const allowed = offValueOf(path) === undefined ? '' : `; allowed: ${offValueOf(path)}`
-    const isError =
-      frontEnd === 'flags' ? verdict === 'inapplicable' || verdict === 'ignored' : verdict === 'inapplicable' && !isLenient && !isDefault
-    if (isError && path in typed) refusals.push({ field: path, message: `got ${text}, but ${reason}${allowed}` })
-    else {
-      notes.push({ field: path, text: `${run.name(path)} ${text}${verdict === 'doubtful' ? '' : ' has no effect'}: ${reason}.` })
-      if (verdict !== 'doubtful') idle.push({ field: path, message: reason })
-    }
+  const findings: Finding[] = []
+  let [merged, run] = [first, judgedOf(first, options)]
+  const found = (path: string, verdict: Verdict, reason: string) => {
+    findings.push({ path, verdict, reason, run, given: merged.given })
+    if (verdict !== 'doubtful') unused.set(path, verdict)
   }
-
-  for (const row of [...edition.constraints, ...constraints]) {
-    const { verdict, subjects, why } = row
-    const reason = verdict !== 'refused' && why(run)
+  for (const row of [...options.edition.constraints, ...constraints]) {
+    const reason = row.verdict !== 'refused' && row.why(run)
     if (!reason) continue
-    const paths = subjects
+    const paths = row.subjects
       .flatMap((subject) => pathsOf.get(subject) ?? (subject in merged.values ? subject : []))
       .filter((path) => !unused.has(path))
-    for (const path of paths) {
-      tell(path, verdict, reason)
-      if (verdict !== 'doubtful') unused.set(path, verdict)
-    }
-    if (verdict === 'inert' || verdict === 'doubtful') continue
-    const isKept = (path: string) => edition.keepsUnused(row) && !['dataset', 'recipe'].includes(merged.origins[path])
-    const set = paths.filter((path) => path in merged.given && !isKept(path) && merged.given[path] !== defaultIn(run, path))
-    if (set.length === 0) continue
-    for (const path of set) dropped.add(path)
+    for (const path of paths) found(path, row.verdict, reason)
+    const toDrop = paths.filter((path) => isDropped(row, path, merged, options.edition))
+    if (toDrop.length === 0) continue
+    for (const path of toDrop) dropped.add(path)
     merged = mergeWithout(dropped)
     run = judgedOf(merged, options)
   }
-  for (const path of Object.keys(chosen).filter((path) => settingAt.has(path) && !(path in merged.values) && !unused.has(path))) {
-    tell(path, 'inapplicable', whyForeign(run, path))
-    unused.set(path, 'inapplicable')
-  }
+  for (const path of Object.keys(options.chosen))
+    if (settingAt.has(path) && !(path in merged.values) && !unused.has(path)) found(path, 'inapplicable', whyForeign(run, path))
+  return { merged, run, findings, unused }
+}
 
-  // A wrong value makes others look unused, so each kind of mistake is only told if there is none of the kinds before it.
-  const wrong = [...unknownIn(chosen), ...(isLenient ? merged.issues : malformed)]
-  const issues = wrong.length > 0 ? wrong : refusals.length > 0 ? refusals : refusedIn(run, merged.values)
-  return { ...merged, issues, notes, unused, conflicts: [...issues, ...idle] }
+/** Whether a setting that a row has found goes back to its default. */
+function isDropped(row: Constraint, path: string, { config, given, origins }: Merged, edition: Edition): boolean {
+  if (row.verdict === 'inert' || row.verdict === 'doubtful') return false
+  const isKept = edition.keepsUnused(row) && !['dataset', 'recipe'].includes(origins[path])
+  return path in given && !isKept && given[path] !== defaultIn(config, path)
+}
+
+const isLenient = ({ frontEnd }: Choices) => frontEnd === 'form' || frontEnd === 'sweep'
+
+/** The table in row.ts. Programs and files may name a setting that does not apply as long as it has its default. */
+function isError(verdict: Verdict, options: Choices, isDefault: boolean): boolean {
+  if (options.frontEnd === 'flags') return verdict === 'inapplicable' || verdict === 'ignored'
+  return verdict === 'inapplicable' && !isLenient(options) && !isDefault
+}
+
+/** What the user hears of a finding; null for a value that nobody has chosen. */
+function toldOf(
+  { path, verdict, reason, run, given }: Finding,
+  options: Choices,
+): { refusal?: ConfigIssue; note?: Note; idle?: ConfigIssue } | null {
+  const { chosen, typed, file } = options
+  const value = chosen[path] ?? (file?.origins[path] === 'user' ? given[path] : undefined)
+  const off = offValueOf(path)
+  if (value === undefined || value === off) return null
+  const isDefault = String(value) === String(path === 'steps' ? stepsOf(run) : defaultIn(run, path))
+  // A stored configuration names every setting.
+  const isDeliberate = path in chosen && !isComplete(chosen)
+  if (!isDeliberate && (isDefault || verdict === 'doubtful')) return null
+  const text = shortened(String(standardValue(path, value)))
+  if (path in typed && isError(verdict, options, isDefault))
+    return { refusal: { field: path, message: `got ${text}, but ${reason}${off === undefined ? '' : `; allowed: ${off}`}` } }
+  if (verdict === 'doubtful') return { note: { field: path, text: `${run.name(path)} ${text}: ${reason}.` } }
+  return { note: { field: path, text: `${run.name(path)} ${text} has no effect: ${reason}.` }, idle: { field: path, message: reason } }
 }
 
 const pathsOf = new Map(

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { ownDatasets, pictureSizes } from '../../data/dataset.ts'
 import { readIndices } from '../../data/own-indices.ts'
-import { drawVersions, hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../../data/partition.ts'
+import { hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../../data/partition.ts'
 import { datasetFormats, formatNames } from '../../data/sets/index.ts'
 import { shiftNames } from '../../data/shift.ts'
 import { canaryProblem } from '../../protection/canary.ts'
@@ -119,7 +119,7 @@ export const data = {
     label: 'α of shard sizes',
   },
   drawVersion: {
-    schema: z.literal(drawVersions).default(5),
+    schema: z.literal([4, 5]).default(5),
     help: 'How shards of different sizes and the clients that are asked for their loss are drawn. 4: as in runs of earlier versions, in which shards of up to ten images were equally large, and clients with many images were asked no more often than others',
     label: 'Drawn as in version',
     isForOldRuns: true,

@@ -16,7 +16,7 @@ import type { OptimizerFamily } from '../../optimizers/types.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
-import type { Stage } from '../layers.ts'
+import type { Layer, Stage, StageInput } from '../layers.ts'
 
 type Recipe = Partial<RunConfig>
 
@@ -129,56 +129,64 @@ const MAX_BATCH_OF_SMALL_SHARDS = 32
 const IMAGES_PER_EVALUATION = 1_600
 
 /** The layers of CIFAR's size and length, of the model, and of algorithms that need other learning rates than momentum SGD. */
-export const modelRecipe: Stage = ({ run, given, chosen, edition, data }) => {
+export const modelRecipe: Stage = (input) => {
+  const { run, given, chosen, edition } = input
   if (!edition.hasModelRecipes(chosen)) return []
-  const ofModel = isImported(run) ? recipeOfGraph(run.layers) : recipes[run.model]
-  const table = ofModel ?? (chosen.recipe === 'fast' && !modalityOf(run).whyNot.pixelSettings ? fast : undefined)
-  const family = familyOf(run)
-  const { recipe: own, partners } = findAlgorithm(run.algorithm.id) ?? {}
-  // A named recipe brings its model's along, also over a file.
-  const above = (chosen.recipe ?? 'usual') === 'usual' ? undefined : 'file'
-  if (withoutNormalization.includes(run.model) && !table && ['adam', 'adamw'].includes(family))
-    return [{ origin: 'model', values: { learningRate: 0.001 } }]
-  // The rates of tables follow from their columns.
-  if (!table)
-    return [
-      own && data?.modality !== 'tabular' && { origin: 'algorithm', values: { ...own.plain, ...edition.plainRecipes[run.algorithm.id] } },
-    ]
+  const table = tableOf(input)
+  if (!table) return withoutTable(input)
   // Whoever chooses fewer images, or clients, keeps the plain size and length.
   const isWholeCifar = run.dataset in cifarFormats && (given.trainImages ?? CIFAR_IMAGES) === CIFAR_IMAGES && !hasClients(run)
   const tuned = isWholeCifar && edition.isTunedByAlgorithm ? tunedOnCifar(run) : {}
-  const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, calibrationImages, preferInt16, ...always } = {
-    ...table.all,
-    ...table[family],
-    ...tuned,
-  }
-  const values = {
+  const recipe = { ...table.all, ...table[familyOf(run)], ...tuned }
+  const own = findAlgorithm(run.algorithm.id)?.recipe
+  const learningRate = tuned.learningRate ?? (own && recipe.learningRate && own.rateFactor * recipe.learningRate)
+  // A named recipe brings its model's along, also over a file.
+  const above = (chosen.recipe ?? 'usual') === 'usual' ? undefined : 'file'
+  return [
+    isWholeCifar && { origin: 'dataset', values: onAllOfCifar(input, table.onCifar ?? {}, recipe.batchSize) },
+    { origin: 'model', above, values: usableIn(run, recipe, isWholeCifar) },
+    own && { origin: 'algorithm', above, values: { learningRate, schedule: own.schedule } },
+  ]
+}
+
+function tableOf({ run, chosen }: StageInput): ModelRecipe | undefined {
+  if (isImported(run)) return recipeOfGraph(run.layers)
+  return recipes[run.model] ?? (chosen.recipe === 'fast' && !modalityOf(run).whyNot.pixelSettings ? fast : undefined)
+}
+
+/** A model without a recipe keeps the plain defaults, except where its optimizer or algorithm would not learn with them. */
+function withoutTable({ run, edition, data }: StageInput): Layer[] {
+  if (withoutNormalization.includes(run.model) && ['adam', 'adamw'].includes(familyOf(run)))
+    return [{ origin: 'model', values: { learningRate: 0.001 } }]
+  const own = findAlgorithm(run.algorithm.id)?.recipe
+  // The rates of tables follow from their columns.
+  if (!own || data?.modality === 'tabular') return []
+  return [{ origin: 'algorithm', values: { ...own.plain, ...edition.plainRecipes[run.algorithm.id] } }]
+}
+
+/** The parts of a recipe that this run has a use for. The others keep their plain defaults. */
+function usableIn(run: RunConfig, recipe: ModelRecipe['all'], isWholeCifar: boolean): Recipe {
+  const { batchSize, whitening, biasRate, cropBy, cropFill, mirroring, calibrationImages, preferInt16, ...always } = recipe
+  const communicates = findAlgorithm(run.algorithm.id)?.partners !== 'nobody'
+  return {
     ...always,
     batchSize: isWholeCifar ? batchSize : Math.min(batchSize, MAX_BATCH_OF_SMALL_SHARDS),
     // Workers share moments of their pixels to whiten them, which neither secure aggregation nor noise covers.
     ...(!userDataOf(run) && run.privacy.id === 'none' && { whitening }),
     // It takes a round of everybody, and is worth its time only in a run of some length.
-    ...(isWholeCifar && !differentialPrivacyOf(run) && partners !== 'nobody' && { calibrationImages }),
-    // A setting that the run has no use for keeps its plain default.
+    ...(isWholeCifar && !differentialPrivacyOf(run) && communicates && { calibrationImages }),
     ...(!optimizers[optimizerOf(run).id].isAdaptive && { biasRate }),
     ...(run.backend === 'auto' && { preferInt16 }),
     ...(run.augment && { cropBy, cropFill, mirroring }),
   }
-  const { epochs = 1, evaluateEvery = IMAGES_PER_EVALUATION / batchSize, ownModelTests = 250 } = table.onCifar ?? {}
-  const length = !('steps' in given) && {
-    epochs,
-    evaluateEvery,
-    ...(edition.followsChoices && !('evaluateEvery' in chosen) && { evaluateBetweenRounds: true }),
-  }
-  return [
-    isWholeCifar && { origin: 'dataset', values: { trainImages: CIFAR_IMAGES, testImages: 1_000, ownModelTests, ...length } },
-    { origin: 'model', above, values },
-    own && {
-      origin: 'algorithm',
-      above,
-      values: { learningRate: tuned.learningRate ?? (always.learningRate && own.rateFactor * always.learningRate), schedule: own.schedule },
-    },
-  ]
+}
+
+/** The size of such a run, and unless steps are given its length. */
+function onAllOfCifar({ given, chosen, edition }: StageInput, ofModel: Recipe, batchSize: number): Recipe {
+  const { epochs = 1, evaluateEvery = IMAGES_PER_EVALUATION / batchSize, ownModelTests = 250 } = ofModel
+  const size = { trainImages: CIFAR_IMAGES, testImages: 1_000, ownModelTests }
+  if ('steps' in given) return size
+  return { ...size, epochs, evaluateEvery, ...(edition.followsChoices && !('evaluateEvery' in chosen) && { evaluateBetweenRounds: true }) }
 }
 
 export function familyOf(run: RunConfig): OptimizerFamily {

@@ -9,6 +9,7 @@ import {
   type CorrectedDefault,
   correctedDefaults,
   findAlgorithm,
+  frontEndBehaviorOf,
   identityOf,
   isImported,
   isKept,
@@ -77,11 +78,8 @@ const HELD_OUT_SHARE = 0.1
  * @param defaults the version whose defaults apply to everything that the file leaves out
  * @throws ConfigError naming the places in the file, their values and what is allowed
  */
-export function planOfSweep(
-  { name, base, axes, tune, data, ...file }: SweepFile,
-  defaults = file.defaults ?? CONFIG_VERSION,
-  maxRuns = MAX_RUNS,
-): SweepPlan {
+export function planOfSweep(file: SweepFile, defaults = file.defaults ?? CONFIG_VERSION, maxRuns = MAX_RUNS): SweepPlan {
+  const { name, base, axes, tune } = file
   const isSeed = ({ options }: Axis) => options.every(({ draft }) => Object.keys(draft).join() === 'seed')
   const seeds = axes.filter(isSeed).flatMap(({ options }) => options)
   const others = axes.filter((axis) => !isSeed(axis))
@@ -89,86 +87,128 @@ export function planOfSweep(
   const count = (sizeOf(others) + file.controls.length) * sizeOf(tune) * Math.max(1, seeds.length)
   if (count > maxRuns) throw new ConfigError([{ field: name, message: `these are ${count} runs; at most ${maxRuns} are allowed` }])
 
-  const complaints = new Complaints(name)
-  const corrected = new Map<string, CorrectedDefault>()
-  const since = defaults === CONFIG_VERSION ? 1 : defaults
-  const used = new Set<string>()
-  const notes = new Set<string>()
-  const found = file.imported ? { ...data?.options.found, ...file.imported.found } : data?.options.found
-  const options: ResolveOptions = { ...data?.options, found, version: defaults, frontEnd: 'sweep', isSimulated: true }
-  const baseline = denseBaseline([...base, ...axes.flatMap(({ options }) => options)])
+  const planner = new Planner(file, defaults, seeds)
   const rows = new Map<string, PlannedRow>()
-  /** Combines entries to a run; null if its configuration is invalid. */
-  const planned = (entries: SweepEntry[], extra: Draft = {}): PlannedRun | null => {
+  const keys = new Set<string>()
+  for (const combination of [...product(others), ...planner.controls(others)]) {
+    const entries = [...base, ...combination]
+    const row = planner.run(entries)
+    // Combinations that only differ in settings that the algorithm does not use are the same run.
+    if (!row || rows.has(JSON.stringify(row.settings)) || (row.settings.control && keys.has(row.key))) continue
+    keys.add(row.key)
+    rows.set(JSON.stringify(row.settings), { settings: row.settings, choices: planner.choices(row, entries) })
+  }
+  planner.complaints.end()
+  refuseIdle([...axes, ...tune], base, planner.used)
+  return { name, rows: [...rows.values()], defaults, corrected: [...planner.corrected.values()], notes: [...planner.notes] }
+}
+
+/** Makes runs of a file's entries, and collects what is to be said about all of them. */
+class Planner {
+  readonly complaints: Complaints
+  readonly notes = new Set<string>()
+  readonly corrected = new Map<string, CorrectedDefault>()
+  /** the settings that some run has a use for */
+  readonly used = new Set<string>()
+  private readonly options: ResolveOptions
+  private readonly baseline: Draft
+  /** A sweep that an earlier release may have begun tunes as that did. */
+  private readonly growsGrids: boolean
+
+  constructor(
+    private readonly file: SweepFile,
+    private readonly defaults: number,
+    private readonly seeds: readonly SweepEntry[],
+  ) {
+    const { name, base, axes, data, imported } = file
+    const found = imported ? { ...data?.options.found, ...imported.found } : data?.options.found
+    this.complaints = new Complaints(name)
+    this.options = { ...data?.options, found, version: defaults, frontEnd: 'sweep', isSimulated: true }
+    this.baseline = denseBaseline([...base, ...axes.flatMap(({ options }) => options)])
+    this.growsGrids = frontEndBehaviorOf(defaults).growsGrids || file.trialLength !== undefined
+  }
+
+  /** Combines entries to a run; null if its configuration is invalid. @param extra what the lab itself chooses */
+  run(entries: SweepEntry[], extra: Draft = {}): PlannedRun | null {
+    const { base, data, imported } = this.file
     const given = 'steps' in extra ? without(draftIn(entries), 'epochs') : draftIn(entries)
-    const resolved = complaints.check(entries, { ...baseline, ...given, ...extra }, options)
+    const resolved = this.complaints.check(entries, { ...this.baseline, ...given, ...extra }, this.options)
     if (!resolved) return null
     const { config } = resolved
-    // Trials and controls differ from the runs only in what the lab itself has chosen.
-    if (!Number(extra.heldOutImages) && !entries.some(({ control }) => control))
-      for (const text of [...textsOf(resolved.notes), ...((isImported(config) && file.imported?.notesFor(config)) || [])]) notes.add(text)
-    const ofRule = ruleSettings(config)
-    // Among rows with fewer bits, that of an uncompressed run is named by its 32.
-    const isDense = (path: string) =>
-      path === 'valueBits' && defaults > 6 && resolved.chosen.valueBits === 32 && !('compressUpdates' in baseline)
-    const isActive = (path: string) =>
-      isKept(resolved, path) || isDense(path) || path in ofRule || path === 'recipe' || isPrivacySwitch(path)
-    for (const path of Object.keys(draftIn(entries)).filter(isActive)) used.add(path)
     const control = entries.find((entry) => entry.control)?.control
-    const varied = Object.keys(draftIn(entries.slice(base.length).filter((entry) => !entry.control))).filter(isActive)
+    // Trials and controls differ from the runs only in what the lab itself has chosen.
+    if (!Number(extra.heldOutImages) && !control)
+      for (const text of [...textsOf(resolved.notes), ...((isImported(config) && imported?.notesFor(config)) || [])]) this.notes.add(text)
+    for (const path of this.activeIn(resolved, entries)) this.used.add(path)
+    const varied = this.activeIn(
+      resolved,
+      entries.slice(base.length).filter((entry) => !entry.control),
+    )
     const settings = withFileNames(settingsAt(resolved, varied), entries)
     return { key: (data?.keyOf ?? keyOf)(config), config, settings: { ...(control && { control }), ...settings } }
   }
 
-  // A sweep that an earlier release may have begun tunes as that did.
-  const isNew = defaults > 6 || file.trialLength !== undefined
-  const choiceOf = (row: PlannedRun, entries: SweepEntry[]): Choice | null => {
+  /** A control changes the run of `base`, with the first value of each axis that this leaves open. */
+  controls(axes: readonly Axis[]): SweepEntry[][] {
+    const { base } = this.file
+    const open = axes.map(({ options }) => options[0]).filter(({ draft }) => Object.keys(draft).every((path) => !(path in draftIn(base))))
+    return this.file.controls.flatMap(({ id, place }) => {
+      const plain = this.run([...base, ...open])
+      return plain ? [[{ place, control: id, draft: { ...draftIn(open), ...controls[id](plain.config) } }]] : []
+    })
+  }
+
+  /** The grid of a row: one choice for each combination of the tuned values that gives another trial. */
+  choices(row: PlannedRun, own: SweepEntry[]): Choice[] {
+    const grid = new Map<string, { choice: Choice; entries: SweepEntry[] }>()
+    for (const values of product(this.file.tune)) {
+      const entries = [...own, ...values]
+      const choice = this.choice(row, entries)
+      if (!choice || grid.has(choice.trial.key)) continue
+      if (grid.size === 0) this.findCorrected(entries)
+      grid.set(choice.trial.key, { choice, entries })
+    }
+    const rates = [...new Set([...grid.values()].map(({ choice }) => Number(choice.tuned.learningRate)))].sort((a, b) => a - b)
+    return [...grid.values()].map(({ choice, entries }) => {
+      const withRate = (rate: number) => this.choice(row, [...entries, { place: this.file.name, draft: { learningRate: String(rate) } }])
+      return this.growsGrids ? growingBeyond(choice, rates, withRate) : choice
+    })
+  }
+
+  private choice(row: PlannedRun, entries: SweepEntry[]): Choice | null {
+    const { seeds } = this
+    const { tune, trialLength } = this.file
     const evaluated: Draft = tune.length > 0 ? { heldOutImages: '0' } : {}
-    const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => planned([...entries, ...seed], evaluated))
-    const length = runs[0] && file.trialLength && shortened(runs[0].config, file.trialLength)
-    const trial = planned([...entries, ...seeds.slice(0, 1)], tune.length > 0 ? { heldOutImages: heldOutOf(row.config), ...length } : {})
+    const runs = (seeds.length > 0 ? seeds.map((seed) => [seed]) : [[]]).map((seed) => this.run([...entries, ...seed], evaluated))
+    const length = runs[0] && trialLength && shortened(runs[0].config, trialLength)
+    const trial = this.run([...entries, ...seeds.slice(0, 1)], tune.length > 0 ? { heldOutImages: heldOutOf(row.config), ...length } : {})
     if (!trial || !runs.every((run) => run !== null)) return null
     // A trial belongs to its row even if that is named by its length.
     const { settings } = length ? runs[0] : trial
     const tuned = Object.fromEntries(Object.entries(settings).filter(([path]) => path !== 'seed' && !(path in row.settings)))
     const areApart = trial.config.workers > 1 && partnersOf(trial.config) === 'nobody'
-    return { tuned, trial: { ...trial, settings }, runs, ...(isNew && areApart && { score: 'mean' }) }
+    return { tuned, trial: { ...trial, settings }, runs, ...(this.growsGrids && areApart && { score: 'mean' }) }
   }
 
-  /** A control changes the run of `base`, with the first value of each axis that this leaves open. */
-  const controlled = file.controls.flatMap(({ id, place }) => {
-    const open = others.map(({ options }) => options[0]).filter(({ draft }) => Object.keys(draft).every((path) => !(path in draftIn(base))))
-    const plain = planned([...base, ...open])
-    return plain ? [[{ place, control: id, draft: { ...draftIn(open), ...controls[id](plain.config) } }]] : []
-  })
-  const rowKeys = new Set<string>()
-  for (const combination of [...product(others), ...controlled]) {
-    const own = [...base, ...combination]
-    const row = planned(own)
-    // Combinations that only differ in settings that the algorithm does not use are the same run.
-    if (!row || rows.has(JSON.stringify(row.settings)) || (row.settings.control && rowKeys.has(row.key))) continue
-    rowKeys.add(row.key)
-    const choices = new Map<string, { choice: Choice; entries: SweepEntry[] }>()
-    for (const values of product(tune)) {
-      const entries = [...own, ...values]
-      const choice = choiceOf(row, entries)
-      if (!choice || choices.has(choice.trial.key)) continue
-      const inVersion = (version: number) =>
-        tryResolve(chosenIn(withRuleNumbers({ ...baseline, ...draftIn(entries) })), { ...options, version })
-      if (choices.size === 0 && !data && !('recipe' in draftIn(entries)))
-        for (const one of correctedDefaults(inVersion(since), inVersion(CONFIG_VERSION))) corrected.set(one.path, one)
-      choices.set(choice.trial.key, { choice, entries })
-    }
-    const grid = [...choices.values()].map(({ choice }) => choice)
-    const rates = [...new Set(grid.map(({ tuned }) => Number(tuned.learningRate)))].sort((a, b) => a - b)
-    const growing = [...choices.values()].map(({ choice, entries }) =>
-      growingBeyond(choice, rates, (rate) => choiceOf(row, [...entries, { place: name, draft: { learningRate: String(rate) } }])),
+  /** The settings of these entries that the run has a use for. */
+  private activeIn(resolved: Resolved, entries: readonly SweepEntry[]): string[] {
+    const ofRule = ruleSettings(resolved.config)
+    const isDense =
+      frontEndBehaviorOf(this.defaults).namesDenseRows && resolved.chosen.valueBits === 32 && !('compressUpdates' in this.baseline)
+    return Object.keys(draftIn(entries)).filter(
+      (path) => isKept(resolved, path) || (isDense && path === 'valueBits') || path in ofRule || path === 'recipe' || isPrivacySwitch(path),
     )
-    rows.set(JSON.stringify(row.settings), { settings: row.settings, choices: isNew ? growing : grid })
   }
-  complaints.end()
-  refuseIdle([...axes, ...tune], base, used)
-  return { name, rows: [...rows.values()], defaults, corrected: [...corrected.values()], notes: [...notes] }
+
+  /** Notes what these entries leave out although its default has changed. */
+  private findCorrected(entries: readonly SweepEntry[]): void {
+    const draft = draftIn(entries)
+    if (this.file.data || 'recipe' in draft) return
+    const inVersion = (version: number) =>
+      tryResolve(chosenIn(withRuleNumbers({ ...this.baseline, ...draft })), { ...this.options, version })
+    const since = this.defaults === CONFIG_VERSION ? 1 : this.defaults
+    for (const one of correctedDefaults(inVersion(since), inVersion(CONFIG_VERSION))) this.corrected.set(one.path, one)
+  }
 }
 
 /** A compressor that a sweep names for algorithms such as GMC is not meant for their dense baselines, and neither are its bits. */

@@ -2,6 +2,7 @@
 
 import { concatBytes } from '@noble/hashes/utils.js'
 import {
+  behaviorOf,
   differentialPrivacyOf,
   type Examples,
   examplesAt,
@@ -49,62 +50,88 @@ export interface Dealt {
 }
 
 /** @throws LabError `dataset` if there are too few examples, or `partition` if they should be divided by owners that nobody knows */
-export function deal({ parts, owners, ...pool }: Pool, config: RunConfig): Dealt {
-  const { layout } = shownImagesOf(config)
-  // A single worker has its rows in the order of their file, like a tab that trains alone.
-  const isAlone = layout?.version !== undefined && config.workers === 1 && parts.length === 1 && config.partition !== 'classes'
-  const areShards = pool.areShards || isAlone
+export function deal(pool: Pool, config: RunConfig): Dealt {
+  const { parts } = pool
   const { examples } = nounsOf(config.dataset)
-  const isIndexed = config.partition === 'own-indices'
-  if (areShards && isIndexed)
-    throw new LabError(
-      'partition',
-      `partition: got own-indices, but these ${examples} are divided already; allowed: all of them in one part`,
-    )
-  if (areShards && parts.length !== config.workers)
-    throw new LabError('partition', `workers: got ${config.workers}; allowed: ${parts.length}, one for each owner`)
+  const areShards = staysDivided(pool, config)
   const all = joined(parts)
-  const firsts = firstCopies(all, layout)
+  const firsts = firstCopies(all, shownImagesOf(config).layout)
   const parent = readProvenance(config.parent)
   // A model that goes on with the same data keeps its test examples, whoever gets them now.
-  const tests = parent && testsOfModel({ parts, owners, ...pool }, all, parent, config)
-  const uses = config.pipelineVersion > 6 && !(tests && parent.split?.pipelineVersion !== 7) ? pool.uses : undefined
-  const isDealt = (position: number) => !uses || uses[position] === USE.train
-  const toDeal = [...all.labels.keys()].filter(isDealt)
-  const among = (values?: Uint32Array) => values && Uint32Array.from(toDeal, (position) => values[position])
-  let next = 0
-  const drawn = areShards
-    ? parts.map(({ labels }) => Array.from(labels, () => next++).filter(isDealt))
-    : dealtPositions(
-        Uint8Array.from(toDeal, (position) => all.labels[position]),
-        config,
-        { owners: among(owners), indices: among(pool.indices) },
-      ).map((own) => own.map((i) => toDeal[i]))
-  const mayMove = !areShards && !isIndexed && config.partition !== 'owners' && config.pipelineVersion > 5
-  const dealt = firsts && mayMove ? withCopiesTogether(drawn, firsts) : drawn
-  const ownerOf = () => (areShards ? parts.flatMap(({ labels }, rank) => Array.from(labels, () => rank)) : owners)
-  const given = uses && dealtTests(dealt, uses, all.labels, ownerOf())
-  const positions = given ? dealt.map((own, rank) => [...own, ...given[rank]]) : dealt
-  const shards = positions.map((own, rank) => ({
-    ...(areShards && !given ? parts[rank] : examplesAt(all, own)),
-    ...(given
-      ? { isTest: new Uint8Array(own.length).fill(1, dealt[rank].length) }
-      : tests && { isTest: testsFor(own, tests, rank, examples) }),
-  }))
-  const compact = (lists: number[][]) => lists.map((own) => Uint32Array.from(own))
-  const testPositions = testsAmong(shards, compact(positions), config)
+  const tests = parent && testsOfModel(pool, all, parent, config)
+  const uses = keepsGivenSplit(config, tests ? parent?.split : undefined) ? pool.uses : undefined
 
+  const toDeal = [...all.labels.keys()].filter((position) => !uses || uses[position] === USE.train)
+  const dealt = areShards ? byPart(parts, toDeal) : drawn(pool, all, toDeal, firsts, config)
+  const given = uses && dealtTests(dealt, uses, all.labels, areShards ? ranksOf(parts) : pool.owners)
+  const positions = given ? dealt.map((own, rank) => [...own, ...given[rank]]) : dealt
+  const shards = positions.map((own, rank): Examples => {
+    if (given) return { ...examplesAt(all, own), isTest: new Uint8Array(own.length).fill(1, dealt[rank].length) }
+    return { ...(areShards ? parts[rank] : examplesAt(all, own)), ...(tests && { isTest: testsFor(own, tests, rank, examples) }) }
+  })
+
+  const testPositions = testsAmong(shards, compact(positions), config)
   const rest = toDeal.length - sum(dealt.map(({ length }) => length))
-  const notes = rest > 0 ? [`Left out ${rest} of the ${examples}, which the partition gives to no worker.`] : []
-  if (firsts) notes.push(aboutCopies(firsts, positions, testPositions(), examples))
-  if (tests) notes.push(`The model has learned from these ${examples} before, so its test ${examples} stay the same.`)
-  else if (parent && (parent.dataset ?? config.dataset) === config.dataset)
-    notes.push(
-      `${parent.fingerprint ? `These ${examples}${parent.split?.indicesHash ? ', or their indices,' : ''} differ from those of the model’s own run` : 'The model does not record its data'}, so they are split anew. If it has already learned from some of them, test results are too good.`,
-    )
+  const notes = [
+    rest > 0 && `Left out ${rest} of the ${examples}, which the partition gives to no worker.`,
+    firsts && aboutCopies(firsts, positions, testPositions(), examples),
+    parent && aboutParent(parent, tests !== null, config),
+  ].filter((note) => typeof note === 'string')
   const fingerprint = fingerprintFor(all, differentialPrivacyOf(config) !== null)
   const indices = indicesAt(compact(dealt), pool.indices)
   return { shards, notes, testPositions, indices, provenance: { fingerprint, split: (tests && parent?.split) ?? splitOf(config) } }
+}
+
+/** Whether each part is a worker's shard. @throws LabError `partition` if the run asks for another division then */
+function staysDivided({ parts, areShards }: Pool, config: RunConfig): boolean {
+  const { workers, partition } = config
+  // A single worker has its rows in the order of their file, like a tab that trains alone.
+  const isAlone = shownImagesOf(config).layout?.version !== undefined && workers === 1 && parts.length === 1 && partition !== 'classes'
+  if (!areShards && !isAlone) return false
+  if (partition === 'own-indices')
+    throw new LabError(
+      'partition',
+      `partition: got own-indices, but these ${nounsOf(config.dataset).examples} are divided already; allowed: all of them in one part`,
+    )
+  if (parts.length !== workers) throw new LabError('partition', `workers: got ${workers}; allowed: ${parts.length}, one for each owner`)
+  return true
+}
+
+/** @param ofModel the split of the model whose test examples the run keeps, which may not have been the given one */
+const keepsGivenSplit = (config: RunConfig, ofModel: Provenance['split']) =>
+  behaviorOf(config).keepsGivenSplit && (!ofModel || behaviorOf(ofModel).keepsGivenSplit)
+
+/** The number of the part that has each example. */
+const ranksOf = (parts: readonly Examples[]) => parts.flatMap(({ labels }, rank) => Array.from(labels, () => rank))
+
+function byPart(parts: readonly Examples[], positions: readonly number[]): number[][] {
+  const [ranks, dealt] = [ranksOf(parts), parts.map((): number[] => [])]
+  for (const position of positions) dealt[ranks[position]].push(position)
+  return dealt
+}
+
+/** Divides the examples at these positions as the run's partition says. */
+function drawn(pool: Pool, all: Examples, positions: readonly number[], firsts: Int32Array | null, config: RunConfig): number[][] {
+  const among = (values?: Uint32Array) => values && Uint32Array.from(positions, (position) => values[position])
+  const labels = Uint8Array.from(positions, (position) => all.labels[position])
+  const dealt = dealtPositions(labels, config, { owners: among(pool.owners), indices: among(pool.indices) }).map((own) =>
+    own.map((i) => positions[i]),
+  )
+  const isRandom = config.partition !== 'own-indices' && config.partition !== 'owners'
+  return firsts && isRandom && behaviorOf(config).keepsCopiesTogether ? withCopiesTogether(dealt, firsts) : dealt
+}
+
+const compact = (lists: number[][]) => lists.map((own) => Uint32Array.from(own))
+
+/** Says whether the model from which a run begins may have seen its test examples; null if it has learned from other data. */
+function aboutParent(parent: Provenance, keepsTests: boolean, { dataset }: RunConfig): string | null {
+  const { examples } = nounsOf(dataset)
+  if (keepsTests) return `The model has learned from these ${examples} before, so its test ${examples} stay the same.`
+  if ((parent.dataset ?? dataset) !== dataset) return null
+  const why = parent.fingerprint
+    ? `These ${examples}${parent.split?.indicesHash ? ', or their indices,' : ''} differ from those of the model’s own run`
+    : 'The model does not record its data'
+  return `${why}, so they are split anew. If it has already learned from some of them, test results are too good.`
 }
 
 /** The positions of a model's test examples; null unless this is the data of its own run. */

@@ -1,6 +1,7 @@
 /* Divides a worker's own examples into those to learn from and those to test with. */
 
 import {
+  behaviorOf,
   classCountsOf,
   type Examples,
   examplesAt,
@@ -38,7 +39,7 @@ export function setAside(examples: Examples, config: SplitChoice, rank: number, 
   if (!left.some((count) => count > 0)) left[counts.indexOf(Math.max(...counts))] = 1
   // A table keeps the same rows aside in every place of a run, so that its owner can compare models on them.
   const order = shuffle([...labels.keys()], randomStream(config.seed, 'set aside', layout ? 0 : rank))
-  const firsts = config.pipelineVersion > 5 ? firstCopies(examples, layout) : null
+  const firsts = behaviorOf(config).keepsCopiesTogether ? firstCopies(examples, layout) : null
   const grouped = firsts ? inGroups(order, labels, firsts, [...left], counts) : []
   // If nearly all are copies of a few examples, there is nothing else to test on.
   return new Set(2 * grouped.length >= sum(left) ? grouped : order.filter((position) => left[labels[position]]-- > 0))

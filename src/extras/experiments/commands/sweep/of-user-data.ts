@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { meantInput } from '../../../../cli/system/user-paths.ts'
-import { ConfigError, modalities, type RunConfig, valuesWhere } from '../../../../engine/index.ts'
+import { behaviorOf, ConfigError, modalities, type RunConfig, valuesWhere } from '../../../../engine/index.ts'
 import { asFlag, chosenIn, type Draft } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
 import { deal } from '../../../own-data/pipeline/deal.ts'
@@ -52,7 +52,7 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
   const { config, notes } = await prepare(source, chosen, { found, version: defaults, frontEnd: 'sweep' })
   const { parts, owners, uses } = await source.load(config)
   const hash = createHash('sha256').update(owners ?? '')
-  if (uses && config.pipelineVersion > 6) hash.update(uses)
+  if (uses && behaviorOf(config).keepsGivenSplit) hash.update(uses)
   for (const { images, labels, targets } of parts)
     hash
       .update(images)

@@ -3,6 +3,7 @@ import type { Earlier } from '../../../../cli/extras.ts'
 import { givenSettings } from '../../../../cli/flags/config-flags.ts'
 import { progressLine } from '../../../../cli/system/progress.ts'
 import {
+  behaviorOf,
   CONFIG_VERSION,
   ConfigError,
   didYouMean,
@@ -81,7 +82,8 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
     throw new ConfigError([{ field: '--workers', message }])
   }
   const split = givenSplitOf(folder.splits)
-  const hasTestSet = split !== null && Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) > 6
+  const hasTestSet =
+    split !== null && behaviorOf({ pipelineVersion: Number(given.pipelineVersion ?? flags.defaults ?? CONFIG_VERSION) }).keepsGivenSplit
   const count = hasTestSet ? split.trainCount : files.length
   if (!areDealt) refuseFew(owners ?? [])
   // A data set may have other owners for its test set.
@@ -128,7 +130,7 @@ async function readFolder(
   }
   tell(classLine(pictures, classNames))
   for (const note of notes) tell(note)
-  const keptSplit = config.pipelineVersion > 6 ? split : null
+  const keptSplit = behaviorOf(config).keepsGivenSplit ? split : null
   const splits = [...new Set(pictures.splits)].filter((name) => name !== null)
   if (keptSplit) tell(keptSplit.note)
   else if (splits.length > 1) tell(`The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`)

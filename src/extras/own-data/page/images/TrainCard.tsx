@@ -1,30 +1,19 @@
 import { Button, Checkbox, Loader, Progress, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
-import { useEffect, useRef, useState } from 'react'
+import { useEffect, useRef } from 'react'
 import { formatPercent } from '../../../../app/base/format.ts'
-import { isActive, isSteered } from '../../../../app/base/state.ts'
+import { isActive } from '../../../../app/base/state.ts'
 import { PhoneNote } from '../../../../app/dashboard/run/PhoneNote.tsx'
 import { useActions } from '../../../../app/lab/actions.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { latestResult } from '../../../../app/record/metrics/latest.ts'
-import { isPretrained, loraOf, pictureSizes } from '../../../../engine/index.ts'
-import { useDataActions } from '../actions.ts'
 import { PhotoNote } from './BackboneNote.tsx'
-import { mayUsePhotos, photosSaid } from './embedding.ts'
+import { mayUsePhotos } from './embedding.ts'
 import { usePhotos } from './embeddings.ts'
-import { friendsIn } from './friends.ts'
-import { forgetOpened, useTaught } from './taught-models.ts'
-import {
-  adviceOn,
-  fineTuningRun,
-  isWorthFineTuning,
-  photoAdviceOn,
-  photoRun,
-  pictureSizeIn,
-  picturesIn,
-  teachingRun,
-} from './teaching-run.ts'
+import { forgetOpened } from './taught-models.ts'
+import { isWorthFineTuning, picturesIn } from './teaching-run.ts'
 import { teachTexts as words } from './texts.ts'
+import { type NextRun, useNextRun } from './use-next-run.ts'
 
 /** The button that starts training, its progress, and what would improve the model. */
 export function TrainCard({ onStart }: { onStart(): void }) {
@@ -49,108 +38,34 @@ export function TrainCard({ onStart }: { onStart(): void }) {
 }
 
 function Start({ onStart }: { onStart(): void }) {
-  const actions = useDataActions()
-  const room = useLab((state) => state.room)
-  const run = useLab((state) => state.run)
-  const { workers, missing, hints } = adviceOn(room)
-  const opened = useTaught((state) => state.opened)
-  const steered = isSteered(room)
-  const isTaught = run?.config.dataset === 'own' && run.phase === 'finished'
-  // Until somebody chooses here, the room's next run looks as closely as its last one.
-  const [chosen, choose] = useState<boolean | null>(null)
-  const closely = chosen ?? (run?.config.pictureSize === 64 && run.config.startFrom !== 'photos')
-  const here = usePhotos(photosSaid)
-  const { lacking, busy } = photoAdviceOn(room)
-  const canUsePhotos = mayUsePhotos(room) && here !== 'missing' && lacking.length === 0
-  const [wantsPhotos, wantPhotos] = useState(true)
-  const withPhotos = opened ? opened.trained.rowsFrom !== undefined : canUsePhotos && wantsPhotos
-  // Training waits for the pictures that tabs are still looking at, and then begins by itself.
-  const [isAsked, ask] = useState(false)
-  const mustWait = withPhotos && (here === 'busy' || busy.length > 0)
-  const { size, text } = pictureSizeIn(room, closely)
-  const accuracy = useLab(({ metrics }) => latestResult(metrics)?.accuracy.averaged ?? 1)
-  const mayGain = isTaught && run.config.startFrom === 'photos' && canUsePhotos && isWorthFineTuning(picturesIn(room), accuracy)
-  const start = (fineTunes = isPretrained(opened?.trained.model)) => {
-    onStart()
-    const names = room.classes.map(({ name }) => name)
-    // A model from a file goes on with pictures of the size that it knows.
-    const knownSize = opened && (pictureSizes.find((size) => size === opened.trained.imageShape[0]) ?? 32)
-    const config = fineTunes
-      ? { ...fineTuningRun(names, workers, picturesIn(room)), pictureSize: knownSize ?? 64 }
-      : withPhotos
-        ? photoRun(names, workers, picturesIn(room))
-        : teachingRun(names, workers, picturesIn(room), knownSize ?? size)
-    const started = opened
-      ? actions.startFrom(opened.trained, {
-          startFrom: 'scratch',
-          ...config,
-          model: opened.trained.model,
-          layers: opened.trained.layers,
-          ...loraOf(opened.trained),
-          workers,
-        })
-      : actions.start({ ...config, workers }, friendsIn(room).length > 0)
-    // A refusal appears as a notice.
-    started.then(forgetOpened, () => {})
-  }
-  useEffect(() => {
-    if (!isAsked || mustWait) return
-    ask(false)
-    if (missing === null && !steered) start()
-  })
+  const next = useNextRun(onStart)
+  const { workers, missing, hints, isWaiting } = next
+  const isTaught = useLab(({ run }) => run?.config.dataset === 'own' && run.phase === 'finished')
   return (
     <>
       <Button
         size="lg"
         fullWidth
-        leftSection={isAsked ? <Loader size={18} aria-hidden="true" /> : <PlayIcon />}
-        disabled={missing !== null || steered}
-        variant={isAsked ? 'default' : undefined}
-        onClick={() => (mustWait ? ask(!isAsked) : start())}
+        leftSection={isWaiting ? <Loader size={18} aria-hidden="true" /> : <PlayIcon />}
+        disabled={!next.canStart}
+        variant={isWaiting ? 'default' : undefined}
+        onClick={next.press}
       >
-        {isAsked ? words.photos.cancel : isTaught ? words.trainAgain : workers > 1 ? words.trainTogether : words.train}
+        {isWaiting ? words.photos.cancel : isTaught ? words.trainAgain : workers > 1 ? words.trainTogether : words.train}
       </Button>
       <div role="status">
         {isTaught && <Outcome />}
-        {run?.config.dataset === 'own' && run.phase === 'failed' && <p className="problem">{run.message}</p>}
-        {steered && <p className="dim">{words.steered}</p>}
-        {missing && <p>{missing}</p>}
-        {isAsked && <p>{words.photos.begins(here === 'busy', busy)}</p>}
-        {opened && (
-          <p>
-            {words.goesOn(opened.name)}{' '}
-            <button type="button" className="plain" onClick={forgetOpened}>
-              {words.afresh}
-            </button>
-          </p>
-        )}
+        <Status next={next} />
       </div>
       {isTaught && <ToTrial />}
-      {mayGain && !opened && !steered && !missing && (
-        <>
-          <Button size="sm" variant="default" fullWidth onClick={() => start(true)}>
-            {words.photos.fineTune}
-          </Button>
-          <p className="dim">{words.photos.fineTuneHelp}</p>
-        </>
-      )}
-      {mayUsePhotos(room) && <PhotoNote />}
-      {withPhotos && <Looking />}
-      {here !== 'missing' && lacking.length > 0 && !missing && <p className="dim">{words.photos.lacking(lacking)}</p>}
-      {canUsePhotos && !opened && !steered && (
-        <Checkbox
-          label={words.photos.use}
-          description={words.photos.help}
-          checked={wantsPhotos}
-          onChange={({ currentTarget }) => wantPhotos(currentTarget.checked)}
-        />
-      )}
-      {!missing && !opened && !steered && !withPhotos && (
+      {isTaught && <FineTuning next={next} />}
+      <BackboneChoice next={next} />
+      {next.canStart && !next.opened && !next.backbone.isUsed && (
         <Checkbox
           label={words.closely}
-          description={text}
-          checked={closely}
-          onChange={({ currentTarget }) => choose(currentTarget.checked)}
+          description={next.sizeText}
+          checked={next.closely}
+          onChange={({ currentTarget }) => next.setClosely(currentTarget.checked)}
         />
       )}
       {!missing && hints.length > 0 && (
@@ -159,6 +74,64 @@ function Start({ onStart }: { onStart(): void }) {
             <li key={hint}>{hint}</li>
           ))}
         </Stack>
+      )}
+    </>
+  )
+}
+
+/** Why the run cannot start or waits, and from which model it goes on. */
+function Status({ next: { steered, missing, isWaiting, backbone, opened } }: { next: NextRun }) {
+  const failure = useLab(({ run }) => (run?.config.dataset === 'own' && run.phase === 'failed' ? run.message : null))
+  return (
+    <>
+      {failure !== null && <p className="problem">{failure}</p>}
+      {steered && <p className="dim">{words.steered}</p>}
+      {missing && <p>{missing}</p>}
+      {isWaiting && <p>{words.photos.begins(backbone.here === 'busy', backbone.busy)}</p>}
+      {opened && (
+        <p>
+          {words.goesOn(opened.name)}{' '}
+          <button type="button" className="plain" onClick={forgetOpened}>
+            {words.afresh}
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+/** Offered after a linear probe, if there is probably something to gain. */
+function FineTuning({ next }: { next: NextRun }) {
+  const mayGain = useLab(
+    ({ run, room, metrics }) =>
+      run?.config.startFrom === 'photos' && isWorthFineTuning(picturesIn(room), latestResult(metrics)?.accuracy.averaged ?? 1),
+  )
+  if (!mayGain || !next.backbone.isAvailable || next.opened || !next.canStart) return null
+  return (
+    <>
+      <Button size="sm" variant="default" fullWidth onClick={() => next.start({ from: 'fine-tuning' })}>
+        {words.photos.fineTune}
+      </Button>
+      <p className="dim">{words.photos.fineTuneHelp}</p>
+    </>
+  )
+}
+
+function BackboneChoice({ next: { backbone, missing, opened, steered } }: { next: NextRun }) {
+  const isOffered = useLab(({ room }) => mayUsePhotos(room))
+  const { here, lacking } = backbone
+  return (
+    <>
+      {isOffered && <PhotoNote />}
+      {backbone.isUsed && <Looking />}
+      {here !== 'missing' && lacking.length > 0 && !missing && <p className="dim">{words.photos.lacking(lacking)}</p>}
+      {backbone.isAvailable && !opened && !steered && (
+        <Checkbox
+          label={words.photos.use}
+          description={words.photos.help}
+          checked={backbone.isWanted}
+          onChange={({ currentTarget }) => backbone.setWanted(currentTarget.checked)}
+        />
       )}
     </>
   )

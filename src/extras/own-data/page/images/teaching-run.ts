@@ -1,5 +1,13 @@
 import type { LabState } from '../../../../app/lab/store.ts'
-import { epochOf, MIN_EXAMPLES, type RunConfig, type RunConfigInput } from '../../../../engine/index.ts'
+import {
+  epochOf,
+  loraOf,
+  MIN_EXAMPLES,
+  pictureSizes,
+  type RunConfig,
+  type RunConfigInput,
+  type TrainedModel,
+} from '../../../../engine/index.ts'
 import { friendsIn, type Person } from './friends.ts'
 import { teachTexts as words } from './texts.ts'
 
@@ -142,4 +150,23 @@ export function adviceOn(room: LabState['room']): TeachingAdvice {
       ...(tabs.length > 1 && own < MIN_EXAMPLES ? [words.watch(MIN_EXAMPLES)] : []),
     ],
   }
+}
+
+/** How a room learns: from pixels, from the backbone's embeddings, or by fine-tuning the backbone. */
+export type Way = { from: 'pixels'; size: RunConfig['pictureSize'] } | { from: 'embeddings' } | { from: 'fine-tuning' }
+
+/** The settings of the room's next run. @param opened a model from a file, which goes on with its own layers, and with images of the size that it knows */
+export function nextRunIn(room: LabState['room'], way: Way, opened?: TrainedModel): RunConfigInput {
+  const about = [room.classes.map(({ name }) => name), learners(room).length, picturesIn(room)] as const
+  const knownSize = opened && (pictureSizes.find((size) => size === opened.imageShape[0]) ?? 32)
+  const config =
+    way.from === 'pixels'
+      ? teachingRun(...about, knownSize ?? way.size)
+      : way.from === 'embeddings'
+        ? photoRun(...about)
+        : { ...fineTuningRun(...about), pictureSize: knownSize ?? 64 }
+  const [, workers] = about
+  return opened
+    ? { startFrom: 'scratch', ...config, model: opened.model, layers: opened.layers, ...loraOf(opened), workers }
+    : { ...config, workers }
 }

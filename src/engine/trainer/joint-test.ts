@@ -1,0 +1,107 @@
+/* The tests that all workers do together: each takes a part of the examples, and one round adds up what they found. */
+
+import type { Vector } from '../base/vector.ts'
+import type { ClientSample } from '../data/clients.ts'
+import type { Communicator } from './communicator.ts'
+import { agreementOf, disagreementOf, type EvaluatedVectors, withVector } from './evaluated-vectors.ts'
+import { predictionsAt, type Score, type ScoringParts, scoreOf } from './scoring.ts'
+import { toAverage } from './sparing-average.ts'
+
+export interface JointTestParts extends ScoringParts {
+  /** positions of the test images whose predictions are reported one by one */
+  strip: number[]
+  /** whether each worker has test images of its own, and so tests on all of them */
+  testIsOwn?: boolean
+  /** With personal tensors, each worker completes the averaged model differently. The run's file has that of the first, which then tests it alone. */
+  firstTestsAll?: boolean
+  /** with clients: images of some of them */
+  clients?: ClientSample
+}
+
+/**
+ * Tests the averaged model with the averaged statistics. Afterwards the worker has its own statistics back.
+ * @param known its score on all test images, if that is known already
+ */
+export async function testAveraged(parts: JointTestParts, vectors: EvaluatedVectors, communicator: Communicator, known?: Score) {
+  const { test, testIsOwn, runner } = parts
+  const { own, mean } = vectors
+  const { rank, size } = communicator
+  const count = test.labels.length
+  const [first, end] = testIsOwn ? [0, count] : shareOf(count, rank, parts.firstTestsAll ? 1 : size)
+  const part =
+    known ??
+    (await withVector(parts, async (averaged) => {
+      averaged.write((mean.point ?? mean.model).values)
+      if (mean.state) runner.state?.write(mean.state.values)
+      const score = await scoreOf(parts, averaged, first, end)
+      if (own.state) runner.state?.write(own.state)
+      return score
+    }))
+  // Each image of the strip is in the part of one worker only. The others add zeros for it, so the sum is that worker's prediction.
+  const ofStrip = predictionsAt(
+    part,
+    parts.strip.map((position) => position - first),
+  )
+  const disagreement = disagreementOf(vectors)
+  const means = await meansOf(communicator, {
+    lossSum: [part.lossSum],
+    tested: [part.tested],
+    ...disagreement,
+    errors: part.errors,
+    confusion: part.confusion,
+    classes: testIsOwn ? [] : ofStrip.classes,
+    probabilities: testIsOwn ? [] : ofStrip.probabilities,
+  })
+  const summed = (mean: number) => mean * size
+  const counted = wholeSum(size)
+  return {
+    score: {
+      confusion: Uint32Array.from(means.confusion, counted),
+      lossSum: summed(means.lossSum[0]),
+      errors: Array.from(means.errors, summed),
+      tested: counted(means.tested[0]),
+    },
+    strip: testIsOwn ? ofStrip : { classes: Uint8Array.from(means.classes, counted), probabilities: means.probabilities.map(summed) },
+    agreement: { ...agreementOf(vectors, means), distanceToMean: Math.sqrt(disagreement.squaredDistance[0]) },
+  }
+}
+
+export const clientsNotTested = { clientsLow: null, clientsMedian: null, clientsHigh: null }
+
+/** Tests the common model on images of some clients. Texts of a client are too few to say much. */
+export async function testClients(parts: JointTestParts, model: Vector, communicator: Communicator) {
+  const { clients, runner } = parts
+  if (!clients || runner.model.positions > 1) return clientsNotTested
+  const { labels, owners } = clients
+  const [first, end] = shareOf(labels.length, communicator.rank, communicator.size)
+  const { classes } = await scoreOf(parts, model, first, end, clients)
+  const right = new Float32Array(owners[owners.length - 1] + 1)
+  for (let i = first; i < end; i++) if (classes[i - first] === labels[i]) right[owners[i]]++
+  await communicator.average([toAverage(right)])
+  const own = new Uint32Array(right.length)
+  for (const owner of owners) own[owner]++
+  const accuracies = right.map((mean, client) => wholeSum(communicator.size)(mean) / own[client]).sort()
+  const below = (share: number) => accuracies[Math.floor(share * (accuracies.length - 1))]
+  return { clientsLow: below(0.1), clientsMedian: below(0.5), clientsHigh: below(0.9) }
+}
+
+/** Where a worker's part of so many examples begins and ends. Workers beyond the testers get none. */
+const shareOf = (count: number, rank: number, testers: number) =>
+  [rank, rank + 1].map((place) => Math.min(count, Math.floor((place * count) / testers)))
+
+/** Of whole numbers below 2^24, the mean in float32 times the number of workers rounds to their sum. */
+const wholeSum = (workers: number) => (mean: number) => Math.round(mean * workers)
+
+/** Averages named lists of numbers over all workers in one round. They are sent one after the other, in the order of their names. */
+async function meansOf<Name extends string>(communicator: Communicator, lists: Record<Name, ArrayLike<number>>) {
+  const entries = Object.entries<ArrayLike<number>>(lists)
+  const all = Float32Array.from(entries.flatMap(([, list]) => Array.from(list)))
+  await communicator.average([toAverage(all)])
+  const means = {} as Record<Name, Float32Array>
+  let at = 0
+  for (const [name, { length }] of entries) {
+    means[name as Name] = all.subarray(at, at + length)
+    at += length
+  }
+  return means
+}
