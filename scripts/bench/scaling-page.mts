@@ -17,8 +17,8 @@ import {
 import { periodOf } from '../../src/engine/topology/graphs.ts'
 import { csvOf, markdownTable } from '../../src/library/index.ts'
 import { type LinkModel, MAX_TABS } from '../../src/p2p/index.ts'
-import { type RoundCost, type RoundWay, roundCost } from '../../src/p2p/memory/round-cost.ts'
 import type { FrameArray } from '../../src/p2p/wire/frame.ts'
+import { type RoundCost, type RoundWay, roundCost } from './round-cost.ts'
 
 /** Times of a single core. */
 export interface MachineTimes {

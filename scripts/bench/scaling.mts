@@ -22,9 +22,9 @@ import {
   shapes10,
 } from '../../src/engine/index.ts'
 import { addMessage } from '../../src/p2p/exchange/combine.ts'
-import { roundCost } from '../../src/p2p/memory/round-cost.ts'
 import { decodeFrame, encodeFrame, type RoundFrame } from '../../src/p2p/wire/frame.ts'
 import { joinRoom, linksOf, ownSeconds, readFlags, until } from '../harness.mts'
+import { roundCost } from './round-cost.ts'
 import { COSTS_FILE, type MachineTimes, type PeersMeasured, scalingTexts, withSection } from './scaling-page.mts'
 
 const BATCH = 32

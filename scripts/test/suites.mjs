@@ -61,7 +61,7 @@ const long = [
   'src/engine/backends/wgsl/naga.test.ts',
   'src/engine/backends/wgsl/runner.browser.test.ts',
   'src/engine/backends/wgsl/wgsl.browser.test.ts',
-  'src/engine/data/opfs-dataset.browser.test.ts',
+  'src/cluster/datasets/opfs-dataset.browser.test.ts',
   'src/engine/models/other-shapes.test.ts',
   'src/engine/base/same-numbers.test.ts',
   'src/extras/own-data/tables/read/read.test.ts',

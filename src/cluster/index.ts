@@ -10,6 +10,7 @@ export {
   writeCheckpoint,
 } from './checkpoint/checkpoint.ts'
 export { type OnSave, withLast } from './checkpoint/checkpointing.ts'
+export { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from './checkpoint/npy.ts'
 export { ZipWriter } from './checkpoint/zip.ts'
 export { type CoordinatorState, RunCoordinator } from './coordinator/coordinator.ts'
 export {
@@ -26,6 +27,10 @@ export {
 export { type HostRequest, perTab, type RoomExtra } from './coordinator/room-extras.ts'
 export { type Run, type RunPhase, RunRefused, type RunState, type SimulationState, type WorkerOfRun } from './coordinator/run.ts'
 export { type Assignment, asTheyCame, byPlace, lineUp } from './coordinator/workers.ts'
+export { checksumOf, datasetLoader, withFeatureSkew } from './datasets/dataset-loader.ts'
+export { fetchBackbone, filesAt, NOT_YET } from './datasets/fetch-backbone.ts'
+export { browserDatasets } from './datasets/fetch-dataset.ts'
+export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './datasets/opfs-dataset.ts'
 export { computingSeconds, exchangeSecondsPerStep, imagesLearned, secondsLeft, wantsCompression, wireCost } from './limits/duration.ts'
 export { findLimit, limitText, type RunPace } from './limits/limits.ts'
 export { type MachineMemory, MemoryRefusal } from './limits/memory.ts'
@@ -33,16 +38,6 @@ export { PaceMeter } from './limits/pace-meter.ts'
 export { countOfWeights, hashOfWeights, importedIn, modelOfRun, parentOf, trainedIn, workersFrom } from './model-files/models-of-runs.ts'
 export { base64Of, readSafetensors, safetensorsOf, writeSafetensors } from './model-files/safetensors.ts'
 export { meanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
-export {
-  type CaseResult,
-  type HandedCase,
-  type Measure,
-  relativeError,
-  relativeMaximum,
-  resultOf,
-  type VerifyPort,
-} from './reference/result.ts'
-export { verifyTrajectory } from './reference/trajectory.ts'
 export {
   type MetricHeader,
   MetricsFileError,
@@ -84,7 +79,5 @@ export { TrainingWorker } from './tab/training-worker.ts'
 export type { KeptState, StateStore } from './tab/worker-states.ts'
 export { serveThread } from './threads/serve-thread.ts'
 export { type SimulationThread, type StartThread, ThreadLink } from './threads/thread-link.ts'
-export type { DataLoader, DataPlace, DataRequest, DataRun, DataSource, RunData, WorkerData } from './worker/data-loader.ts'
-export { fetchBackbone, filesAt, NOT_YET } from './worker/fetch-backbone.ts'
+export type { DataLoader, DataPlace, DataRequest, DataRun, DataSource, RunData } from './worker/data-loader.ts'
 export { mixingOf, spectralGapOf } from './worker/partners.ts'
-export { checksumOf, datasetLoader, withFeatureSkew } from './worker/worker-data.ts'

@@ -1,11 +1,11 @@
 export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './algorithms/box.ts'
-export { tryRule } from './algorithms/from-rule/trial.ts'
+export { ruleAlgorithm } from './algorithms/from-rule/algorithm.ts'
 export { type AlgorithmConfig, algorithms, findAlgorithm, optimizerOf, partnersOf, stepsPerRound } from './algorithms/index.ts'
 export { pullOf } from './algorithms/pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './algorithms/types.ts'
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
 export { hasHalves } from './backends/gpu.ts'
-export { helpWithBatches, loadEstimate, loadNeeds, openBackend, openGpuBeside, profileStep } from './backends/index.ts'
+export { helpWithBatches, loadEstimate, loadNeeds, openBackend, openCpu, openGpuBeside, profileStep } from './backends/index.ts'
 export { plainVectors } from './backends/plain/vector.ts'
 export type { KernelTime, StepProfile } from './backends/step-profile.ts'
 export {
@@ -44,7 +44,7 @@ export { exactTopK } from './compression/top-k.ts'
 export type { Compressor } from './compression/types.ts'
 export { backbone } from './data/backbone.ts'
 export { BatchStream } from './data/batches.ts'
-export { ClientBatches, type ClientShards, clientsInMemory, openClients, sampleOfClients } from './data/clients.ts'
+export { clientsInMemory, openClients } from './data/clients.ts'
 export {
   type Dataset,
   type DatasetManifest,
@@ -57,8 +57,6 @@ export {
   type PythonVersion,
   pictureSizes,
 } from './data/dataset.ts'
-export { browserDatasets } from './data/fetch-dataset.ts'
-export { fingerprintOf } from './data/fingerprint.ts'
 export { formatOfLayout, type ImageSize, type ImagesChoice, imagesOf, ownFormatOf, shownImagesOf } from './data/images-of-run.ts'
 export {
   binsOf,
@@ -73,9 +71,7 @@ export {
   type TableLayout,
   widthOf,
 } from './data/layout.ts'
-export { imagesSchema, PART_BYTES, parseManifest, storedFiles } from './data/manifest.ts'
-export { MAX_NPY_HEADER_BYTES, NPY_MAGIC, type NpyHeader, readNpyHeader } from './data/npy.ts'
-export { listOpfsDatasets, type OpfsProgress, prepareInOpfs } from './data/opfs-dataset.ts'
+export { imagesSchema, PART_BYTES, parseManifest, type StoredFile, storedFiles } from './data/manifest.ts'
 export { MAX_INDICES_FILE_LENGTH, ownIndicesOf, readIndices } from './data/own-indices.ts'
 export { partitionByOwner } from './data/owners.ts'
 export { type Partition, partition } from './data/partition.ts'
@@ -96,6 +92,7 @@ export {
   isFormatName,
   missingIdxFiles,
   publishedFilesOf,
+  recognize,
 } from './data/sets/index.ts'
 export { matVariables } from './data/sets/mat.ts'
 export { shapes10 } from './data/shapes10.ts'
@@ -116,7 +113,6 @@ export { type PieceReader, unpackZip, type ZippedFile } from './data/zip.ts'
 export { missingClass } from './modalities/images.ts'
 export {
   dealtImages,
-  hasUnevenShards,
   type Modality,
   modalities,
   modalityOf,
@@ -126,7 +122,6 @@ export {
   taskOf,
   userDataOf,
   usesBackbone,
-  WHY_NO_CLIENTS,
   WHY_NO_QUEUE,
 } from './modalities/index.ts'
 export { type DataChoice, MIN_EXAMPLES, type Nouns, type Task, type UserData } from './modalities/modality.ts'
@@ -152,10 +147,9 @@ export {
 } from './models/imported.ts'
 export { buildModel, type ModelName, modelNames } from './models/index.ts'
 export { commonParameters, initialParameters, initialState } from './models/initialize.ts'
-export { type DataShape, type Layer, type Lora, type Model, type Parameter, WHITENED } from './models/types.ts'
-export { productsOf } from './models/whitening.ts'
+export { type Layer, type Lora, type Model, type Parameter, WHITENED } from './models/types.ts'
 export { ADAM_BOX } from './optimizers/adam.ts'
-export { decayOfGradients, type OptimizerConfig, optimizerSchema, optimizers, tensorsFor } from './optimizers/index.ts'
+export { decayOfGradients, type OptimizerConfig, optimizerSchema, optimizers } from './optimizers/index.ts'
 export { MUON_BOX, MUON_SGD_BOX } from './optimizers/muon.ts'
 export { DELTA } from './protection/accountant.ts'
 export {
@@ -165,33 +159,18 @@ export {
   isAttacker,
   robustAggregationNames,
   sendingFactor,
-  taughtExamples,
   weakenedAggregation,
 } from './protection/attacks.ts'
-export { type Canary, canaryOf, type Exposure, withCanary } from './protection/canary.ts'
-export {
-  differentialPrivacyOf,
-  dpSgdOf,
-  hasSecureAggregation,
-  MIN_SECURE_AGGREGATION_WORKERS,
-  mayDifferInSize,
-  privacyUnitOf,
-} from './protection/privacy.ts'
+export { type Canary, canaryOf, type Exposure } from './protection/canary.ts'
+export { differentialPrivacyOf, hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS, privacyUnitOf } from './protection/privacy.ts'
 export { participantsOf } from './protection/sampling.ts'
-export {
-  apart as ruleApart,
-  inOneLine as ruleInOneLine,
-  labelAmong as ruleLabel,
-  nameIn as nameOfRule,
-  numbersIn as numbersInRule,
-  withName as withRuleName,
-  withNumber,
-} from './rules/lines.ts'
-export { ruleOf } from './rules/read.ts'
+export { type Rule, ruleOf } from './rules/read.ts'
+export { BETWEEN } from './rules/steps.ts'
+export { MAX_CHARACTERS } from './rules/syntax.ts'
 export type { Equation } from './rules/typeset.ts'
 export { measureRunSpeed, type RunSpeed, speedKeyOf } from './selection/run-speed.ts'
 export { BackendSelector, type SelectedBackend, type SelectorOptions } from './selection/selector.ts'
-export { type LabLoop, LEARNING_RATE, labLoop, MOMENTUM, SEED, stepMsOf, type TrainingLoop } from './selection/training-loop.ts'
+export { type LabLoop, labLoop, loopSettings, stepMsOf, type TrainingLoop } from './selection/training-loop.ts'
 export { TURN_PATIENCE_MS, type TuningStore } from './selection/tuning-store.ts'
 export { workloadOf } from './selection/workload.ts'
 export { choicesFor, differences, isSameConfig } from './settings/choices.ts'
@@ -212,15 +191,7 @@ export { forSlowNetworks, namedRecipes, type RecipeName, recipeNames } from './s
 export { DEFAULT_EPSILON, tableRecipe } from './settings/recipes/tables.ts'
 export { isKept, parseRunConfig, type Resolved, type ResolveOptions, resolve, textsOf, tryResolve } from './settings/resolve.ts'
 export { compressedAlgorithmOf, evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './settings/rounds.ts'
-export {
-  aliases,
-  isPrivacySwitch,
-  privacySwitches,
-  standardName,
-  standardValue,
-  storedValue,
-  switchedPrivacy,
-} from './settings/versions/aliases.ts'
+export { isPrivacySwitch, privacySwitches, standardName, standardValue, storedValue, switchedPrivacy } from './settings/versions/aliases.ts'
 export { behaviorOf, frontEndBehaviorOf } from './settings/versions/behavior.ts'
 export {
   assumedVersion,
@@ -237,9 +208,8 @@ export {
   withVersion,
 } from './settings/versions/stored.ts'
 export { CONFIG_VERSION, isComplete, isVersion, readsAsIn5 } from './settings/versions/versions.ts'
-export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_TAUGHT, splitNames } from './text/class-names.ts'
+export { byName, foldedName, joinNames, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, splitNames } from './text/class-names.ts'
 export { allowedNames, didYouMean } from './text/near-names.ts'
-export { olderEncoding } from './text/older-encodings.ts'
 export { decodeAs, decodeText, parseJsonText, TextError, textStream } from './text/text-bytes.ts'
 export { describeRange, inLatin, type NumberRange, numbersIn, readAllowed, readNumber, type TypedNumber } from './text/typed-number.ts'
 export {
@@ -255,8 +225,6 @@ export {
 } from './topology/graphs.ts'
 export { MAX_GRAPH_FILE_LENGTH, readGraph, topologyOf } from './topology/own-graph.ts'
 export { gapPerRound, spectralGap } from './topology/spectral-gap.ts'
-export { type CalibrationParts, calibrate } from './trainer/calibration.ts'
-export { STEPS_IN_TURN } from './trainer/client-turn.ts'
 export {
   beginExchange,
   type Communicator,
@@ -269,11 +237,9 @@ export {
   tradeCounted,
   type VectorShape,
   type WholeArray,
-  weightedAverage,
   withNumbers,
 } from './trainer/communicator.ts'
 export { noisyGradient } from './trainer/dp-sgd.ts'
-export { Evaluator } from './trainer/evaluation.ts'
 export {
   type EvaluationEvent,
   evaluationEvent,
@@ -301,9 +267,6 @@ export {
   STRIP_IMAGES,
   uniformChoice,
 } from './trainer/insight.ts'
-export { wilsonInterval } from './trainer/metrics.ts'
-export { keepsOwnState } from './trainer/model-state.ts'
-export { OwnTensors } from './trainer/own-tensors.ts'
 export { learningAtOnce, ownStepsPerRound, type Participation, participationAt } from './trainer/participation.ts'
 export { budgetOf, caveatsOf, hasPublicNoise } from './trainer/privacy-budget.ts'
 export { learningRateAt } from './trainer/schedule.ts'
@@ -319,4 +282,7 @@ export {
   tensorsOf,
 } from './trainer/trained-model.ts'
 export { type Standing, Trainer, type TrainerParts } from './trainer/trainer.ts'
-export type { OnDevice, Snapshot, WorkerState } from './trainer/worker-state.ts'
+export { WorkerBatches } from './trainer/worker-batches.ts'
+export type { WorkerData } from './trainer/worker-data.ts'
+export { MODEL, type RunModel, WorkerDevice, withModel } from './trainer/worker-device.ts'
+export type { Snapshot, WorkerState } from './trainer/worker-state.ts'

@@ -53,5 +53,14 @@ export { fieldAdvice, fieldNote, issueText, numberIn, numberNote, withNumbers } 
 export { lengthIn, lengthsOf, type RunLength, withLength } from './form/length.ts'
 export { HeadlessWorker } from './headless-worker.ts'
 export { type JoinedRoom, LINK_EXPECTED, labAddress, roomAt } from './room-link.ts'
+export {
+  apart as ruleApart,
+  inOneLine as ruleInOneLine,
+  labelAmong as ruleLabel,
+  nameIn as nameOfRule,
+  numbersIn as numbersInRule,
+  withName as withRuleName,
+  withNumber,
+} from './rules/lines.ts'
 export { runOf, unlessAborted } from './run.ts'
 export { wrong } from './wrong.ts'

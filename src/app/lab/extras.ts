@@ -7,11 +7,11 @@ import type { ComponentType } from 'react'
 import type { SimulatedWorkerState, Tab } from '../../cluster/index.ts'
 import type { Examples, RunConfig, RunConfigInput, TrainedModel } from '../../engine/index.ts'
 import type { ViewName } from '../base/state.ts'
-import { MetricsStore } from '../record/metrics/metrics-store.ts'
+import type { MetricsStore } from '../record/metrics/metrics-store.ts'
 import type { KeptRun } from '../record/past-runs/kept-run.ts'
 import type { LabActions } from './actions.ts'
 import type { LessonPlace } from './lessons/place.ts'
-import { SimulatedRun } from './run/simulated-run.ts'
+import type { SimulatedRun } from './run/simulated-run.ts'
 import type { LabState, ScreenName } from './store.ts'
 
 export interface PageExtra {

@@ -65,7 +65,7 @@ async function serve(options: ServeOptions): Promise<void> {
   await makeReady({ build: true })
   // These modules are slow to load, and other commands do not need them.
   const { announcement, lanAddresses, openLan, ownNames } = await import('../lan/index.ts')
-  const { keptRoomSecret, startServer } = await import('../server/index.ts')
+  const { keptRoomSecret, startServer } = await import('../server/server.ts')
   const network = lan ? await openLan(host, undefined, undefined, address) : null
   const relay = network && relayed ? await openRelay(network.addresses, relayPort) : undefined
   const server = await startServer({
@@ -102,7 +102,7 @@ async function serve(options: ServeOptions): Promise<void> {
 }
 
 async function openRelay(addresses: readonly string[], port: number | undefined) {
-  const { startRelay } = await import('../relay/index.ts')
+  const { startRelay } = await import('../relay/relay.ts')
   return startRelay(addresses, port || null, () => process.stderr.write('The relay stopped unexpectedly. Restarting it.\n'))
 }
 

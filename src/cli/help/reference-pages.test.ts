@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it } from 'vitest'
+import { referencePages } from '../../../scripts/tools/reference/pages.ts'
 import { commandExtras } from '../../extras/commands.ts'
 import { labProgram } from '../program.ts'
 import { projectFolder } from '../system/paths.ts'
 import { commandsBelow, examplesOf, namesOf } from './examples.ts'
-import { referencePages } from './reference-pages.ts'
 
 it.each(Object.entries(referencePages(commandExtras)))('%s is what scripts/tools/reference.mts writes', async (file, text) => {
   expect(await readFile(path.join(projectFolder, file), 'utf8')).toBe(text)

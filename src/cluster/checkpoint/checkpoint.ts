@@ -7,18 +7,17 @@ import { z } from 'zod'
 import {
   ConfigError,
   type MetricEvent,
-  NPY_MAGIC,
   type PieceReader,
   parseRunConfig,
   type RunConfig,
   readMetricEvent,
-  readNpyHeader,
   readPastConfig,
   storedConfig,
   yieldToMessages,
 } from '../../engine/index.ts'
 import { crc32, type LinkModel } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/simulation.ts'
+import { NPY_MAGIC, readNpyHeader } from './npy.ts'
 import { readDirectory, readEntry, ZipWriter } from './zip.ts'
 
 /** A run between two rounds, with everything needed to continue it. */

@@ -6,7 +6,7 @@
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
 import { ConfigError, missingClass, parseRunConfig, type RunConfig, roundUp } from '../../engine/index.ts'
 import { MAX_TABS, type PeerId } from '../../p2p/index.ts'
-import { mergedCounts } from '../worker/worker-data.ts'
+import { mergedCounts } from '../datasets/dataset-loader.ts'
 import type { RunStatus, WorkerReport } from './plan.ts'
 import { silentMembers } from './silent.ts'
 import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf } from './workers.ts'

@@ -3,7 +3,7 @@ import type { PeerId, Room } from '../../p2p/index.ts'
 import { type Decision, firstStatus, type HostKnowledge, hasPaused, nextDecision, steer } from './decisions.ts'
 import type { MetricsRelay } from './metrics-relay.ts'
 import { isActive, keepsOut, planOf, type RoomPlan, type RunStatus, readAbout, readAsk, readReport } from './plan.ts'
-import { RoomFields } from './room-extras.ts'
+import type { RoomFields } from './room-extras.ts'
 import { type Candidate, workerOf } from './workers.ts'
 
 /**

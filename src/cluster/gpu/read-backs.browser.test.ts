@@ -3,9 +3,9 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, type RunConfigInput } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
+import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createSimulation } from '../simulation/simulation.ts'
 import { createRunWorker, type Training } from '../worker/run-worker.ts'
-import { datasetLoader } from '../worker/worker-data.ts'
 import { watchDriver } from './driver.fixture.ts'
 import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'
 

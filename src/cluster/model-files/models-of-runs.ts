@@ -12,6 +12,7 @@ import {
   LabError,
   type Lora,
   loraOf,
+  MODEL,
   type Provenance,
   plainModelOf,
   productOf,
@@ -29,7 +30,6 @@ import {
 import { zeroPayload } from '../../p2p/index.ts'
 import type { SimulatedWorkerState } from '../simulation/simulation.ts'
 import { sharedOf } from '../worker/run-model.ts'
-import { MODEL } from '../worker/worker-device.ts'
 
 /** Returns the model that a run has trained: the weights, and what is known about the images. */
 export const trainedIn = (

@@ -1,6 +1,6 @@
 import { expect } from 'vitest'
-import type { Trial, TrialState } from '../../engine/algorithms/from-rule/trial.ts'
-import { findAlgorithm, ruleOf, ruleTextOf, tryRule } from '../../engine/index.ts'
+import { type Trial, type TrialState, tryRule } from '../../app/dashboard/update-rule/try-rule.ts'
+import { findAlgorithm, ruleOf, ruleTextOf } from '../../engine/index.ts'
 
 /** Values of an algorithm's hyperparameters for its reference cases, where those of the defaults do not reach all of it. */
 export const unusualValues: Readonly<Record<string, Record<string, Record<string, unknown>>>> = {

@@ -18,8 +18,8 @@ import {
   type TopologyName,
   topologyNames,
 } from '../../engine/index.ts'
+import { relativeError } from '../../extras/measure/verify/case-result.ts'
 import { runQuadratic } from './quadratic-run.ts'
-import { relativeError } from './result.ts'
 
 // Settings with which two methods are the same, and invariants.
 

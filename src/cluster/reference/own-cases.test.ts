@@ -12,8 +12,8 @@ import {
   pullOf,
   topologyNames,
 } from '../../engine/index.ts'
+import { verifyTrajectory } from '../../extras/measure/verify/trajectory.ts'
 import { inFloat64, unusualValues } from './float64.fixture.ts'
-import { verifyTrajectory } from './trajectory.ts'
 
 // Compares every method with its box, which runs in float64, and with the stored cases of `lab verify`.
 

@@ -10,9 +10,9 @@ import {
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { uniformFrom } from '../../p2p/wire/messages.fixture.ts'
+import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { stragglingBackend } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
-import { datasetLoader } from '../worker/worker-data.ts'
 
 /** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run cluster/bounded-staleness` measures. */
 const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)

@@ -10,8 +10,8 @@ import {
   type RunConfigInput,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
+import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker, type RunWorker } from '../worker/run-worker.ts'
-import { datasetLoader } from '../worker/worker-data.ts'
 
 let backend: Backend
 beforeAll(async () => {

@@ -24,9 +24,9 @@ import {
   type Roster,
   type SimulatedClock,
 } from '../../p2p/index.ts'
+import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
 import { type DataPlace, type DataRun, type RunData, withData } from '../worker/data-loader.ts'
 import { createRunWorker, type RunWorker, type Training, type TrainingFacts } from '../worker/run-worker.ts'
-import { mergedCounts, refuseMissingClass } from '../worker/worker-data.ts'
 import { type SimulatedTime, type SimulationResult, wholeRun } from './whole-run.ts'
 
 /** If the workers' models of text have more parameters together, only the first worker shows its own. */

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, parseRunConfig, type StepEvent } from '../../engine/index.ts'
 import { createMemoryNetwork, type PeerId, type Transport } from '../../p2p/index.ts'
+import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
-import { datasetLoader } from '../worker/worker-data.ts'
 import { type Faults, lossyTransport, noFaults, stragglingBackend } from './fault-injection.ts'
 
 /** Trains two workers, the second with trouble, and returns their events. If a message is lost, it is the first one of that worker. */

@@ -14,11 +14,11 @@ import {
   workloadOf,
 } from '../../engine/index.ts'
 import { DirectLinks, Ledger, type PeerId, type Transport } from '../../p2p/index.ts'
+import { filesAt } from '../datasets/fetch-backbone.ts'
 import { type Machine, type Placement, placeSimulation } from '../simulation/placement.ts'
 import { allSaved, type SimulatedWorkerState } from '../simulation/simulation.ts'
 import { startBatchHelpers } from '../threads/thread-link.ts'
 import { type DataPlace, withData } from '../worker/data-loader.ts'
-import { filesAt } from '../worker/fetch-backbone.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions, type Training } from '../worker/run-worker.ts'
 import { lossyTransport, noFaults, stragglingBackend } from './fault-injection.ts'
 import type { Platform } from './platform.ts'

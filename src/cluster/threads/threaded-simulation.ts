@@ -2,10 +2,10 @@
 
 import { proxy, type Remote, transfer } from 'comlink'
 import type { BackendChoice } from '../../engine/index.ts'
+import { mergedCounts, refuseMissingClass } from '../datasets/dataset-loader.ts'
 import { type SimulatedWorkerState, type Simulation, type SimulationOptions, savedWorker } from '../simulation/simulation.ts'
-import { type SimulatedTime } from '../simulation/whole-run.ts'
+import type { SimulatedTime } from '../simulation/whole-run.ts'
 import type { TrainingFacts } from '../worker/run-worker.ts'
-import { mergedCounts, refuseMissingClass } from '../worker/worker-data.ts'
 import type { ThreadFunctions, ThreadListener, ThreadOrder } from './serve-thread.ts'
 import { type StartThread, ThreadLink } from './thread-link.ts'
 

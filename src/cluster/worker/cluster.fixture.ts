@@ -2,9 +2,9 @@
 
 import { type Backend, chooseBackend, type MetricEvent, openBackend, type RunConfig, type WorkerState } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
+import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { summarize } from '../results/summary.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
-import { datasetLoader } from './worker-data.ts'
 
 export const simd = await openBackend(await chooseBackend('simd'))
 

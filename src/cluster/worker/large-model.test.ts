@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { LARGE_MODEL_SIZE, type LayerGraph, type MetricEvent, parseRunConfig, type WorkerState } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
+import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { hashOfWeights } from '../model-files/models-of-runs.ts'
 import { simd } from './cluster.fixture.ts'
 import { createRunWorker, type RunWorkerOptions } from './run-worker.ts'
-import { datasetLoader } from './worker-data.ts'
 
 const width = Math.ceil(LARGE_MODEL_SIZE / 3_072)
 const graph: LayerGraph = {

@@ -8,24 +8,17 @@ import {
   type Model,
   plainModelOf,
   type RunConfig,
+  type RunModel,
   relaid,
   type Snapshot,
   sharedPart,
   startingFrom,
+  type WorkerData,
   withGroups,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
 import { cifar10Model } from '../model-files/cifar10-model.ts'
-import type { WorkerData } from './data-loader.ts'
 import type { RunWorkerOptions } from './run-worker.ts'
-
-export interface RunModel {
-  model: Model
-  /** its parameters at the beginning of the run */
-  start: Float32Array
-  /** Returns weights as files have them, from all parameters and state of `model`. */
-  weightsOf(whole: Snapshot): Float32Array
-}
 
 /** Simulated workers have the same settings, and need the same model to share its plans and base. */
 const known = new WeakMap<RunConfig, RunModel & { checksum: number }>()

@@ -12,8 +12,8 @@ import {
   type WorkerState,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
+import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { createRunWorker, type RunWorker, type RunWorkerOptions } from './run-worker.ts'
-import { datasetLoader } from './worker-data.ts'
 
 let backend: Backend
 beforeAll(async () => {

@@ -24,15 +24,16 @@ import {
   secretStream,
   Trainer,
   type TrainerParts,
+  WorkerBatches,
+  WorkerDevice,
   type WorkerState,
   weakenedAggregation,
+  withModel,
 } from '../../engine/index.ts'
 import type { PeerId, Roster, Stall, Transport } from '../../p2p/index.ts'
 import type { DataLoader } from './data-loader.ts'
 import { refuseMissingTopology, standInFor } from './partners.ts'
 import { startOf } from './run-model.ts'
-import { WorkerBatches } from './worker-batches.ts'
-import { WorkerDevice, withModel } from './worker-device.ts'
 import { agreesOnLosses, WorkerExchange } from './worker-exchange.ts'
 
 export interface RunWorkerOptions {

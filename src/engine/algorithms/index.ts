@@ -128,9 +128,3 @@ export const optimizerOf = ({ algorithm, optimizer }: { algorithm: AlgorithmConf
 /** Returns with whom the workers of a run exchange. */
 export const partnersOf = ({ algorithm }: { algorithm: AlgorithmConfig }): AlgorithmDefinition['partners'] =>
   findAlgorithm(algorithm)?.partners ?? 'neighbors'
-
-export { LARGE_MODEL_SIZE, Memory, type Remembered } from '../base/memory.ts'
-export type { Equation } from '../rules/typeset.ts'
-export { equationsOf, letter, linesOf, ownMacroOf, ruleTextOf } from './box.ts'
-export { pullOf } from './pull.ts'
-export type { Algorithm, AlgorithmDefinition, AlgorithmParts, Counted, Exchanged, StepContext } from './types.ts'

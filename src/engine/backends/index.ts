@@ -13,6 +13,10 @@ export async function openBackend(choice: BackendChoice): Promise<Backend> {
   return openTfjs(choice)
 }
 
+/** Opens the kernels of the CPU for other work than a run's training. A bundle that needs only this leaves the other backends out. */
+export const openCpu = async (reason: string) =>
+  (await import('./simd/backend.ts')).openSimd({ name: 'simd', reason, adapter: null, hardware: false, selfTest: null })
+
 /** Opens a WebGPU device for other work than a run's training. @throws LabError `backend` */
 export const openGpuBeside = async (choice: BackendChoice) => (await import('./wgsl/backend.ts')).openBeside(choice)
 
@@ -42,21 +46,3 @@ export async function helpWithBatches(port: ThreadPort, backend: BackendName): P
   const { helpWithBatches } = await import('./simd/helpers.ts')
   await helpWithBatches(port, backend)
 }
-
-export { chooseBackend, isOnGpu } from './choose.ts'
-export { findGpu } from './gpu.ts'
-export { plainVectors } from './plain/vector.ts'
-export type { KernelTime, StepProfile } from './step-profile.ts'
-export {
-  type Backend,
-  type BackendChoice,
-  type BackendName,
-  type CompiledName,
-  compiledNames,
-  type EvaluationResult,
-  type ModelRunner,
-  type SelfTest,
-  type ThreadPort,
-  type WgslName,
-} from './types.ts'
-export type { DispatchWork } from './wgsl/estimate.ts'

@@ -56,7 +56,3 @@ export const compressorsOf = (run: ResettingRun & { valueBits: ValueBits }, plac
   compressor: createCompressor(run.compressor, place, run.valueBits),
   resetCompressor: createCompressor(resetCompressorOf(run), place, run.valueBits),
 })
-
-export { blockFrom } from './block.ts'
-export { exactTopK } from './top-k.ts'
-export type { Compressor } from './types.ts'

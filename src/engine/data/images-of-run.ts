@@ -1,5 +1,5 @@
 import { backbone } from './backbone.ts'
-import { type ImageFormat, ownDatasets, pictureSizes } from './dataset.ts'
+import type { ImageFormat, ownDatasets, pictureSizes } from './dataset.ts'
 import { classNamesOf, readLayout, type TableLayout, widthOf } from './layout.ts'
 import { textFormat } from './passages.ts'
 import { rowFormat } from './rows.ts'

@@ -11,8 +11,6 @@ import { tabular } from './tabular.ts'
 import { text } from './text.ts'
 import { bitsPerCharacter, isText } from './text-runs.ts'
 
-export * from './modality.ts'
-
 export const modalities = { images, text, tabular, embeddings }
 export type Modality = (typeof modalities)[keyof typeof modalities]
 

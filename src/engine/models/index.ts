@@ -100,27 +100,3 @@ export function innerMatrices({ nodes }: Model, group?: Group): Matrix[] {
       return [{ offset, rows: size / columns, columns }]
     })
 }
-
-export { ModelBuilder } from './builder.ts'
-export { isPretrained, loraOf, targetsIn } from './dinov2.ts'
-export { isTextModel, textModelNames } from './gpt.ts'
-export { hasGroups, relaid, sharedPart, sizeOfGroup, withGroups } from './groups.ts'
-export {
-  addStep,
-  headOfGraph,
-  IMPORT_LIMITS,
-  isImported,
-  isOnnxFile,
-  type LayerGraph,
-  normalizations,
-  type OriginalTensor,
-  readLayerGraph,
-  type Step,
-  withoutSteps,
-} from './imported.ts'
-export { commonParameters, initialParameters, initialState } from './initialize.ts'
-export { DEFAULT_LAYERS } from './own-layers.ts'
-export { rowModelNames } from './rows.ts'
-export type { AttentionMask, DataShape, Layer, Lora, Model, ModelExtras, Node, Parameter, StateSlot } from './types.ts'
-export { WHITENED } from './types.ts'
-export { productsOf } from './whitening.ts'

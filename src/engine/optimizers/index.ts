@@ -61,6 +61,3 @@ export function localStep(
   }
   return Object.assign(take, { restart })
 }
-
-export { ADAM_BOX } from './adam.ts'
-export { MUON_BOX, MUON_SGD_BOX } from './muon.ts'

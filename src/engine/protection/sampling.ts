@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { type AlgorithmConfig, findAlgorithm } from '../algorithms/index.ts'
 import { randomStream, shuffle } from '../base/random.ts'
-import { hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS, privacySchema } from './privacy.ts'
+import { hasSecureAggregation, MIN_SECURE_AGGREGATION_WORKERS, type privacySchema } from './privacy.ts'
 
 /** What decides who takes part in a round. */
 export interface Sampled {

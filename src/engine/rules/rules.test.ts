@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
+import { tryRule } from '../../app/dashboard/update-rule/try-rule.ts'
+import { ruleApart as apart, ruleInOneLine as inOneLine, numbersInRule as numbersIn, withNumber } from '../../library/index.ts'
 import { ruleAlgorithm } from '../algorithms/from-rule/algorithm.ts'
-import { tryRule } from '../algorithms/from-rule/trial.ts'
 import type { SettlingContext } from '../algorithms/types.ts'
 import { plainVectors } from '../backends/plain/vector.ts'
 import { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
-import { apart, inOneLine, numbersIn, withNumber } from './lines.ts'
 import { ruleOf } from './read.ts'
 import { type Expression, readRule } from './syntax.ts'
 

@@ -14,7 +14,7 @@ import { localStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
-import { labLoop, SEED } from './training-loop.ts'
+import { labLoop, loopSettings } from './training-loop.ts'
 import { cpuStepMs, gpuStepMs, type Workload, workloadOf } from './workload.ts'
 
 export interface RunSpeed {
@@ -87,7 +87,7 @@ async function updateSeconds(config: RunConfig, backend: Backend, model: Model):
   const [x, gradient] = [memory.scratch(), memory.scratch()]
   const takeStep = localStep({ memory, optimizer, matrices: innerMatrices(model), inFloat32: behaviorOf(config).orthogonalizesInFloat32 })
   return fastestSeconds(async () => {
-    gradient.write(commonParameters(model, SEED))
+    gradient.write(commonParameters(model, loopSettings.seed))
     await takeStep(x, gradient, config)
     await x.gpu?.readPart(0, 1)
   }).finally(() => memory.dispose())

@@ -4,11 +4,8 @@ import type { Batch } from '../data/stored-images.ts'
 import { commonParameters } from '../models/initialize.ts'
 import type { Model } from '../models/types.ts'
 
-/** Every engine computes m = MOMENTUM m + g; x = x - LEARNING_RATE m. */
-export const MOMENTUM = 0.9
-export const LEARNING_RATE = 0.01
-/** Seed of the initial parameters. */
-export const SEED = 1
+/** Every engine computes m = momentum m + g; x = x - learningRate m, from the initial parameters of this seed. */
+export const loopSettings = { momentum: 0.9, learningRate: 0.01, seed: 1 }
 
 /** Trains one model on the same batch again and again. */
 export interface TrainingLoop {
@@ -36,11 +33,11 @@ export async function labLoop(backend: Backend, model: Model, batch: Batch, toge
     throw error
   })
   const [x, m, gradient] = [runner.space.zeros(), runner.space.zeros(), runner.space.zeros()]
-  x.write(commonParameters(model, SEED))
+  x.write(commonParameters(model, loopSettings.seed))
   const begin = async () => {
     await runner.gradient(x, batch, gradient)
-    m.scale(MOMENTUM).add(1, gradient)
-    x.add(-LEARNING_RATE, m)
+    m.scale(loopSettings.momentum).add(1, gradient)
+    x.add(-loopSettings.learningRate, m)
   }
   return {
     selfTest,

@@ -1,7 +1,5 @@
 /** The largest number of classes for models of own images, because a label is one byte. */
 export const MAX_CLASSES = 256
-/** The largest number of classes that a room can be taught, each with a card on the screen. */
-export const MAX_TAUGHT = 20
 /** The largest number of characters in the name of a class. All other places take it from here. */
 export const MAX_CLASS_NAME_LENGTH = 100
 

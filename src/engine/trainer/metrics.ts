@@ -53,11 +53,3 @@ export function explainedIn(confusion: readonly Uint32Array[]): number {
   const spread = squares(counts, mean)
   return spread === 0 ? 0 : Math.max(0, 1 - sum(confusion.map(squares)) / spread)
 }
-
-/** The 95 % Wilson score interval of an accuracy. It covers the choice of test examples, not the seed of training. */
-export function wilsonInterval(right: number, count: number): [number, number] {
-  const z = 1.959964
-  const half = z * Math.sqrt((right * (count - right)) / count + (z * z) / 4)
-  const [low, high] = [-half, half].map((side) => (right + (z * z) / 2 + side) / (count + z * z))
-  return [Math.max(0, low), Math.min(1, high)]
-}

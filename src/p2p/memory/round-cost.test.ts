@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
+import { roundCost } from '../../../scripts/bench/round-cost.ts'
 import { graphOf, mixingMatrix, topologyNames } from '../../engine/index.ts'
 import { totalBytes } from '../wire/ledger.ts'
-import { roundCost } from './round-cost.ts'
 import type { LinkModel } from './simulated-time.ts'
 import { members, swarm } from './swarm.fixture.ts'
 

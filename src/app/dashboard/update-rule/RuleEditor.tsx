@@ -1,6 +1,7 @@
 import { Group, Textarea, TextInput } from '@mantine/core'
 import { useRef } from 'react'
-import { nameOfRule, numbersInRule, ruleOf, withNumber, withRuleName } from '../../../engine/index.ts'
+import { ruleOf } from '../../../engine/index.ts'
+import { nameOfRule, numbersInRule, withNumber, withRuleName } from '../../../library/index.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
 import { updateRuleTexts } from './texts.ts'

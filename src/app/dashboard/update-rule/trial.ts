@@ -1,4 +1,5 @@
-import { type AlgorithmConfig, findAlgorithm, mixingMatrix, ruleOf, ruleTextOf, type TopologyName, tryRule } from '../../../engine/index.ts'
+import { type AlgorithmConfig, findAlgorithm, mixingMatrix, ruleOf, ruleTextOf, type TopologyName } from '../../../engine/index.ts'
+import { tryRule } from './try-rule.ts'
 
 const WORKERS = 6
 const DIMENSION = 6

@@ -1,14 +1,13 @@
 import { proxy } from 'comlink'
+import { listOpfsDatasets, type OpfsProgress } from '../../../cluster/index.ts'
 import {
   cifarFilesAmong,
   datasetFormats,
   idxFileName,
   idxFormatOfFile,
   isFormatName,
-  listOpfsDatasets,
   messageOf,
   missingIdxFiles,
-  type OpfsProgress,
 } from '../../../engine/index.ts'
 import { type DatasetStatus, plannedIn } from '../../../library/index.ts'
 import { followDatasets } from '../../base/datasets.ts'

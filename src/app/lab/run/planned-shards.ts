@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from 'react'
+import { browserDatasets } from '../../../cluster/index.ts'
 import {
   asSentence,
-  browserDatasets,
   type Dataset,
   LabError,
   loadShardSample,

@@ -1,5 +1,5 @@
 import { type Cores, type DataSource, filesAt, type StartThread, serveThread } from '../../../cluster/index.ts'
-import { type ThreadPort } from '../../../engine/index.ts'
+import type { ThreadPort } from '../../../engine/index.ts'
 import { usableLocks } from '../../base/locks.ts'
 
 const LOCK = 'tabswarm core'

@@ -1,5 +1,5 @@
-import { exchangeSecondsPerStep, findLimit } from '../../../cluster/index.ts'
-import { measureRunSpeed, type OpfsProgress, prepareInOpfs, type RunConfig, type RunSpeed } from '../../../engine/index.ts'
+import { exchangeSecondsPerStep, findLimit, type OpfsProgress, prepareInOpfs } from '../../../cluster/index.ts'
+import { measureRunSpeed, type RunConfig, type RunSpeed } from '../../../engine/index.ts'
 import { browserName } from './browser-name.ts'
 import { browserTunings } from './tuning-store.ts'
 

@@ -1,4 +1,4 @@
-import { type WorkerAlive, type WorkerCommand, type WorkerEvent } from '../../../cluster/index.ts'
+import type { WorkerAlive, WorkerCommand, WorkerEvent } from '../../../cluster/index.ts'
 import { pageTexts } from '../../base/texts/page.ts'
 import { startScript } from './job-thread.ts'
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { parseRunConfig, type RunConfigInput, withRuleName } from '../../../engine/index.ts'
+import { parseRunConfig, type RunConfigInput } from '../../../engine/index.ts'
+import { withRuleName } from '../../../library/index.ts'
 import { changeText, differenceText, differingFields, namesAmong, onlyDifference } from './difference.ts'
 import { runTitle } from './kept-run.ts'
 

@@ -1,15 +1,15 @@
+import { hasClients, modalities, type Nouns, type RunConfig, shortened } from '../../../engine/index.ts'
 import {
-  hasClients,
-  modalities,
-  type Nouns,
+  activeFields,
+  draftOf,
+  fieldValue,
+  isAsked,
+  isFileContent,
   nameOfRule,
-  type RunConfig,
   ruleApart,
   ruleInOneLine,
   ruleLabel,
-  shortened,
-} from '../../../engine/index.ts'
-import { activeFields, draftOf, fieldValue, isAsked, isFileContent } from '../../../library/index.ts'
+} from '../../../library/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
 import { chartTexts } from '../charts/texts.ts'

@@ -18,13 +18,13 @@ import {
   findAlgorithm,
   hasClients,
   meanOf,
-  nameOfRule,
   partnersOf,
   type RunConfig,
   scores,
   taskOf,
   userDataOf,
 } from '../../../engine/index.ts'
+import { nameOfRule } from '../../../library/index.ts'
 import { formatBits, formatNumber, formatPercent } from '../../base/format.ts'
 import type { ShownRoom, ShownRun } from '../../base/state.ts'
 import { shortLabel } from '../../base/texts/labels.ts'

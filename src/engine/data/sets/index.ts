@@ -5,10 +5,6 @@ import { emnist, emnistFormats } from './emnist.ts'
 import type { FileFormat } from './file-format.ts'
 import { type IdxFormat, idx, mnistFormats, officialNameIn } from './idx.ts'
 
-export { type CifarFormat, cifarFilesAmong, cifarFormats } from './cifar-formats.ts'
-export type { IdxFormat } from './idx.ts'
-export { matVariables } from './mat.ts'
-
 /** All data sets that are prepared from official files. Form, flags, links, sweeps and `lab datasets` know them from here. */
 export const datasetFormats = { ...cifarFormats, ...mnistFormats, ...emnistFormats }
 export type FormatName = keyof typeof datasetFormats

@@ -80,7 +80,7 @@ function showCommand(): Command {
       if (!['runs', 'summary.json'].some((name) => existsSync(path.join(folder, name))))
         throw new ResultsError(`got ${JSON.stringify(folder)}, which contains no sweep; expected the folder that was given as --out`)
       await makeReady({ build: true })
-      const { startServer } = await import('../../../cli/server/index.ts')
+      const { startServer } = await import('../../../cli/server/server.ts')
       const { sweepRoutes } = await import('./sweep/routes.ts')
       const server = await startServer({ routes: sweepRoutes(folder) })
       const page = `${server.url}sweep.html?follow`

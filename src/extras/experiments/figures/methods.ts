@@ -8,14 +8,13 @@ import {
   nounsOf,
   type RunConfig,
   readPastConfig,
-  ruleInOneLine,
-  ruleLabel,
   type StepOrRound,
   scores,
   speeches,
   taskOf,
   userDataOf,
 } from '../../../engine/index.ts'
+import { ruleInOneLine, ruleLabel } from '../../../library/index.ts'
 import type { SweepSummary } from '../sweep/sweep-summary.ts'
 import type { Figure } from './figure.ts'
 

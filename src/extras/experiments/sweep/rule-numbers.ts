@@ -1,7 +1,7 @@
 /* Numbers of a typed rule as settings of a sweep: `algorithm.rule.beta: [0.5, 0.9]` writes each value into the rule’s line `beta = 0.9`. */
 
-import { ConfigError, numbersInRule, type RunConfig, readAllowed, ruleInOneLine, withNumber } from '../../../engine/index.ts'
-import { allFields, type Draft, runFields } from '../../../library/index.ts'
+import { ConfigError, type RunConfig, readAllowed } from '../../../engine/index.ts'
+import { allFields, type Draft, numbersInRule, ruleInOneLine, runFields, withNumber } from '../../../library/index.ts'
 
 const RULE = 'algorithm.rule'
 const usualRule = String(allFields(runFields).find(({ path }) => path === RULE)?.initial)

@@ -1,6 +1,6 @@
 import { type Evaluation, type RunSummary, sentByClients } from '../../../cluster/index.ts'
-import { isPersonalized, meanOf, ruleInOneLine, storedConfig } from '../../../engine/index.ts'
-import { csvOf, markdownTable } from '../../../library/index.ts'
+import { isPersonalized, meanOf, storedConfig } from '../../../engine/index.ts'
+import { csvOf, markdownTable, ruleInOneLine } from '../../../library/index.ts'
 import type { Settings, SweepPlan } from './plan.ts'
 import type { SweepSummary } from './sweep-summary.ts'
 import { chosenOf, type Records, type RunRecord } from './tuning.ts'

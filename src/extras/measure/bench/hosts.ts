@@ -39,7 +39,7 @@ export function nodeHost(): BenchHost {
 /** Builds a page in the same way as the lab's own pages, and opens it in headless Chromium. */
 export async function chromiumHost({ softwareGpu = false } = {}): Promise<BenchHost> {
   // The server is slow to load, and not needed to measure in Node.
-  const { startServer } = await import('../../../cli/server/index.ts')
+  const { startServer } = await import('../../../cli/server/server.ts')
   // The lab need not be built, because this function builds its own page.
   await makeReady({ chromium: true })
   const folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-bench-'))

@@ -3,10 +3,11 @@ import { Command, Option } from 'commander'
 import { oneOf } from '../../../cli/flags/flag-values.ts'
 import { launchChromium, SOFTWARE_GPU_HELP } from '../../../cli/system/chromium.ts'
 import { makeReady } from '../../../cli/system/set-up.ts'
-import { type CaseResult, type HandedCase, type VerifyPort, verifyTrajectory } from '../../../cluster/index.ts'
 import { backendNames, chooseBackend, isOnGpu, openBackend, type RunConfig } from '../../../engine/index.ts'
+import type { CaseResult, HandedCase, VerifyPort } from '../verify/case-result.ts'
 import { type CaseFile, readCase, readModelCase } from '../verify/cases.ts'
 import { verifyModelCase } from '../verify/model-case.ts'
+import { verifyTrajectory } from '../verify/trajectory.ts'
 
 /** `lab verify FILE...`: computes reference cases on a backend, and prints a line for each. */
 export function verifyCommand(): Command {
@@ -67,7 +68,7 @@ async function inNode(name: RunConfig['backend']): Promise<CaseRunner> {
 /** For the backends that need WebGPU or WebGL. */
 async function inChromium(name: RunConfig['backend'], softwareGpu?: boolean): Promise<CaseRunner> {
   // The server is slow to load, and the backends of Node do without it.
-  const { startServer } = await import('../../../cli/server/index.ts')
+  const { startServer } = await import('../../../cli/server/server.ts')
   await makeReady({ chromium: true, build: true })
   const server = await startServer()
   const browser = await launchChromium({ softwareGpu })

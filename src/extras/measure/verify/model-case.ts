@@ -4,7 +4,6 @@
  */
 
 import { z } from 'zod'
-import { type CaseResult, type Measure, relativeError, relativeMaximum, resultOf } from '../../../cluster/index.ts'
 import {
   type Backend,
   type Batch,
@@ -15,6 +14,7 @@ import {
   modelNames,
   type Vector,
 } from '../../../engine/index.ts'
+import { type CaseResult, type Measure, relativeError, relativeMaximum, resultOf } from './case-result.ts'
 
 /** A model case and the contents of its files. */
 export interface ModelCaseFiles {

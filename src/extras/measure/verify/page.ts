@@ -1,6 +1,7 @@
-import { type VerifyPort, verifyTrajectory } from '../../../cluster/index.ts'
 import { type Backend, chooseBackend, openBackend } from '../../../engine/index.ts'
+import type { VerifyPort } from './case-result.ts'
 import { verifyModelCase } from './model-case.ts'
+import { verifyTrajectory } from './trajectory.ts'
 
 let backend: Backend | null = null
 

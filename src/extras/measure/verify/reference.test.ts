@@ -1,9 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { resultOf, verifyTrajectory } from '../../../cluster/index.ts'
 import { type AlgorithmDefinition, algorithms, type Backend, chooseBackend, modelNames, openBackend } from '../../../engine/index.ts'
+import { resultOf } from './case-result.ts'
 import { verifyModelCase } from './model-case.ts'
+import { verifyTrajectory } from './trajectory.ts'
 
 const reference = path.resolve(import.meta.dirname, '../../../../../shared/reference')
 const hasReference = existsSync(reference)

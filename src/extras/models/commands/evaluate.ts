@@ -22,7 +22,6 @@ import {
   sum,
   type TrainedModel,
   userDataOf,
-  wilsonInterval,
 } from '../../../engine/index.ts'
 import { runOfFolder } from '../../own-data/commands/images/run-of-folder.ts'
 import { openEmbedder } from '../../own-data/embeddings/embeddings.ts'
@@ -183,4 +182,12 @@ function textOf({
       ? ['--json has the confusion matrix.']
       : ['confusion matrix: true classes in rows, predicted ones in columns', ...matrix]),
   ].join('\n')
+}
+
+/** The 95 % Wilson score interval of an accuracy. It covers the choice of test examples, not the seed of training. */
+function wilsonInterval(right: number, count: number): [number, number] {
+  const z = 1.959964
+  const half = z * Math.sqrt((right * (count - right)) / count + (z * z) / 4)
+  const [low, high] = [-half, half].map((side) => (right + (z * z) / 2 + side) / (count + z * z))
+  return [Math.max(0, low), Math.min(1, high)]
 }

@@ -12,7 +12,7 @@ import {
   perTab,
   planOf,
   type RoomExtra,
-  RunCoordinator,
+  type RunCoordinator,
   workersFrom,
 } from '../../../cluster/index.ts'
 import { isImported, type RunConfig, type RunConfigInput, readProvenance } from '../../../engine/index.ts'

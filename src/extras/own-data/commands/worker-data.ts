@@ -2,7 +2,7 @@
 
 import { concatBytes } from '@noble/hashes/utils.js'
 import type { Command } from 'commander'
-import { Tab } from '../../../cluster/index.ts'
+import type { Tab } from '../../../cluster/index.ts'
 import { ConfigError, imagesOf, pictureSizes, resolve, shown } from '../../../engine/index.ts'
 import { auditOf, bring } from '../library/bring.ts'
 import type { OwnData } from '../library/data.ts'

@@ -5,6 +5,7 @@ import {
   embeddingModel,
   type ImageShape,
   imageBytes,
+  openCpu,
   resized,
   rowByte,
   withBackbone,
@@ -23,8 +24,7 @@ export const EMBEDDED_TOGETHER = 8
  * @example const embedding = await (await openBackbone(packed))(image, [64, 64, 3])
  */
 export async function openBackbone(packed: Uint8Array, gpu?: Backend): Promise<Embed> {
-  const { openSimd } = await import('../../../engine/backends/simd/backend.ts')
-  const backend = gpu ?? (await openSimd({ name: 'simd', reason: 'to embed images', adapter: null, hardware: false, selfTest: null }))
+  const backend = gpu ?? (await openCpu('to embed images'))
   const runner = backend.runner(withBackbone(embeddingModel(), packed))
   if (gpu) await runner.prepare(EMBEDDED_TOGETHER, undefined, 0)
   const nothingTrained = runner.space.zeros()

@@ -1,4 +1,4 @@
-import { type ImageShape, type ImageSize } from '../../../engine/index.ts'
+import type { ImageShape, ImageSize } from '../../../engine/index.ts'
 
 /** red, green and blue */
 const CHANNELS = 3

@@ -1,10 +1,15 @@
-import { type Backend, type Model, type ModelRunner, modelOf, type TrainedModel, type Vector, withBackbone } from '../../../engine/index.ts'
+import {
+  type Backend,
+  type Model,
+  type ModelRunner,
+  modelOf,
+  openCpu,
+  type TrainedModel,
+  type Vector,
+  withBackbone,
+} from '../../../engine/index.ts'
 
 let opened: Promise<Backend> | null = null
-const open = async () => {
-  const { openSimd } = await import('../../../engine/backends/simd/backend.ts')
-  return openSimd({ name: 'simd', reason: 'to use a trained model', adapter: null, hardware: false, selfTest: null })
-}
 /** Each model that has been opened, with its base. */
 const inUse = new Map<Model, Model>()
 
@@ -18,7 +23,7 @@ export interface OpenModel {
 
 /** Opens a trained model on the CPU. Works in a page, a worker and Node. A fine-tuned one needs the packed backbone, once. */
 export async function openOnCpu(trained: TrainedModel, loadBackbone?: () => Promise<Uint8Array>): Promise<OpenModel> {
-  opened ??= open()
+  opened ??= openCpu('to use a trained model')
   const backend = await opened
   const plain = modelOf(trained)
   if (plain.base && !loadBackbone) throw new Error(`${plain.name} needs the pretrained backbone`)

@@ -8,7 +8,6 @@ import {
   type DataRun,
   datasetLoader,
   type RunData,
-  type WorkerData,
   withFeatureSkew,
 } from '../../../cluster/index.ts'
 import {
@@ -17,7 +16,6 @@ import {
   classCountsOf,
   clientsInMemory,
   type Examples,
-  fingerprintOf,
   imagesOf,
   LabError,
   modalityOf,
@@ -25,9 +23,11 @@ import {
   shownImagesOf,
   sum,
   userDataOf,
+  type WorkerData,
 } from '../../../engine/index.ts'
 import { imagesToEmbed } from '../embeddings/duration.ts'
 import { type EmbedAll, openEmbedder, withProgress } from '../embeddings/embeddings.ts'
+import { fingerprintOf } from '../pipeline/fingerprint.ts'
 import { splitExamples } from '../pipeline/split.ts'
 
 export function openOwnData(run: DataRun, place: DataPlace): RunData {

@@ -1,7 +1,7 @@
 import type { Launch } from '../../../app/lab/extras.ts'
 import { pastRunTexts } from '../../../app/lab/past-runs/texts.ts'
 import { addToLog, useLab } from '../../../app/lab/store.ts'
-import { RunRefused, Tab } from '../../../cluster/index.ts'
+import { RunRefused, type Tab } from '../../../cluster/index.ts'
 import {
   type Examples,
   modalityOf,

@@ -6,7 +6,6 @@ import {
   differentialPrivacyOf,
   type Examples,
   examplesAt,
-  fingerprintOf,
   LabError,
   MIN_EXAMPLES,
   nounsOf,
@@ -21,6 +20,7 @@ import {
   sum,
 } from '../../../engine/index.ts'
 import { firstCopies } from './duplicates.ts'
+import { fingerprintOf } from './fingerprint.ts'
 import { dealtTests, USE } from './given-split.ts'
 import { setAside } from './split.ts'
 

@@ -1,7 +1,7 @@
 /* What the tabs of a room tell each other about their own data: how much they have, and never what it is. */
 
 import { z } from 'zod'
-import { type HostRequest, type RoomExtra, RunCoordinator } from '../../../cluster/index.ts'
+import type { HostRequest, RoomExtra, RunCoordinator } from '../../../cluster/index.ts'
 import { MIN_EXAMPLES, readLayout, sum, userDataOf } from '../../../engine/index.ts'
 import { type ColumnChoice, columnChoiceSchema, fitsLayout } from '../tables/fit.ts'
 import { outlineSchema } from '../tables/outline.ts'

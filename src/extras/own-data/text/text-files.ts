@@ -5,7 +5,8 @@
  */
 
 import { concatBytes } from '@noble/hashes/utils.js'
-import { decodeAs, named, olderEncoding, shortened, TextError, textStream } from '../../../engine/index.ts'
+import { decodeAs, named, shortened, TextError, textStream } from '../../../engine/index.ts'
+import { olderEncoding } from './older-encodings.ts'
 
 /** Why a file is not among the texts. */
 type WhyNoText = 'formatted' | 'encoding' | 'no text' | 'empty' | 'other name' | 'there already' | 'unreadable'

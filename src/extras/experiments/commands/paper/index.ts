@@ -11,12 +11,6 @@ import { prSgd } from './claims/pr-sgd.ts'
 import { serverSteps } from './claims/server-steps.ts'
 import { ump } from './claims/ump.ts'
 
-export { chosenPlan, issueOfOnly, isWanted, keepSummary, type Only, parseOnly, readKnownRuns, Seeds } from './chosen-runs.ts'
-export { type Claim, planOfClaim, type Scale, scales, scalesOf, usualSeeds, type WantedSettings } from './claim.ts'
-export { type Beside, besideCells, besideHeader, besidePublished, besideText } from './published.ts'
-export { comparedText, countsText, differenceText, mapText, publishedPoints, publishedText, verdictText } from './text.ts'
-export { type Compared, type ComparedMap, judge, pairedDifference, together } from './verdict.ts'
-
 /** Claims of papers that runs can test, and benchmarks that the field cites. */
 export const claims: readonly Claim[] = [
   gmcTables,

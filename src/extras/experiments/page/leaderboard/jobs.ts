@@ -1,4 +1,4 @@
-import { browserDatasets } from '../../../../engine/index.ts'
+import { browserDatasets } from '../../../../cluster/index.ts'
 import { dataSha256Of } from '../../leaderboard/record.ts'
 
 export const jobs = {

@@ -40,7 +40,10 @@ export const isRecord = (json: unknown): boolean => /^"tabswarm\/record\//.test(
 
 /** Shows what a record claims. Nothing is trained before the user asks for it. @throws ConfigError */
 export async function openRecord(json: unknown): Promise<void> {
-  const { readRecord, verdictOfSettings } = await import('../../leaderboard/index.ts')
+  const [{ readRecord }, { verdictOfSettings }] = await Promise.all([
+    import('../../leaderboard/record.ts'),
+    import('../../leaderboard/outcome.ts'),
+  ])
   const record = readRecord(json)
   useRecord.setState({ shown: { kind: 'opened', record, check: verdictOfSettings(record) ?? 'waiting' } })
   leaveFront()

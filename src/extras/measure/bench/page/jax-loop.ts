@@ -1,5 +1,5 @@
 import { blockUntilReady, defaultDevice, init, jit, lax, nn, numpy as np, tree, valueAndGrad } from '@jax-js/jax'
-import { initialParameters, LEARNING_RATE, MOMENTUM, type Model, SEED, type TrainingLoop } from '../../../../engine/index.ts'
+import { initialParameters, loopSettings, type Model, type TrainingLoop } from '../../../../engine/index.ts'
 
 type JaxArrays = Record<string, np.Array>
 
@@ -19,8 +19,8 @@ export async function jaxLoop(device: 'webgpu' | 'wasm', model: Model, batch: No
     const [loss, gradient] = valueAndGrad((at: JaxArrays) => meanCrossEntropy(model, at, images, labels))(tree.ref(x))
     const next = { x: {} as JaxArrays, m: {} as JaxArrays }
     for (const { name } of model.parameters) {
-      next.m[name] = m[name].mul(MOMENTUM).add(gradient[name])
-      next.x[name] = x[name].sub(next.m[name].ref.mul(LEARNING_RATE))
+      next.m[name] = m[name].mul(loopSettings.momentum).add(gradient[name])
+      next.x[name] = x[name].sub(next.m[name].ref.mul(loopSettings.learningRate))
     }
     return { loss, ...next }
   })
@@ -56,7 +56,7 @@ function meanCrossEntropy(model: Model, at: JaxArrays, images: np.Array, labels:
 
 /** The lab's initial parameters, with convolution weights as [out, in, kernel row, kernel column]. */
 function parametersOf(model: Model): JaxArrays {
-  const flat = initialParameters(model, SEED)
+  const flat = initialParameters(model, loopSettings.seed)
   return Object.fromEntries(
     model.parameters.map(({ name, shape, offset, size }) => {
       const values = np.array(flat.slice(offset, offset + size)).reshape(shape)

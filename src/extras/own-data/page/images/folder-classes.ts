@@ -1,7 +1,7 @@
-import { foldedName, LabError, MAX_TAUGHT } from '../../../../engine/index.ts'
+import { foldedName, LabError } from '../../../../engine/index.ts'
 import { alikeNames, type FolderOfClasses, type LeftOut } from '../../images/image-folder.ts'
 import { findClasses } from '../../images/image-labels.ts'
-import { nameProblem, type TaughtClass } from '../../room/taught-classes.ts'
+import { MAX_TAUGHT, nameProblem, type TaughtClass } from '../../room/taught-classes.ts'
 import type { DroppedPictures } from './image-files.ts'
 import { teachTexts as words } from './texts.ts'
 

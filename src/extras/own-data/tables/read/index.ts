@@ -4,9 +4,6 @@ import { LabError, TextError } from '../../../../engine/index.ts'
 import type { Table } from '../table.ts'
 import type { Wishes } from './wishes.ts'
 
-export { meansMissing } from './cells.ts'
-export * from './wishes.ts'
-
 export interface ReadOptions extends Wishes {
   /** the sheet of an Excel file; without it, the largest one */
   sheet?: string

@@ -1,16 +1,8 @@
 /* NumPy's .npz, a ZIP file of arrays: `x_train` and `y_train` as in Keras, or `train_images` and `train_labels` as in MedMNIST. */
 
 import { openPieces } from '../../../../../cli/system/read-files.ts'
-import {
-  MAX_NPY_HEADER_BYTES,
-  type NpyHeader,
-  named,
-  readNpyHeader,
-  shown,
-  TextError,
-  unpackZip,
-  type ZippedFile,
-} from '../../../../../engine/index.ts'
+import { MAX_NPY_HEADER_BYTES, type NpyHeader, readNpyHeader } from '../../../../../cluster/index.ts'
+import { named, shown, TextError, unpackZip, type ZippedFile } from '../../../../../engine/index.ts'
 import { imagesInArray, labelsFor, type PackedImages, type Reader, type Reserve } from './reader.ts'
 
 const IMAGES = /(?:^|_)(?:x|images?|data)(?=_|$)/i

@@ -8,12 +8,12 @@ import {
   type Modality,
   modalities,
   tryResolve,
-  WHY_NO_CLIENTS,
   WHY_NO_QUEUE,
   WRONG_VALUE,
   writtenName,
-} from '../../engine/index.ts'
-import { markdownTable } from '../../library/index.ts'
+} from '../../../src/engine/index.ts'
+import { WHY_NO_CLIENTS } from '../../../src/engine/modalities/index.ts'
+import { markdownTable } from '../../../src/library/index.ts'
 
 const all: Modality[] = Object.values(modalities)
 

@@ -6,8 +6,9 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
 import { type IDBPDatabase, openDB } from 'idb'
-import { backbone, browserDatasets, LabError, messageOf, packBackbone, sleep } from '../../engine/index.ts'
-import type { DataPlace } from './data-loader.ts'
+import { backbone, LabError, messageOf, packBackbone, sleep } from '../../engine/index.ts'
+import type { DataPlace } from '../worker/data-loader.ts'
+import { browserDatasets } from './fetch-dataset.ts'
 
 const { packed, published } = backbone
 

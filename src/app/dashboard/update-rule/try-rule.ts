@@ -3,12 +3,15 @@
  * one matrix with a row for each worker. It shares no vectors, messages or exchange with training, so it can also check the algorithms of the lab.
  */
 
-import { Memory } from '../../base/memory.ts'
-import type { Message } from '../../base/message.ts'
-import type { Vector } from '../../base/vector.ts'
-import type { Rule } from '../../rules/read.ts'
-import type { AlgorithmParts, StepContext } from '../types.ts'
-import { ruleAlgorithm } from './algorithm.ts'
+import {
+  type AlgorithmParts,
+  Memory,
+  type Message,
+  type Rule,
+  ruleAlgorithm,
+  type StepContext,
+  type Vector,
+} from '../../../engine/index.ts'
 
 type Rows = number[][]
 

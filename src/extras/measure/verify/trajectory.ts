@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { type Backend, blockFrom, type Compressor, exactTopK, findAlgorithm, optimizerSchema } from '../../engine/index.ts'
-import { meanEvaluationPoint, runQuadratic } from './quadratic-run.ts'
-import { type CaseResult, type Measure, relativeError, resultOf } from './result.ts'
+import { meanEvaluationPoint, runQuadratic } from '../../../cluster/index.ts'
+import { type Backend, blockFrom, type Compressor, exactTopK, findAlgorithm, optimizerSchema } from '../../../engine/index.ts'
+import { type CaseResult, type Measure, relativeError, resultOf } from './case-result.ts'
 
 const matrix = z.array(z.array(z.number()))
 

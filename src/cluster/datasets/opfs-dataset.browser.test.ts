@@ -1,11 +1,11 @@
 import { zipSync } from 'fflate'
 import { afterEach, expect, it, vi } from 'vitest'
+import { IMAGE_BYTES, officialArchive } from '../../engine/data/sets/cifar.fixture.ts'
+import { recordBytesOf } from '../../engine/data/sets/cifar.ts'
+import { gzipped, idxFiles } from '../../engine/data/sets/idx.fixture.ts'
+import { idxFormats } from '../../engine/data/sets/index.ts'
+import { cifarFormats, missingIdxFiles } from '../../engine/index.ts'
 import { listOpfsDatasets, openOpfsDataset, prepareInOpfs } from './opfs-dataset.ts'
-import { IMAGE_BYTES, officialArchive } from './sets/cifar.fixture.ts'
-import { recordBytesOf } from './sets/cifar.ts'
-import { cifarFormats } from './sets/cifar-formats.ts'
-import { gzipped, idxFiles } from './sets/idx.fixture.ts'
-import { idxFormats, missingIdxFiles } from './sets/index.ts'
 
 const { cifar10 } = cifarFormats
 

@@ -1,4 +1,4 @@
-import type { RunConfig } from '../../engine/index.ts'
+import type { RunConfig } from '../../../engine/index.ts'
 /** Result of one reference case, which is one line of `lab verify`. */
 export type CaseResult =
   | { id: string; status: 'passed' | 'failed'; error: number; tolerance: number; detail: string }

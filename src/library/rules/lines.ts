@@ -1,7 +1,6 @@
 /* A rule as text, in which people change numbers and look for what has changed. What it means is not asked here. */
 
-import { BETWEEN } from './steps.ts'
-import { MAX_CHARACTERS } from './syntax.ts'
+import { BETWEEN, MAX_CHARACTERS } from '../../engine/index.ts'
 
 /** What stands in a number as people type it: 0,9 and 1 002 and −1e-3. A comma at the end of a line may be half of one. */
 const TYPED = String.raw`(?:[-+−\p{Nd}.e]|,(?=\p{Nd}|[^\S\n]*(?:$|[,\n]))|[^\S\n](?=\p{Nd}{3}(?!\p{Nd})))*`

@@ -1,11 +1,17 @@
 /* Data sets that a browser has prepared from official files and keeps in its own storage, so that they work without a server. */
 
-import { LabError } from '../base/errors.ts'
-import type { Dataset, DatasetManifest, PublishedSet } from './dataset.ts'
-import { parseManifest } from './manifest.ts'
-import { type PreparedDataset, prepareImages } from './prepare.ts'
-import { preparedDataset } from './prepared-dataset.ts'
-import { fileFormatOf, recognize } from './sets/index.ts'
+import {
+  type Dataset,
+  type DatasetManifest,
+  fileFormatOf,
+  LabError,
+  type PreparedDataset,
+  type PublishedSet,
+  parseManifest,
+  preparedDataset,
+  prepareImages,
+  recognize,
+} from '../../engine/index.ts'
 
 /** Folder in the browser's private file system (OPFS), which has a folder for each prepared data set. */
 const ROOT_FOLDER = 'tabswarm-datasets'

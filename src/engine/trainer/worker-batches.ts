@@ -1,35 +1,26 @@
 /* What a worker takes from its shard: batches, and the samples for calibration, whitening and the page. */
 
-import {
-  type AlgorithmDefinition,
-  BatchStream,
-  balancedChoice,
-  behaviorOf,
-  ClientBatches,
-  type Communicator,
-  calibratedByEach,
-  dpSgdOf,
-  type Examples,
-  examplesAt,
-  findAlgorithm,
-  hasUnevenShards,
-  type Model,
-  mayDifferInSize,
-  modalityOf,
-  plainModelOf,
-  productsOf,
-  type RunConfig,
-  SHARD_SAMPLE,
-  STRIP_IMAGES,
-  type TrainerParts,
-  taughtExamples,
-  uniformChoice,
-  type WorkerState,
-  weightedAverage,
-  withCanary,
-} from '../../engine/index.ts'
-import type { WorkerData } from './data-loader.ts'
+import { findAlgorithm } from '../algorithms/index.ts'
+import type { AlgorithmDefinition } from '../algorithms/types.ts'
+import { BatchStream } from '../data/batches.ts'
+import { ClientBatches } from '../data/clients.ts'
+import { type Examples, examplesAt } from '../data/shard.ts'
+import { hasUnevenShards, modalityOf } from '../modalities/index.ts'
+import type { Model } from '../models/types.ts'
+import { productsOf } from '../models/whitening.ts'
+import { taughtExamples } from '../protection/attacks.ts'
+import { withCanary } from '../protection/canary.ts'
+import { dpSgdOf, mayDifferInSize } from '../protection/privacy.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { plainModelOf } from '../settings/fields/model.ts'
+import { calibratedByEach } from '../settings/fields/training.ts'
+import { behaviorOf } from '../settings/versions/behavior.ts'
+import { type Communicator, weightedAverage } from './communicator.ts'
+import { balancedChoice, SHARD_SAMPLE, STRIP_IMAGES, uniformChoice } from './insight.ts'
+import type { TrainerParts } from './trainer.ts'
+import type { WorkerData } from './worker-data.ts'
 import type { WorkerDeviceOptions } from './worker-device.ts'
+import type { WorkerState } from './worker-state.ts'
 
 /** Number of images from which a worker estimates how its pixels are related. */
 const WHITENED_BY = 500

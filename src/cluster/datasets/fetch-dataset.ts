@@ -1,10 +1,7 @@
 /* Reads a prepared data set from a web server, as tabs do. */
 
-import { LabError } from '../base/errors.ts'
-import type { Dataset, OpenDataset } from './dataset.ts'
-import { parseManifest, type StoredFile } from './manifest.ts'
+import { type Dataset, LabError, type OpenDataset, parseManifest, preparedDataset, type StoredFile } from '../../engine/index.ts'
 import { openOpfsDataset } from './opfs-dataset.ts'
-import { preparedDataset } from './prepared-dataset.ts'
 
 const ATTEMPTS = 3
 const PAUSE_MS = 300

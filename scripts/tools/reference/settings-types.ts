@@ -1,8 +1,8 @@
 /* Writes the library's types of all settings from their schema. */
 
-import { privacySwitches, standardName, standardValue } from '../../engine/index.ts'
-import { allFields, type FieldSpec, nameOf, recipeField, runFields } from '../../library/index.ts'
-import { helpOf } from '../flags/flag-help.ts'
+import { helpOf } from '../../../src/cli/flags/flag-help.ts'
+import { privacySwitches, standardName, standardValue } from '../../../src/engine/index.ts'
+import { allFields, type FieldSpec, nameOf, recipeField, runFields } from '../../../src/library/index.ts'
 
 export function settingsTypes(): string {
   const fields = [recipeField, ...allFields(runFields)].filter((field, i, all) => all.findIndex(({ path }) => path === field.path) === i)

@@ -20,9 +20,10 @@ import {
   shifted,
   uniformChoice,
   userDataOf,
+  type WorkerData,
 } from '../../engine/index.ts'
 import { crc32 } from '../../p2p/index.ts'
-import type { DataLoader, DataPlace, WorkerData } from './data-loader.ts'
+import type { DataLoader, DataPlace } from '../worker/data-loader.ts'
 
 /** Returns the loader of published data sets. Each is opened once for all workers. */
 export function datasetLoader({ openDataset, loadBackbone }: DataPlace = {}): DataLoader {

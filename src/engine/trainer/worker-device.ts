@@ -1,33 +1,25 @@
-import {
-  type AlgorithmDefinition,
-  type Backend,
-  type BackendChoice,
-  behaviorOf,
-  type CalibrationParts,
-  calibrate,
-  compressorsOf,
-  differentialPrivacyOf,
-  dpSgdOf,
-  Evaluator,
-  hasClients,
-  hasGroups,
-  isChanging,
-  keepsOwnState,
-  Memory,
-  type OnDevice,
-  OwnTensors,
-  pullOf,
-  type RunConfig,
-  type SelfTest,
-  type Snapshot,
-  STEPS_IN_TURN,
-  sampleOfClients,
-  tensorsFor,
-  type Vector,
-  type WorkerState,
-} from '../../engine/index.ts'
-import type { WorkerData } from './data-loader.ts'
-import type { RunModel } from './run-model.ts'
+import { pullOf } from '../algorithms/pull.ts'
+import type { AlgorithmDefinition } from '../algorithms/types.ts'
+import type { Backend, BackendChoice, SelfTest } from '../backends/types.ts'
+import { Memory } from '../base/memory.ts'
+import type { Vector } from '../base/vector.ts'
+import { compressorsOf } from '../compression/index.ts'
+import { sampleOfClients } from '../data/clients.ts'
+import { hasGroups } from '../models/groups.ts'
+import type { Model } from '../models/types.ts'
+import { tensorsFor } from '../optimizers/index.ts'
+import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
+import { hasClients } from '../settings/fields/clients.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { behaviorOf } from '../settings/versions/behavior.ts'
+import { isChanging } from '../topology/graphs.ts'
+import { type CalibrationParts, calibrate } from './calibration.ts'
+import { STEPS_IN_TURN } from './client-turn.ts'
+import { Evaluator } from './evaluation.ts'
+import { keepsOwnState } from './model-state.ts'
+import { OwnTensors } from './own-tensors.ts'
+import type { WorkerData } from './worker-data.ts'
+import type { OnDevice, Snapshot, WorkerState } from './worker-state.ts'
 
 /** The name that algorithms use for the vector that they train. */
 export const MODEL = 'model'
@@ -40,6 +32,14 @@ export const withModel = ({ parameters, state }: Snapshot): WorkerPart => ({
 
 /** The part of a worker's state that is copied to its device. */
 type WorkerPart = Pick<WorkerState, 'algorithm' | 'modelState'> & Partial<Pick<WorkerState, 'evaluated' | 'personal'>>
+
+export interface RunModel {
+  model: Model
+  /** its parameters at the beginning of the run */
+  start: Float32Array
+  /** Returns weights as files have them, from all parameters and state of `model`. */
+  weightsOf(whole: Snapshot): Float32Array
+}
 
 export interface WorkerDeviceOptions extends RunModel {
   backend: Backend

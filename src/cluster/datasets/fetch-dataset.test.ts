@@ -2,10 +2,9 @@ import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { gzipSync } from 'node:zlib'
 import { afterEach, expect, it } from 'vitest'
+import { IMAGE_BYTES, officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
+import { cifarFormats, type PreparedDataset, prepareImages } from '../../engine/index.ts'
 import { browserDatasets, openFetchDataset } from './fetch-dataset.ts'
-import { type PreparedDataset, prepareImages } from './prepare.ts'
-import { IMAGE_BYTES, officialFiles } from './sets/cifar.fixture.ts'
-import { cifarFormats } from './sets/cifar-formats.ts'
 
 const { cifar10 } = cifarFormats
 let server: Server | undefined

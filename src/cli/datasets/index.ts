@@ -1,5 +1,0 @@
-export { BACKBONE, ensureBackbone, hasBackbone, prepareBackbone } from './backbone.ts'
-export { findFileDataset, openFileDataset } from './file-dataset.ts'
-export { findLocalSource } from './local-source.ts'
-export { type DatasetProgress, DownloadError, ensureDataset, prepareDataset } from './prepare-dataset.ts'
-export { findUsualSource } from './usual-source.ts'
