@@ -6,7 +6,7 @@ import { type Browser, chromium, expect, test } from '@playwright/test'
 import { findChromium, gpuFlags } from '../scripts/chromium.mjs'
 import { startServer } from '../src/cli/server/server.ts'
 import { launchChromium } from '../src/cli/system/chromium.ts'
-import { launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
+import { launch, launchOptions, openCluster } from '../src/cli/tabs/open-cluster.ts'
 import { ConfigError } from '../src/engine/index.ts'
 import { root, runLab } from './command-line.ts'
 
@@ -101,6 +101,7 @@ test('wrong arguments are named, with what is allowed', async ({ browser }) => {
   await expect(openCluster(undefined as unknown as Browser)).rejects.toThrow('browser: got nothing; allowed: an open browser')
   await expect(openCluster(browser, { signal: AbortSignal.abort(new Error('enough')) })).rejects.toThrow('enough')
   expect(() => launchOptions({ headless: true } as object)).toThrow('options: got "headless"; allowed: headed, softwareGpu')
+  await expect(launch({ headed: 'yes' } as object)).rejects.toThrow('headed: got "yes"; allowed: true, false')
 })
 
 test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also on a machine without one', async () => {
@@ -114,7 +115,7 @@ test('with the flags for a GPU, tabs train on WebGPU and give a screenshot, also
   } finally {
     await server.close()
   }
-  // As the commands start it, because these flags alone hang on some Vulkan drivers.
+  // As `launch()` and the commands start it on a machine with a GPU, because these flags alone hang on some Vulkan drivers.
   const browser = await launchChromium({}, { options: { ...launchOptions(), args: gpuFlags() } })
   try {
     const cluster = await openCluster(browser, { tabs: 1 })

@@ -1,11 +1,10 @@
 // Trains in three real tabs that gossip over WebRTC: node examples/playwright.mjs
 // For ResNet20 on CIFAR-10: node examples/playwright.mjs cifar10 resnet20-bn 500
-import { chromium } from 'playwright'
-import { launchOptions, openCluster } from 'tabswarm/playwright'
+import { launch, openCluster } from 'tabswarm/playwright'
 
 const [dataset = 'shapes10', model = 'cnn-tiny', steps = '40'] = process.argv.slice(2)
 
-const browser = await chromium.launch(launchOptions())
+const browser = await launch()
 const cluster = await openCluster(browser, { tabs: 3 })
 try {
   const run = cluster.train({ dataset, model, steps: Number(steps), algorithm: 'd-sum', alpha: 0.5, evaluateEvery: 20 })

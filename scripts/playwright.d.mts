@@ -6,6 +6,9 @@
 import type { Browser, Page } from 'playwright'
 import type { Model, RunEvent, Settings } from '../src/library/tabswarm.d.ts'
 
+/** Starts a browser that trains. If it hangs on the machine's Vulkan driver, it is started again with the software adapter. */
+export function launch(choice?: BrowserChoice): Promise<Browser>
+
 /** Returns what `chromium.launch` needs for a browser that trains: an installed Chromium or Chrome, and its flags. */
 export function launchOptions(choice?: BrowserChoice): LaunchOptions
 

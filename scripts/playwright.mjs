@@ -1,4 +1,4 @@
 // What `import … from 'tabswarm/playwright'` gives: the package's bundle, or in a checkout one of the current sources.
 import { load } from './run-lab.mjs'
 
-export const { openCluster, launchOptions, ConfigError } = await load('playwright')
+export const { openCluster, launch, launchOptions, ConfigError } = await load('playwright')

@@ -225,8 +225,7 @@ export function replaceBuild(built, fresh, former) {
   const assets = path.join(built, 'assets')
   mkdirSync(former, { recursive: true })
   for (const file of filesIn(former)) if (Date.now() - statSync(file).mtimeMs > FORMER_ASSETS_KEPT_MS) rmSync(file)
-  const plain = (file) => !/\.(br|gz)$/.test(file)
-  if (existsSync(assets)) cpSync(assets, former, { recursive: true, filter: plain })
+  if (existsSync(assets)) cpSync(assets, former, { recursive: true, filter: (file) => !/\.(br|gz)$/.test(file) })
   // Deleting takes time, and renaming does not.
   const old = `${fresh}-old`
   if (lstatSync(built, { throwIfNoEntry: false })) renameSync(built, old)

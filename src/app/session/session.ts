@@ -1,4 +1,4 @@
-import { noFaults, type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
+import { type RoomExtra, Tab, type WorkerEvent } from '../../cluster/index.ts'
 import {
   aloneSignaling,
   connectionOf,
@@ -11,7 +11,7 @@ import {
   renewIceServers,
 } from '../../p2p/index.ts'
 import { endTransactionsWithPage } from '../base/database.ts'
-import { isActive, isSteered } from '../base/state.ts'
+import { isActive } from '../base/state.ts'
 import { keepsData, storageProblem, tabStorage, watchFullStorage } from '../base/storage.ts'
 import { pageTexts } from '../base/texts/page.ts'
 import { Actions, NAME_KEY } from '../lab/actions.ts'
@@ -24,6 +24,7 @@ import { keepRuns } from '../lab/past-runs/keep-runs.ts'
 import { takeInsight } from '../lab/predictions/insight-store.ts'
 import { keepConnections } from '../lab/room/connections.ts'
 import { keepAnnounced, keepApart, roomOf } from '../lab/room/home.ts'
+import { leaveFaultsToLeader } from '../lab/room/lock.ts'
 import { canReachOthers, keepRoomOnScreen, showLinks } from '../lab/room/room-on-screen.ts'
 import { watchDatasets } from '../lab/run/data-sets.ts'
 import { giveWayToOwnTabs } from '../lab/run/own-tabs.ts'
@@ -75,8 +76,7 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   followPage(room)
   const actions = new Actions(tab, simulation, worker, (room, secret) => isAnybodyIn(options.signaling, room, secret || ofServer))
   keepClassLesson((lesson) => actions.decide({ lesson }))
-  // Whoever leads the room decides about faults too.
-  useLab.subscribe(({ room, faults }) => faults !== noFaults && isSteered(room) && actions.misbehave(noFaults))
+  leaveFaultsToLeader(actions)
   return { actions, tab, runAside: () => new SimulatedRun({ worker, datasetsUrl }) }
 }
 

@@ -75,7 +75,9 @@ export function createLabApp(
   if (built !== null) {
     // Assets have a hash of their content in their name, so browsers may keep them forever. Pages must be checked each time.
     app.use('/assets', builtFiles(path.join(built, 'assets'), { immutable: true, maxAge: '1y' }))
-    app.use('/assets', express.static(formerAssets, { immutable: true, maxAge: '1y', index: false }))
+    // The handler above has set an encoding if the file was compressed in the build with which it started.
+    const setHeaders = (response: ServerResponse) => response.removeHeader('Content-Encoding')
+    app.use('/assets', express.static(formerAssets, { immutable: true, maxAge: '1y', index: false, setHeaders }))
     app.use(builtFiles(built, { setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache') }))
     app.use((request, response) => void response.status(404).type('text').send(`${request.path} is not there\n`))
   }

@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers'
 import { brotliCompressSync, gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { WebSocket } from 'ws'
+import { replaceBuild } from '../../../scripts/setup.mjs'
 import { openFetchDataset } from '../../cluster/datasets/fetch-dataset.ts'
 import { officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
 import { cifarFormats, textOf } from '../../engine/index.ts'
@@ -44,6 +45,18 @@ afterEach(async () => {
 const get = (place: string, headers?: Record<string, string>) => fetch(new URL(place, lab.url), { headers })
 
 describe('pages', () => {
+  it('serves a new build at once, and the assets that open pages of the build before still need', async () => {
+    const [built, fresh, formerAssets] = ['dist', 'fresh', 'former'].map((name) => path.join(folder, name))
+    await lab.close()
+    lab = await startServer({ datasets: path.join(folder, 'datasets'), built, formerAssets })
+    await mkdir(path.join(fresh, 'assets'), { recursive: true })
+    await writeFile(path.join(fresh, 'index.html'), '<title>new</title>')
+    await writeFile(path.join(fresh, 'assets/a-5678.js'), 'let b')
+    replaceBuild(built, fresh, formerAssets)
+    const texts = await Promise.all(['/', '/assets/a-5678.js', '/assets/a-1234.js'].map(async (place) => (await get(place)).text()))
+    expect(texts).toEqual(['<title>new</title>', 'let b', script])
+  })
+
   it('serves the built lab, never a stale page', async () => {
     const page = await get('/')
     expect(await page.text()).toContain('lab')

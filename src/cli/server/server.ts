@@ -13,7 +13,7 @@ import type { DatasetBoard } from './dataset-board.ts'
 import { createLabApp, type LabAppOptions } from './lab-app.ts'
 import { PEER_PATH } from './peer-server.ts'
 
-export interface ServerOptions extends Pick<LabAppOptions, 'allow' | 'photos' | 'routes'> {
+export interface ServerOptions extends Pick<LabAppOptions, 'allow' | 'photos' | 'routes' | 'formerAssets'> {
   /** 0 takes any free port */
   port?: number
   /** how many following ports to try when the first is taken; those that the system reserves do not count */
@@ -74,7 +74,7 @@ export async function startServer(options: ServerOptions = {}): Promise<LabServe
     secret: roomSecret,
     command: isPackage ? commandOnPages : undefined,
   })
-  const lab = createLabApp(server, { datasets, built, settings, allow, photos, routes })
+  const lab = createLabApp(server, { datasets, built, formerAssets: options.formerAssets, settings, allow, photos, routes })
   server.on('request', lab.app)
   server.on('upgrade', (request, socket) => {
     if (!request.url?.startsWith(PEER_PATH)) socket.destroy()

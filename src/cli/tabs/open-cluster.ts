@@ -10,7 +10,7 @@ import type { RunEvent, Settings } from '../../library/tabswarm.d.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { type DatasetProgress, ensureDataset } from '../datasets/prepare-dataset.ts'
 import { loadModel } from '../library.ts'
-import { launchOptionsFor } from '../system/chromium.ts'
+import { launchChromium, launchOptionsFor } from '../system/chromium.ts'
 import { isPackage } from '../system/paths.ts'
 import { TabsError } from './pages.ts'
 import { TabCluster } from './tab-cluster.ts'
@@ -25,6 +25,8 @@ export const launchOptions: typeof promised.launchOptions = (choice = {}) => {
     if (value !== undefined && typeof value !== 'boolean') throw wrong(name, value, 'true, false')
   return launchOptionsFor(choice)
 }
+
+export const launch: typeof promised.launch = async (choice) => launchChromium(choice, { options: launchOptions(choice) })
 
 export const openCluster: typeof promised.openCluster = async (browser, options = {}) => {
   checkBrowser(browser)
@@ -95,7 +97,7 @@ async function prepareData({ dataset, startFrom, model }: RunConfig, tell: (even
 }
 
 function checkBrowser(browser: Browser): void {
-  const allowed = 'an open browser of Playwright, as from await chromium.launch(launchOptions())'
+  const allowed = 'an open browser of Playwright, as from await launch()'
   if (typeof browser?.newContext !== 'function') throw wrong('browser', browser instanceof Promise ? 'a promise' : browser, allowed)
   if (!browser.isConnected()) throw wrong('browser', 'a closed browser', allowed)
 }

@@ -1,6 +1,8 @@
+import { wrap } from 'comlink'
 import { beforeAll, expect, it, vi } from 'vitest'
 import { type SimulationResult, simulate } from '../../cluster/index.ts'
 import { withEvents } from '../../cluster/results/events.fixture.ts'
+import type { ThreadFunctions } from '../../cluster/threads/serve-thread.ts'
 import { startBatchHelpers } from '../../cluster/threads/thread-link.ts'
 import { simulateInThreads } from '../../cluster/threads/threads.fixture.ts'
 import {
@@ -90,7 +92,10 @@ it('stops when asked, with what there is', async () => {
 it('a fault in a thread is told, and the thread can still be ended', async () => {
   const thread = await new Promise<{ error: Error; end(): void | Promise<void> }>((resolve) => {
     const { port, end } = startThread((error) => resolve({ error, end }))
-    port.postMessage(null)
+    // A helper takes every message for a part of a batch.
+    void wrap<ThreadFunctions>(port)
+      .help('simd')
+      .then(() => port.postMessage(null))
   })
   expect(thread.error.message).toMatch(/null/)
   await thread.end()

@@ -1,9 +1,10 @@
-import { zipSync } from 'fflate'
-import { expect, it } from 'vitest'
+import { unzipSync, zipSync } from 'fflate'
+import { expect, it, vi } from 'vitest'
 import { parseRunConfig } from '../../engine/index.ts'
-import { zeroPayload } from '../../p2p/index.ts'
+import { crc32, zeroPayload } from '../../p2p/index.ts'
 import { evaluationEvent, stepEvent } from '../results/events.fixture.ts'
 import { type Checkpoint, npyHeader, readCheckpoint, writeCheckpoint } from './checkpoint.ts'
+import { ZipWriter } from './zip.ts'
 
 const long = Float32Array.from({ length: 5_000 }, (_, i) => i / 7)
 const worker = {
@@ -64,4 +65,22 @@ it.each<[string, (file: Uint8Array) => Uint8Array, RegExp]>([
 it('is refused where the workers do not fit the configuration', async () => {
   const file = await fileOf({ ...saved, config: parseRunConfig({ workers: 2 }) })
   await expect(read(file)).rejects.toThrow('has 1 workers for a run of 2')
+})
+
+it('is refused if it names one array 400 times, before the copies are made', async () => {
+  const big = { ...saved.workers[0], modelState: new Float32Array(2 ** 18) }
+  const entries = unzipSync(await fileOf({ ...saved, workers: [big] }))
+  const json = (name: string) => JSON.parse(new TextDecoder().decode(entries[name]))
+  const [run, checksums] = [json('run.json'), json('checksums.json')]
+  for (let i = 0; i < 400; i++) run.workers[0].algorithm.vectors[`copy ${i}`] = run.workers[0].modelState
+  entries['run.json'] = new TextEncoder().encode(JSON.stringify(run))
+  entries['checksums.json'] = new TextEncoder().encode(JSON.stringify({ ...checksums, 'run.json': crc32(entries['run.json']) }))
+  const zip = new ZipWriter()
+  const pieces = Object.entries(entries).flatMap(([name, bytes]) => zip.add(name, bytes.slice()).pieces)
+  const file = new Blob([...pieces, ...zip.end()])
+  const slice = vi.spyOn(file, 'slice')
+  await expect(readCheckpoint(file)).rejects.toThrow('its arrays have more bytes than the file')
+  const readBytes = slice.mock.results.reduce((all, { value }) => all + value.size, 0)
+  expect(readBytes).toBeGreaterThan(0)
+  expect(readBytes).toBeLessThan(2 * file.size)
 })

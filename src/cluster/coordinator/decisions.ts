@@ -4,7 +4,7 @@
  */
 
 import { bytesToHex, randomBytes } from '@noble/hashes/utils.js'
-import { ConfigError, missingClass, parseRunConfig, type RunConfig, roundUp } from '../../engine/index.ts'
+import { ConfigError, missingClass, parseRunConfig, partnersOf, type RunConfig, roundUp, stepsPerRound } from '../../engine/index.ts'
 import { MAX_TABS, type PeerId } from '../../p2p/index.ts'
 import { mergedCounts } from '../datasets/dataset-loader.ts'
 import type { RunStatus, WorkerReport } from './plan.ts'
@@ -14,7 +14,7 @@ import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf 
 /** A worker that shows no progress in preparing or pausing for this long is given up. More than eight workers may share a CPU, so they get more time. */
 const silenceLimitMs = (workers: number) => 60_000 + 5_000 * Math.max(0, workers - 8)
 
-/** A worker that reports a step beyond a pause says so within a second, unless that step is false. */
+/** If a worker is truly beyond a pause, the pause is moved within a second or two. Otherwise its step is false. */
 const FALSE_STEP_LIMIT_MS = 20_000
 
 /** A worker is overdue after 10 s at the earliest. If it has shown progress within this time, it cannot be. */
@@ -184,14 +184,22 @@ function withNewcomers(known: HostKnowledge): Decision | null {
   return null
 }
 
-function atTheEnd({ status }: HostKnowledge, reports: WorkerReports): Decision | null {
-  const { phase, until, config } = status
+function atTheEnd(known: HostKnowledge, reports: WorkerReports): Decision | null {
+  const { phase, until, config } = known.status
   if (reports.every(({ report }) => report?.finished)) return { phase: 'finished', until: null, coming: [] }
   if (until === null) return null
-  const beyond = Math.max(...reports.map(({ report }) => report?.beyond ?? 0))
+  const furthest = furthestStep(known, reports)
+  const beyond = Math.max(...reports.map(({ report }) => report?.beyond ?? 0).map((step) => (step <= furthest ? step : 0)))
   if (beyond >= until) return { until: roundUp(config, beyond + 1) }
   const paused = reports.every(({ report }) => hasPaused(report, until))
   return phase === 'running' && paused ? { phase: 'paused' } : null
+}
+
+/** Where every round waits for messages, no worker can be far ahead of the second furthest. One that says so must not put off a pause. */
+function furthestStep({ status: { config }, stepOf }: HostKnowledge, reports: WorkerReports): number {
+  const waits = partnersOf(config) !== 'nobody' && config.maxStaleRounds === 0 && config.dropRate === 0 && config.participation === 1
+  const steps = reports.map(({ id, report }) => Math.max(stepOf(id), report?.beyond ?? 0, report?.pausedAt ?? 0)).sort((a, b) => b - a)
+  return waits && steps.length > 1 ? steps[1] + (config.workers + 2) * stepsPerRound(config) : Number.POSITIVE_INFINITY
 }
 
 export const hasPaused = (report: WorkerReport | null, until: number): boolean => report?.finished || (report?.pausedAt ?? -1) >= until
@@ -204,7 +212,8 @@ function withoutTheUnpaused(known: HostKnowledge, reports: WorkerReports): Decis
   const late = reports.filter(({ report }) => !hasPaused(report, until)).map(({ id }) => id)
   // A step or an evaluation may take long for everybody. The host's own worker shows that it is over, or else most of the others.
   const isDue = roster.members.includes(self) ? !late.includes(self) : 2 * late.length <= reports.length
-  const limitMs = late.every((id) => stepOf(id) > until) ? FALSE_STEP_LIMIT_MS : silenceLimitMs(reports.length)
+  const isBeyond = ({ id, report }: WorkerReports[number]) => !late.includes(id) || Math.max(stepOf(id), report?.beyond ?? 0) > until
+  const limitMs = reports.every(isBeyond) ? FALSE_STEP_LIMIT_MS : silenceLimitMs(reports.length)
   if (!isDue || roster.members.some((id) => silenceOf(id) < limitMs)) return null
   return without(known, late, `${late.map((id) => nameOf(status, id)).join(', ')} did not pause within ${limitMs / 1000} s.`)
 }

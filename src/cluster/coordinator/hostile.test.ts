@@ -219,12 +219,16 @@ describe('a changed worker on a slow network', () => {
   const blame = ({ coordinator, run }: Page, { id }: Page, again = false) =>
     coordinator.onWorker({ type: 'stalled', run, stall: { roster: 1, peers: [id], overdue: true, again } })
 
-  it.each([2, 4])('that reports the last step does not put off a pause; workers: %i', async (workers) => {
+  it.each([2, 4])('that reports the last step delays a pause by 20 s at most; workers: %i', async (workers) => {
     const { pages, changed } = await underWay(workers)
     changed.metric(stepEvent(changed.rank, 1_000))
     await trainFor(2, pages)
     await pages[0].coordinator.pause()
+    await world.settle(2_000)
     expect(pages[0].limit).toBe(4)
+    for (const page of pages.slice(0, -1)) page.trainToLimit()
+    await world.settle(22_000)
+    expect(pages[0].state).toMatchObject({ phase: 'paused', until: 4, message: expect.stringContaining('did not pause within 20 s') })
   })
 
   it('that reports the last step does not freeze the charts of a large run', async () => {

@@ -34,14 +34,6 @@ describe('starting', () => {
         busy: false,
         before: null,
         preparing: null,
-        pictures: [],
-        passages: null,
-        largePicturesSeconds: null,
-        photos: 'missing',
-        table: null,
-        asksSums: null,
-        row: null,
-        model: null,
         headless: false,
         browser: null,
         keepsTo: null,
@@ -70,20 +62,6 @@ describe('starting', () => {
     await world.settle()
     await refused
     expect(phases(world.pages)).toEqual(['idle', 'idle'])
-  })
-
-  it('with own texts needs a tab that has enough, and the others watch', async () => {
-    const [a, b, c] = await world.join(3)
-    const own = { ...config, dataset: 'own-texts' as const, model: 'gpt-tiny' as const }
-    b.coordinator.say({ passages: 4 })
-    await world.settle()
-    await expect(a.coordinator.start(own)).rejects.toThrow('To train, one tab needs at least 5 passages of text of its own.')
-    b.coordinator.say({ passages: 5 })
-    c.coordinator.say({ passages: 400 })
-    await world.settle()
-    await a.coordinator.start(own)
-    await world.settle()
-    expect(a.state.workers.map(({ id }) => id)).toEqual([b.id, c.id])
   })
 
   it('is refused while a run is under way', async () => {

@@ -1,4 +1,4 @@
-import { beforeAll, expect, it } from 'vitest'
+import { beforeAll, expect, it, vi } from 'vitest'
 import {
   type AlgorithmConfig,
   type Backend,
@@ -9,6 +9,7 @@ import {
   openBackend,
   parseRunConfig,
   type RunConfigInput,
+  sleep,
   type WorkerState,
 } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
@@ -171,3 +172,27 @@ it.each<[AlgorithmConfig]>([[{ id: 'fedavg' }], [{ id: 'fedprox' }], [{ id: 'fed
     expect(modelsIn(events)).toEqual(modelsIn(undisturbed))
   },
 )
+
+it('finished workers follow two rosters that come at once, and stopping meanwhile is no failure', async () => {
+  const config = parseRunConfig({ workers: 4, trainImages: 80, testImages: 10, steps: 2, batchSize: 4 })
+  const ids = [...early, 'd']
+  const network = createMemoryNetwork(ids)
+  const [onFailure, onEvent] = [vi.fn(), vi.fn<(event: MetricEvent) => void>()]
+  const common = { run: 'rejoin', config, backend, roster: { number: 1, members: ids }, renewRoster() {}, onEvent, onFailure }
+  const [a, b, c, d] = await Promise.all(
+    ids.map((self) => createRunWorker({ ...common, self, transport: network.transport(self), load: datasetLoader() })),
+  )
+  await Promise.all([a, b, c, d].map((member) => member.run()))
+  onEvent.mockClear()
+  for (const member of [a, b]) {
+    member.changeRoster({ number: 2, members: early }, 'd has left')
+    member.changeRoster({ number: 3, members: ['a', 'b'] }, 'c has left')
+  }
+  await expect.poll(() => onEvent.mock.calls.filter(([{ type }]) => type === 'finished').length).toBe(2)
+  a.changeRoster({ number: 4, members: ['a', 'b'] }, 'b does not hear of this')
+  await sleep(20)
+  a.stop()
+  await sleep(20)
+  expect(onFailure).not.toHaveBeenCalled()
+  for (const member of [a, b, c, d]) member.dispose()
+})

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { pageExtras } from '../../../extras/page.ts'
 import { memberOf, roomWith } from '../../base/state.fixture.ts'
 import { findLesson } from '../lessons/library/index.ts'
 import { useLab } from '../store.ts'
@@ -45,7 +46,7 @@ it.each([true, false])('leaves alone what the address names (own PeerServer: %s)
 
 it('keeps a tab that teaches or is in a lesson from strangers, but not from its own browser or its teacher', () => {
   const room = roomWith([memberOf('a', 0), memberOf('b', 1, { browser: 'other' })])
-  const state = { ...useLab.getInitialState(), room }
+  const state = { ...useLab.getInitialState(), room, extras: pageExtras }
   const lesson = findLesson('assignment-what-federated-learning-costs')
   const atWork = { ...state, lesson: lesson ? { lesson, step: 0, code: null } : null }
   expect([keepsTo(state), keepsTo({ ...state, screen: 'teach' }), keepsTo(atWork)]).toEqual([null, 'pictures', 'itself'])

@@ -1,9 +1,11 @@
-/* What a tab remembers of the lock that it has put on its room. */
+/* What a tab remembers of the lock that it has put on its room, and what the lock of another tab forbids. */
 
-import type { ShownLesson } from '../../../cluster/index.ts'
+import { noFaults, type ShownLesson } from '../../../cluster/index.ts'
 import { isSomebodysHome } from '../../../p2p/index.ts'
-import type { ShownRoom } from '../../base/state.ts'
+import { isSteered, type ShownRoom } from '../../base/state.ts'
 import { tabStorage } from '../../base/storage.ts'
+import type { LabActions } from '../actions.ts'
+import { useLab } from '../store.ts'
 
 /** Storage key of the class that this tab has locked. If it reloads while nobody else is there, the room begins anew, and is locked again. */
 export const CLASS_KEY = 'tabswarm-class'
@@ -32,3 +34,7 @@ export function lockFor(next: ShownLesson | null, { name, lesson, locked }: Pick
   tabStorage.removeItem(LESSON_KEY)
   return false
 }
+
+/** In a locked room, only its host may make a worker misbehave. */
+export const leaveFaultsToLeader = ({ misbehave }: Pick<LabActions, 'misbehave'>) =>
+  useLab.subscribe(({ room, faults }) => faults !== noFaults && isSteered(room) && misbehave(noFaults))

@@ -1,18 +1,18 @@
 /*
  * A run's settings have three version switches, so that stored runs repeat bitwise. Only this file reads them; other code asks for a behavior by its
- * name. Each is true today, and docs/reference/files.md says what earlier versions did.
+ * name. docs/reference/files.md says what earlier versions did.
  *
  *     if (behaviorOf(config).quantizesModelsToSigns) …
  */
 
-/** Whichever is absent has today's value. */
+/** Whichever is absent has its default. */
 export interface Switches {
   trainerVersion?: number
   drawVersion?: number
   pipelineVersion?: number
 }
 
-export function behaviorOf({ trainerVersion = 7, drawVersion = 5, pipelineVersion = 7 }: Switches) {
+export function behaviorOf({ trainerVersion = 7, drawVersion = 5, pipelineVersion = 6 }: Switches) {
   const [trains7, draws5] = [trainerVersion >= 7, drawVersion >= 5]
   return {
     /** Compressed gossip sends all kinds of vectors of a step in one message. */

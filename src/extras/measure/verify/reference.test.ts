@@ -15,7 +15,7 @@ const floats = (...names: string[]) => {
   return new Float32Array(bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + bytes.length))
 }
 
-const folder = path.join(import.meta.dirname, 'cases')
+const folder = path.join(import.meta.dirname, '../../../cluster/reference/cases')
 const trajectory = (file: string) => JSON.parse(readFileSync(path.join(folder, file), 'utf8'))
 const trajectories = readdirSync(folder)
 const models = hasReference

@@ -65,3 +65,13 @@ it('nobody gets them once their run is over', async () => {
   await world.settle()
   expect(sendData).not.toHaveBeenCalled()
 })
+
+it('if the tab with the weights stalls, the message names it, and not the tabs that waited', async () => {
+  const [host, , opener] = await world.join(3)
+  vi.spyOn(opener.room, 'sendData').mockImplementation(() => {})
+  await start(opener)
+  opener.ready()
+  await world.settle(600_000)
+  expect(host.state.phase).toBe('failed')
+  expect(host.state.message).toMatch(/^Tab 3 has the weights that this run begins with, and has sent none for \d+ s\. Reload/)
+})

@@ -4,6 +4,7 @@ import { withEvents } from '../../../cluster/results/events.fixture.ts'
 import { type Backend, chooseBackend, type Examples, type Insight, openBackend, parseRunConfig, shapes10 } from '../../../engine/index.ts'
 import { classify } from '../inference/classify.ts'
 import { splitExamples } from '../pipeline/split.ts'
+import { ownDataSource } from './index.ts'
 
 const classNames = ['circle', 'square', 'triangle']
 const config = parseRunConfig({
@@ -37,7 +38,14 @@ async function picturesOf(rank: number, counts: number[]): Promise<Examples> {
 
 async function train(brought: (Examples | null)[]) {
   const insights: Insight[] = []
-  const options = { run: 'own', config, backend, brought, onInsight: (insight: Insight) => void insights.push(insight) }
+  const options = {
+    run: 'own',
+    config,
+    backend,
+    brought,
+    place: { sources: [ownDataSource] },
+    onInsight: (insight: Insight) => void insights.push(insight),
+  }
   return { ...(await withEvents(simulate, options)), insights }
 }
 

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { config, freshWorld, type Page } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
 import { trainedIn, writeSafetensors } from '../../../cluster/index.ts'
 import { buildModel, shapes10, type TrainedModel } from '../../../engine/index.ts'
@@ -36,10 +36,10 @@ async function teach(host: Page, workers: Equipped[], model = taught(0.5)): Prom
   await world.settle(4_000)
 }
 
-async function begin(host: Page, workers: Equipped[]): Promise<void> {
+async function begin(host: Page, workers: Equipped[], run = own): Promise<void> {
   for (const { page } of workers) page.coordinator.say({ pictures: [{ key: 'aaaaaaaa', count: 9 }] })
   await world.settle(1_000)
-  await host.coordinator.start(own)
+  await host.coordinator.start(run)
   await world.settle(1_000)
   await world.allReady(workers.map(({ page }) => page))
   await world.settle(5_000)
@@ -135,4 +135,17 @@ it('brings the recording of one tab to all others, and removes a tab that sends 
   expect(tabs[0].heard).toEqual([[2], [13]])
   expect(tabs[2].heard).toHaveLength(2)
   expect(pages[0].room.getState().tabs.find(({ id }) => id === pages[1].id)?.link).not.toBe('open')
+})
+
+it('a model with personal tensors never leaves its tab, whoever shares it', async () => {
+  const [host, worker, watcher] = (await world.slowRoom(3, 1)).map(equip)
+  const sendData = vi.spyOn(worker.room, 'sendData')
+  await begin(host.page, [worker], { ...own, algorithm: { id: 'fedavg' }, personal: 'head' })
+  worker.page.finish()
+  await world.settle(2_000)
+  expect(host.page.state.phase).toBe('finished')
+  worker.relay.share(taught(0.5))
+  await world.settle(4_000)
+  expect(sendData).not.toHaveBeenCalled()
+  expect([host.heard, watcher.heard]).toEqual([[], []])
 })

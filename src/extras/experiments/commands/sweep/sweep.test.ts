@@ -113,6 +113,17 @@ it('leaves out the waiting runs of an earlier, larger start', async () => {
   expect(await begun()).toEqual(before)
 })
 
+it('fails a run that cannot fit into the memory, and trains the others', async () => {
+  const base = { dataset: 'shapes10', model: 'cnn-leaf', algorithm: 'gt-dsum', steps: 1, trainImages: 256, testImages: 2, batchSize: 1 }
+  await writeFile(file, JSON.stringify({ base, axes: { workers: [128, 1] } }))
+  await once(lab(file, '--out', path.join(folder, 'out'), '--threads', '1'), 'exit')
+  const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
+  expect(runs).toMatchObject([
+    { status: 'failed', message: expect.stringMatching(/^memory: this run needs about/) },
+    { status: 'finished' },
+  ])
+})
+
 it('records the relative communication cost of runs with global averages', async () => {
   await writeFile(file, 'base: { steps: 2, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { algorithm: [dmsgd, d-psgd] }')
   await says(lab(file, '--out', path.join(folder, 'out')), /results in/)

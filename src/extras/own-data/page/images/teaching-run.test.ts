@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { memberOf, roomWith } from '../../../../app/base/state.fixture.ts'
-import { parseRunConfig } from '../../../../engine/index.ts'
-import { fineTuningRun, isWorthFineTuning, photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
+import { trainedIn } from '../../../../cluster/index.ts'
+import { parseRunConfig, plainModelOf } from '../../../../engine/index.ts'
+import { fineTuningRun, isWorthFineTuning, nextRunIn, photoAdviceOn, pictureSizeIn } from './teaching-run.ts'
 
 const pictures = [{ key: 'Cat', count: 20 }]
 
@@ -34,4 +35,17 @@ it('offers fine-tuning for many pictures on which a linear probe errs, in a run 
   expect([isWorthFineTuning(510, 0.91), isWorthFineTuning(60, 0.8), isWorthFineTuning(510, 0.99)]).toEqual([true, false, false])
   const config = parseRunConfig({ ...fineTuningRun(['cat', 'dog'], 3, 20_000), workers: 3 })
   expect(config).toMatchObject({ model: 'dinov2-small', learningRate: 0.004, steps: 125 })
+})
+
+it('the next run follows the way of learning, and a model from a file keeps its layers and its size', () => {
+  const classes = ['Cat', 'Dog'].map((name) => ({ key: name, name }))
+  const room = { ...roomWith([memberOf('a', 0, { pictures }), memberOf('b', 1, { pictures }), memberOf('c', 2)]), classes }
+  const common = { dataset: 'own', classNames: ['Cat', 'Dog'], workers: 2 }
+  expect(nextRunIn(room, { from: 'pixels', size: 32 })).toMatchObject({ ...common, model: 'cnn-tiny', pictureSize: 32 })
+  expect(nextRunIn(room, { from: 'embeddings' })).toMatchObject({ ...common, model: 'logistic', startFrom: 'photos', pictureSize: 64 })
+  expect(nextRunIn(room, { from: 'fine-tuning' })).toMatchObject({ ...common, model: 'dinov2-small', pictureSize: 64 })
+  const config = parseRunConfig({ ...common, model: 'cnn', pictureSize: 64 })
+  const { size, stateSize } = plainModelOf(config)
+  const opened = trainedIn(config, new Float32Array(size + stateSize))
+  expect(nextRunIn(room, { from: 'pixels', size: 32 }, opened)).toMatchObject({ model: 'cnn', pictureSize: 64, startFrom: 'scratch' })
 })

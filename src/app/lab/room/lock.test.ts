@@ -1,10 +1,9 @@
 import { expect, it } from 'vitest'
-import { memberOf, roomWith } from '../../../app/base/state.fixture.ts'
-import { Actions } from '../../../app/lab/actions.ts'
-import { lockFor, rememberLock } from '../../../app/lab/room/lock.ts'
-import { useLab } from '../../../app/lab/store.ts'
 import { noFaults } from '../../../cluster/index.ts'
-import { keepClass } from './leading.ts'
+import { memberOf, roomWith } from '../../base/state.fixture.ts'
+import { Actions } from '../actions.ts'
+import { useLab } from '../store.ts'
+import { leaveFaultsToLeader, lockFor, rememberLock } from './lock.ts'
 
 it('a lesson locks the room until it ends, unless somebody has locked or unlocked it', () => {
   const lesson = { id: 'x', code: null, step: 0, trial: 0 }
@@ -29,7 +28,7 @@ it('the worker of a pupil in a locked room is left without trouble', () => {
   const posted: unknown[] = []
   const actions = new Actions({} as never, {} as never, { post: (command) => void posted.push(command) }, async () => null)
   useLab.setState({ room: { ...roomWith([memberOf('a', 0, { self: false }), memberOf('b', 1, { self: true })]), locked: true } })
-  keepClass(actions)
+  leaveFaultsToLeader(actions)
   actions.misbehave({ ...noFaults, slowMs: 500 })
   expect(posted.at(-1)).toEqual({ type: 'faults', faults: noFaults })
 })

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest'
+import { config, freshWorld } from '../../../cluster/coordinator/coordinator-world.fixture.ts'
+import { roomExtras } from '../../room.ts'
+
+const world = freshWorld(...roomExtras)
+
+it('a tab says the fields that tabs of earlier releases expect', async () => {
+  const [a, b] = await world.join(2)
+  expect(b.state.tabs.get(a.id)).toEqual({
+    ...{ backend: null, busy: false, before: null, preparing: null, headless: false, browser: null, keepsTo: null },
+    ...{ pictures: [], passages: null, largePicturesSeconds: null, photos: 'missing', table: null, asksSums: null, model: null, row: null },
+  })
+})
+
+it('a run with own texts needs a tab that has enough, and the others watch', async () => {
+  const [a, b, c] = await world.join(3)
+  const own = { ...config, dataset: 'own-texts' as const, model: 'gpt-tiny' as const }
+  b.coordinator.say({ passages: 4 })
+  await world.settle()
+  await expect(a.coordinator.start(own)).rejects.toThrow('To train, one tab needs at least 5 passages of text of its own.')
+  b.coordinator.say({ passages: 5 })
+  c.coordinator.say({ passages: 400 })
+  await world.settle()
+  await a.coordinator.start(own)
+  await world.settle()
+  expect(a.state.workers.map(({ id }) => id)).toEqual([b.id, c.id])
+})
