@@ -15,7 +15,8 @@ const filesIn = (folder, ending) =>
     .map((name) => path.posix.join(folder, ...name.split(path.sep)))
 
 const manual = filesIn('docs', /\.md$/)
-const pages = [...readdirSync(root).filter((name) => name.endsWith('.md')), ...manual, 'public/datasets/README.md']
+const extras = filesIn('src/extras', /^[\w-]+.README\.md$/)
+const pages = [...readdirSync(root).filter((name) => name.endsWith('.md')), ...manual, ...extras, 'public/datasets/README.md']
 const proseOf = (page) => read(page).replaceAll(/^```.*?^```/gms, '')
 
 const anchorsOf = (page) => [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => slug(heading))
@@ -57,4 +58,10 @@ it('the source names only pages that exist', () => {
   const named = sources.flatMap((file) => read(file).match(/\bdocs\/(?!gpu\/)[\w/-]+\.md/g) ?? [])
   expect(named.length).toBeGreaterThan(0)
   expect(named.filter((page) => !manual.includes(page))).toEqual([])
+})
+
+it('the architecture fits on a short page, and every extra begins with ten lines', () => {
+  expect(read('docs/internals/architecture.md').split(/\s+/).length).toBeLessThanOrEqual(1_200)
+  const folders = readdirSync(path.join(root, 'src/extras')).filter((name) => !name.includes('.'))
+  expect(folders.map((name) => read(`src/extras/${name}/README.md`).trimEnd().split('\n').length)).toEqual(folders.map(() => 10))
 })

@@ -24,7 +24,6 @@ const long = [
   'src/cli/threads/threads.test.ts',
   'src/cli/system/wide-vectors.test.ts',
   'src/cluster/simulation/astray-clients.test.ts',
-  'src/cluster/simulation/clients.test.ts',
   'src/cluster/simulation/compression.test.ts',
   'src/cluster/coordinator/class.test.ts',
   'src/cluster/coordinator/fuzz.test.ts',
@@ -49,7 +48,6 @@ const long = [
   'src/cluster/reference/limits.test.ts',
   'src/cluster/reference/quasi-global.test.ts',
   'src/extras/measure/verify/reference.test.ts',
-  'src/cluster/worker/run-worker.test.ts',
   'src/cluster/worker/running-statistics.test.ts',
   'src/cluster/checkpoint/saving.test.ts',
   'src/cluster/simulation/text.test.ts',
@@ -66,7 +64,6 @@ const long = [
   'src/engine/base/same-numbers.test.ts',
   'src/extras/own-data/tables/read/read.test.ts',
   'src/extras/own-data/text/stepwise.test.ts',
-  'src/engine/trainer/evaluation.test.ts',
   'src/p2p/exchange/exchange-order.test.ts',
 ]
 

@@ -5,7 +5,7 @@ export { pullOf } from './algorithms/pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './algorithms/types.ts'
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
 export { hasHalves } from './backends/gpu.ts'
-export { helpWithBatches, loadEstimate, loadNeeds, openBackend, openCpu, openGpuBeside, profileStep } from './backends/index.ts'
+export { loadEstimate, loadNeeds, openBackend, openCpu, openGpuBeside, openHelper, profileStep } from './backends/index.ts'
 export { plainVectors } from './backends/plain/vector.ts'
 export type { KernelTime, StepProfile } from './backends/step-profile.ts'
 export {

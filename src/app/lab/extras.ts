@@ -48,6 +48,8 @@ export interface ExtraScreen {
   follows?(config: RunConfig): boolean
   /** Whether it chooses the settings of its runs, which then stay out of the form. */
   hasOwnSettings?: boolean
+  /** Whether people with other devices are still to come. */
+  waitsForOthers?: boolean
 }
 
 /** A view in the middle of the dashboard. It takes the place of the core's view with its name. */

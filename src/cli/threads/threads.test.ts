@@ -1,8 +1,6 @@
-import { wrap } from 'comlink'
 import { beforeAll, expect, it, vi } from 'vitest'
 import { type SimulationResult, simulate } from '../../cluster/index.ts'
 import { withEvents } from '../../cluster/results/events.fixture.ts'
-import type { ThreadFunctions } from '../../cluster/threads/serve-thread.ts'
 import { startBatchHelpers } from '../../cluster/threads/thread-link.ts'
 import { simulateInThreads } from '../../cluster/threads/threads.fixture.ts'
 import {
@@ -92,10 +90,8 @@ it('stops when asked, with what there is', async () => {
 it('a fault in a thread is told, and the thread can still be ended', async () => {
   const thread = await new Promise<{ error: Error; end(): void | Promise<void> }>((resolve) => {
     const { port, end } = startThread((error) => resolve({ error, end }))
-    // A helper takes every message for a part of a batch.
-    void wrap<ThreadFunctions>(port)
-      .help('simd')
-      .then(() => port.postMessage(null))
+    // Comlink takes every message with data for a call.
+    port.postMessage({ argumentList: [null] })
   })
   expect(thread.error.message).toMatch(/null/)
   await thread.end()

@@ -14,7 +14,7 @@ import { datasetLoader } from '../datasets/dataset-loader.ts'
 import { stragglingBackend } from '../tab/fault-injection.ts'
 import { createRunWorker } from '../worker/run-worker.ts'
 
-/** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run cluster/bounded-staleness` measures. */
+/** Number of seeds for the figures in docs/benchmarks.md, which `TABSWARM_STRAGGLERS=2 npx vitest run simulation/bounded-staleness` measures. */
 const SEEDS = Number(process.env.TABSWARM_STRAGGLERS ?? 0)
 
 const STEP_MS = 100

@@ -9,10 +9,10 @@ import {
   type BackendName,
   BackendSelector,
   chooseBackend,
-  helpWithBatches,
   type Insight,
   LabError,
   type MetricEvent,
+  openHelper,
   type SelectorOptions,
   type ThreadPort,
   workloadOf,
@@ -43,7 +43,7 @@ export type ThreadFailure = Pick<LabError, 'kind' | 'message' | 'stack'>
 export type ThreadFunctions = ReturnType<typeof functionsOf>
 
 export function serveThread(port: ThreadPort, place: DataPlace, selecting?: SelectorOptions): void {
-  const all = Object.assign(functionsOf(port, place, selecting), ...(place.sources ?? []).map(({ inThreads }) => inThreads))
+  const all = Object.assign(functionsOf(place, selecting), ...(place.sources ?? []).map(({ inThreads }) => inThreads))
   const keepingKind =
     (call: (...args: unknown[]) => unknown) =>
     async (...args: unknown[]) => {
@@ -56,13 +56,17 @@ export function serveThread(port: ThreadPort, place: DataPlace, selecting?: Sele
   expose(Object.fromEntries(Object.keys(all).map((name) => [name, keepingKind(all[name])])), port)
 }
 
-function functionsOf(port: ThreadPort, place: DataPlace, selecting?: SelectorOptions) {
+function functionsOf(place: DataPlace, selecting?: SelectorOptions) {
+  let helper: Awaited<ReturnType<typeof openHelper>>
   let simulation: LocalSimulation
   let reports: ReturnType<typeof reportsTo>
   let saving: ReturnType<LocalSimulation['save']>
   return {
-    /** From now on, `helpWithBatches` uses the port. */
-    help: (backend: BackendName) => helpWithBatches(port, backend),
+    async help(backend: BackendName) {
+      helper = await openHelper(backend)
+    },
+    computeParts: ((job) => helper.computeParts(job)) as typeof helper.computeParts,
+    computeLayer: ((job) => helper.computeLayer(job)) as typeof helper.computeLayer,
 
     async prepare({ choice, restored, ...order }: ThreadOrder, listener: ThreadListener) {
       const { config, links, ports } = order

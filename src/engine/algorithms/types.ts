@@ -193,7 +193,7 @@ export interface AlgorithmDefinition<H extends z.ZodRawShape = z.ZodRawShape> {
   weighsByImages?: true
   /** number of compressors that it uses: none, `compressor`, or `resetCompressor` too */
   compressors: 0 | 1 | 2
-  /** the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them (compression/updates.ts) */
+  /** the kinds of vectors that its steps mix or average, if `compressUpdates` may compress them (compressed/updates.ts) */
   compressible?: readonly VectorKind[]
   /** whether it relies on a sum over the workers that gossip preserves, and that a message lost on one side would change for good */
   tracksSums?: true

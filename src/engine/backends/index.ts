@@ -2,7 +2,7 @@ import type { Batch } from '../data/stored-images.ts'
 import type { Model } from '../models/types.ts'
 import { isWgsl } from './choose.ts'
 import type { StepProfile } from './step-profile.ts'
-import type { Backend, BackendChoice, BackendName, ThreadPort } from './types.ts'
+import type { Backend, BackendChoice, BackendName } from './types.ts'
 import type { Kernels } from './wgsl/tiles.ts'
 
 /** Starts the chosen backend, and loads its code only then. @throws LabError `backend` */
@@ -38,11 +38,5 @@ export const loadEstimate = () => import('./wgsl/estimate.ts')
 /** Loads the code that says how much memory the kernels of the CPU need. */
 export const loadNeeds = () => import('./simd/needs.ts')
 
-/**
- * To be called in another thread, which then helps to compute batches. It resolves when it is ready; then the other end of the port
- * can be passed to the backend's `shareBatches`.
- */
-export async function helpWithBatches(port: ThreadPort, backend: BackendName): Promise<void> {
-  const { helpWithBatches } = await import('./simd/helpers.ts')
-  await helpWithBatches(port, backend)
-}
+/** What another thread must expose, so that its port can be passed to a backend's `shareBatches`. */
+export const openHelper = async (backend: BackendName) => (await import('./simd/helpers.ts')).helperFunctions(backend)

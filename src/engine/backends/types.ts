@@ -84,7 +84,6 @@ export interface SelfTest {
 /** One end of the way to another thread: a MessagePort, a Worker, or the inside of one. */
 export interface ThreadPort extends Pick<EventTarget, 'addEventListener' | 'removeEventListener'> {
   postMessage(message: unknown, transfer?: Transferable[]): void
-  onmessage: ((event: MessageEvent) => void) | null
 }
 
 export interface Backend {
@@ -96,7 +95,7 @@ export interface Backend {
    */
   runner(model: Model, together?: number): ModelRunner
   /**
-   * Lets other threads compute parts of each batch, with bitwise equal results. The ports lead to threads in which `helpWithBatches` is ready; with an
+   * Lets other threads compute parts of each batch, with bitwise equal results. The ports lead to threads that expose `openHelper`’s functions; with an
    * empty list, this thread computes everything itself again. Absent if threads are of no use.
    */
   shareBatches?(ports: ThreadPort[]): void

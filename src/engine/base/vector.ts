@@ -38,7 +38,7 @@ export interface Vector {
   sample(start: number, stride: number, count: number): Promise<Float32Array>
   /** Resolves with the nonzero entries whose magnitude reaches the threshold, positions ascending, or with null if there are more than `most`. */
   reaching(threshold: number, most: number): Promise<Entries | null>
-  /** Present if the backend has kernels for the quantizer: resolves with the codes of all values (compression/codes.ts). */
+  /** Present if the backend has kernels for the quantizer: resolves with the codes of all values (base/codes.ts). */
   codes?(bits: FewerBits): Promise<Uint8Array>
   /** Replaces all values. Throws when the length differs. */
   write(values: Float32Array): void
@@ -53,7 +53,7 @@ export interface GpuMath {
   addClippedTo(sum: Vector, maxNorm: number): void
   /** Scales each matrix to a Frobenius norm, unless it is zero. */
   normalize(matrices: readonly Matrix[], normOf: (matrix: Matrix) => number): void
-  /** Replaces each matrix by a multiple of its orthogonal form (optimizers/orthogonal.ts), and all other values by zero. */
+  /** Replaces each matrix by a multiple of its orthogonal form (base/orthogonal.ts), and all other values by zero. */
   orthogonalize(matrices: readonly Matrix[], factorOf: (matrix: Matrix) => number, iterations: number): void
   /** Does `Vector.reaching`, with the magnitude that is the `rank`-th largest (from 1) of a sample, or of all, as the threshold. */
   reachingRank(rank: number, most: number, among?: Sampling): Promise<Entries | null>
@@ -96,7 +96,7 @@ export interface VectorSpace {
   newtonSchulz?: NewtonSchulz
 }
 
-/** Scales a matrix by `before`, iterates as in optimizers/orthogonal.ts, and scales it by `after`. Returns false for a shape that it leaves alone. */
+/** Scales a matrix by `before`, iterates as in base/orthogonal.ts, and scales it by `after`. Returns false for a shape that it leaves alone. */
 export type NewtonSchulz = (
   values: Float32Array,
   shape: { rows: number; columns: number },

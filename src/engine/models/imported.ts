@@ -1,5 +1,5 @@
 /*
- * A network that was read from a PyTorch model's ONNX file (cluster/import). Its graph is a list of calls of the builder, as JSON in the setting
+ * A network that was read from a PyTorch model's ONNX file (extras/models/import). Its graph is a list of calls of the builder, as JSON in the setting
  * `layers`, so tabs, checkpoints and model files have the architecture without the file. The weights travel like those of any trained model.
  *
  *     { "file": "m.onnx", "input": [32, 32, 3], "normalization": "dataset", "steps": [{ "op": "relu", "from": [0] }, …] }

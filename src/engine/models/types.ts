@@ -34,7 +34,7 @@ export interface Parameter {
 export interface Base {
   parameters: Parameter[]
   size: number
-  /** the file with the pretrained ones, which come first (backbone/packing.ts) */
+  /** the file with the pretrained ones, which come first (backbone-file.ts) */
   packed?: Uint8Array
   /** the values of those that a run has frozen */
   own?: Float32Array

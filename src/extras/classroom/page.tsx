@@ -6,9 +6,10 @@ import type { PageExtra } from '../../app/lab/extras.ts'
 import { stepAt } from '../../app/lab/lessons/place.ts'
 import { isAssignment } from '../../app/lab/lessons/schema.ts'
 import { lazyOf } from '../../app/lab/Slot.tsx'
-import { type LabState, untilLab, useLab } from '../../app/lab/store.ts'
+import { type LabState, untilLab } from '../../app/lab/store.ts'
 import { CodeButton, HeaderCode, LeadDoor } from './class/ClassDoor.tsx'
 import { isPupilIn, keepClass, leadsClass } from './class/leading.ts'
+import { openComposer } from './composer/open-composer.ts'
 
 declare module '../../app/lab/store.ts' {
   interface Screens {
@@ -26,11 +27,10 @@ const words = { compose: 'Share as lessonâ€¦', check: 'Check what was handed inâ
 
 const handedIn = () => import('./assignments/handed-in.ts')
 const classStart = () => import('./class/ClassStart.tsx')
-const openComposer = () => useLab.setState({ composing: true, area: 'run' })
 const hasAssignment = ({ lesson }: LabState) => lesson !== null && isAssignment(lesson.lesson)
 
 export const classroomPage: PageExtra = {
-  screens: [{ name: 'class', title: pageTexts.views.class, Content: lazyOf(classStart, 'ClassStart') }],
+  screens: [{ name: 'class', title: pageTexts.views.class, Content: lazyOf(classStart, 'ClassStart'), waitsForOthers: true }],
   views: [
     { name: 'class', label: pageTexts.views.class, Content: lazy(() => import('./class/ClassView.tsx')) },
     {

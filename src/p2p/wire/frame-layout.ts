@@ -23,7 +23,7 @@ import type { VectorKind } from '../../engine/index.ts'
  *     3 varint   > sparse: float32 values,
  *     4 rice    /  then their positions
  *
- * If the entry has bits, quantized values (engine/compression/codes.ts) take the place of the float32 ones in codecs 0 and 2 to 5.
+ * If the entry has bits, quantized values (engine/base/codes.ts) take the place of the float32 ones in codecs 0 and 2 to 5.
  *
  * Values are IEEE float32 in the order of the host's memory, which is little-endian wherever browsers run; so received
  * values are a view of their message and none is ever converted (but float16): NaN payloads arrive bit for bit.

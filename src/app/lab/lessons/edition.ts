@@ -1,14 +1,16 @@
 /* Some lessons run on CIFAR-10 where it is at hand, and on the built-in shapes otherwise. This chooses between their two editions. */
 
 import { isServed } from '../run/data-sets.ts'
-import { type LabState, useLab } from '../store.ts'
+import { type LabState, type ScreenName, screensOf, useLab } from '../store.ts'
 import { editionOf } from './library/index.ts'
 import { enterStep } from './visit.ts'
+
+const expectsOthers = (screen: ScreenName) => screensOf().some(({ name, waitsForOthers }) => name === screen && waitsForOthers)
 
 /** Files that were dropped into this browser are of no use to a class. */
 export const hasCifar = ({ datasets, room, screen }: LabState): boolean =>
   datasets.cifar10?.state === 'ready' &&
-  (isServed('cifar10') || (screen !== 'class' && room.tabs.every(({ self, browser }) => self || browser === 'this')))
+  (isServed('cifar10') || (!expectsOthers(screen) && room.tabs.every(({ self, browser }) => self || browser === 'this')))
 
 /**
  * An address with nothing but a lesson's id leaves the edition open: the lesson moves to CIFAR-10 as soon as that is ready, unless it has been begun.

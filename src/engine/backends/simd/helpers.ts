@@ -3,6 +3,7 @@
  * with any number of helpers.
  */
 
+import { type Remote, transfer, wrap } from 'comlink'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Model } from '../../models/types.ts'
 import { type BatchPart, partOf } from '../parts.ts'
@@ -36,51 +37,48 @@ export interface PartResult {
   state: Float32Array | null
 }
 
-type Request = { number: number } & ({ parts: PartsJob } | { layer: LayerJob })
-
-interface Answer {
-  number: number
-  /** null if the thread could not compute it */
-  found: PartResult[] | LayerJob['values'] | null
+/** What a helping thread exposes with Comlink. */
+export interface HelperFunctions {
+  computeParts(job: PartsJob): Promise<PartResult[]>
+  computeLayer(job: LayerJob): Promise<LayerJob['values']>
 }
 
-/** Another thread, which computes parts of this one's batches. */
+/** Another thread, which computes parts of this one's batches. If it is gone or has failed, the answer is null, and the caller computes them itself. */
 export class Helper implements LayerHelper {
-  private readonly waiting = new Map<number, (found: Answer['found']) => void>()
+  private readonly remote: Remote<HelperFunctions>
+  private readonly waiting = new Set<(nothing: null) => void>()
   private readonly sent: Model[] = []
-  private asked = 0
   private hasEnded = false
 
   constructor(readonly port: ThreadPort) {
-    port.onmessage = ({ data }: { data: Answer }) => {
-      this.waiting.get(data.number)?.(data.found)
-      this.waiting.delete(data.number)
-    }
+    this.remote = wrap(port)
   }
 
-  /** Resolves with null if the thread is gone or has failed. The caller then computes the parts itself. */
   computeParts(purpose: HelpPurpose, model: Model, at: Pick<PartsJob, 'parameters' | 'state'>, parts: Batch[]) {
     const place = this.sent.indexOf(model)
     if (place < 0) this.sent.push(model)
     const job = { purpose, model: place < 0 ? model : place, ...at, parts }
-    return this.ask<PartResult[]>({ number: this.asked++, parts: job }, at.parameters.buffer)
+    return this.ask(() => this.remote.computeParts(transfer(job, [at.parameters.buffer])))
   }
 
   computeLayer(layer: LayerJob) {
-    return this.ask<LayerJob['values']>({ number: this.asked++, layer }, layer.values.buffer)
+    return this.ask(() => this.remote.computeLayer(transfer(layer, [layer.values.buffer])))
   }
 
-  /** To be called when the thread no longer helps: everything that it still had to compute resolves with null. */
+  /** To be called when the thread no longer helps. Comlink would wait for it forever. */
   end(): void {
     this.hasEnded = true
-    for (const resolve of this.waiting.values()) resolve(null)
-    this.waiting.clear()
+    for (const resolve of this.waiting) resolve(null)
   }
 
-  private async ask<T extends Answer['found']>(request: Request, handedOver: ArrayBuffer): Promise<T | null> {
-    if (this.hasEnded) return null
-    this.port.postMessage(request, [handedOver])
-    return new Promise((resolve) => this.waiting.set(request.number, resolve as (found: Answer['found']) => void))
+  private ask<Found>(call: () => Promise<Found>): Promise<Found | null> {
+    return new Promise((resolve) => {
+      if (this.hasEnded) return resolve(null)
+      this.waiting.add(resolve)
+      call()
+        .then(resolve, () => resolve(null))
+        .finally(() => this.waiting.delete(resolve))
+    })
   }
 }
 
@@ -108,8 +106,8 @@ export function shareOut(
   return shared
 }
 
-/** Runs in another thread: resolves when it is ready, and from then on computes what a `Helper` asks for. */
-export async function helpWithBatches(port: ThreadPort, backend: BackendName): Promise<void> {
+/** Runs in another thread. */
+export async function helperFunctions(backend: BackendName): Promise<HelperFunctions> {
   const heap = await openHeap(backend)
   const plans = new Plans((plan) => compileForCpu(plan, heap))
   const computers = new Map<Model, PartComputer>()
@@ -140,29 +138,30 @@ export async function helpWithBatches(port: ThreadPort, backend: BackendName): P
               },
         )
       }
-      return partResults
+      return transfer(
+        partResults,
+        partResults.flatMap(({ results, gradient }) => [results.buffer, ...(gradient ? [gradient.buffer] : [])]),
+      )
     } finally {
       at.dispose()
       gradient?.dispose()
     }
   }
 
-  async function compute(request: Request): Promise<[Answer['found'], ArrayBuffer[]]> {
-    if ('layer' in request) {
-      computeLayer(request.layer, heap)
-      return [request.layer.values, [request.layer.values.buffer]]
-    }
-    const found = await computeParts(request.parts)
-    return [found, found.flatMap(({ results, gradient }) => [results.buffer, ...(gradient ? [gradient.buffer] : [])])]
+  /** Jobs run one after the other, because their steps share memory. */
+  let last: Promise<unknown> = Promise.resolve()
+  function inTurn<Found>(compute: () => Found | Promise<Found>): Promise<Found> {
+    const found = last.then(compute)
+    last = found.catch(() => {})
+    return found
   }
-
-  /** Requests run one after the other, because their steps share memory. */
-  let last = Promise.resolve()
-  port.onmessage = ({ data }: { data: Request }) => {
-    last = last.then(async () => {
-      const [found, buffers] = await compute(data).catch((): [null, []] => [null, []])
-      port.postMessage({ number: data.number, found } satisfies Answer, buffers)
-    })
+  return {
+    computeParts: (job) => inTurn(() => computeParts(job)),
+    computeLayer: (job) =>
+      inTurn(() => {
+        computeLayer(job, heap)
+        return transfer(job.values, [job.values.buffer])
+      }),
   }
 }
 

@@ -1,4 +1,4 @@
-/* What the kernels do for Muon's orthogonalization (optimizers/orthogonal.ts). */
+/* What the kernels do for Muon's orthogonalization (base/orthogonal.ts). */
 
 import { NEWTON_SCHULZ } from '../../base/orthogonal.ts'
 import type { GpuMath, NewtonSchulz, Products } from '../../base/vector.ts'

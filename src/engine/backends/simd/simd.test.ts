@@ -1,4 +1,5 @@
 import { sha256 } from '@noble/hashes/sha2.js'
+import { expose } from 'comlink'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { batchOf as storedBatchOf } from '../../../extras/measure/device/device-speed.ts'
 import { shapes10 } from '../../data/shapes10.ts'
@@ -7,7 +8,7 @@ import { initialParameters } from '../../models/initialize.ts'
 import { hasFusedMultiplyAdd } from '../choose.ts'
 import { contract, operationsContract } from '../contract/index.fixture.ts'
 import { openParts, openSimd } from './backend.ts'
-import { helpWithBatches } from './helpers.ts'
+import { helperFunctions } from './helpers.ts'
 import { profileStep } from './profile.ts'
 import { simdRunner } from './runner.ts'
 import { targetOf } from './target.fixture.ts'
@@ -69,7 +70,7 @@ async function withHelpers(name: ModelName, count: number, helpers: number) {
   for (let i = 0; i < helpers; i++) {
     const { port1, port2 } = new MessageChannel()
     onTestFinished(() => port1.close())
-    await helpWithBatches(port2, 'simd')
+    expose(await helperFunctions('simd'), port2)
     ports.push(port1)
   }
   async function compute(seed = 1) {
@@ -102,8 +103,8 @@ it.each([
   const spies = ports.map((port) => vi.spyOn(port, 'postMessage'))
   backend.shareBatches?.(ports)
   expect(await compute()).toEqual(alone)
-  for (const spy of spies) expect(spy.mock.calls[0][0]).toHaveProperty(shared)
-  const purposes = spies[0].mock.calls.map(([{ parts }]) => parts?.purpose)
+  for (const spy of spies) expect(spy.mock.calls[0][0].path).toEqual([shared === 'layer' ? 'computeLayer' : 'computeParts'])
+  const purposes = spies[0].mock.calls.map(([{ argumentList }]) => argumentList[0].value.purpose)
   expect(purposes).toContain('evaluation')
   expect(purposes.includes('logits')).toBe(count > 32)
 })
@@ -120,7 +121,9 @@ it.each(['conv', 'conv-filter-gradient'])('learns as alone when a helper ends in
   const alone = await compute()
   const post = ports[0].postMessage.bind(ports[0])
   const lost = vi.fn(() => queueMicrotask(() => backend.shareBatches?.([])))
-  vi.spyOn(ports[0], 'postMessage').mockImplementation((request) => (request.layer?.operation.op === op ? lost() : post(request)))
+  vi.spyOn(ports[0], 'postMessage').mockImplementation((request) =>
+    request.argumentList[0].value.operation?.op === op ? lost() : post(request),
+  )
   backend.shareBatches?.(ports)
   expect(await compute()).toEqual(alone)
   expect(lost).toHaveBeenCalled()

@@ -6,7 +6,7 @@
 import { numberSteps, rowByte, rowValue, type TableLayout, widthOf } from '../../../engine/index.ts'
 import type { OnnxGraph } from './onnx-graph.ts'
 
-/** Encodes as engine/tables/encode.ts does, except that numbers are not rounded to a byte. */
+/** Encodes as own-data/tables/encode.ts does, except that numbers are not rounded to a byte. */
 export function encodedCells(g: OnnxGraph, layout: TableLayout): string {
   const row = (values: number[]) => g.floats(values, [values.length])
   const stored = (values: number[]) => row(values.map((value) => rowValue(rowByte(value))))

@@ -1,4 +1,4 @@
-// Muon's orthogonalization in float32, in the form of optimizers/orthogonal.ts that iterates with the small square matrix alone.
+// Muon's orthogonalization in float32, in the form of base/orthogonal.ts that iterates with the small square matrix alone.
 
 import { firstLanes } from './lanes'
 import { multiply, multiplyTransposed, pack, packedSize, packTransposed } from './matmul'

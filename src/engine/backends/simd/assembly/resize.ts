@@ -1,4 +1,4 @@
-// Bicubic interpolation as in backbone/resized.ts.
+// Bicubic interpolation as in data/resized.ts.
 
 function cubic(distance: f32): f32 {
   const d = abs(distance)

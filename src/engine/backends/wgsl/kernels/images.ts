@@ -64,7 +64,7 @@ store_y(i, sum);`,
   }
 }
 
-/** Each thread computes one pixel, by bicubic interpolation as in backbone/resized.ts. */
+/** Each thread computes one pixel, by bicubic interpolation as in data/resized.ts. */
 export function resize({ shape: { batch, height, width, channels }, side, factors, offsets, x, y }: OperationOf<'resize'>): Kernel {
   const vector = (values: number[]) => `vec3f(${values.map((value) => value.toExponential())})`
   return {

@@ -8,7 +8,7 @@ import { classifyPictures, find } from './images.ts'
 import { answerRows } from './rows.ts'
 
 /*
- * The page that people take along: classifier.html is built as one file, and a model is written into it (cluster/model-files/page.ts). It is opened
+ * The page that people take along: classifier.html is built as one file, and a model is written into it (inference/write-page.ts). It is opened
  * from a disk, without a server, so it has no other files and no framework. What it does follows from the model.
  */
 
