@@ -13,7 +13,7 @@ const replaced: [RegExp, string][] = [
     /\/tfjs\/backend\.ts$/,
     throwing('backend: the library has no TensorFlow.js in browsers; allowed: auto, wgsl, wgsl-f16, simd, fma, int16'),
   ],
-  [/^(chardet|saxen|csv-parse\/|@zip\.js\/)|\/examples\/|\/(csv|workbook)\.ts$/, throwing('the library reads no files')],
+  [/^(chardet|saxen|csv-parse\/|@zip\.js\/)|\/tables\/examples\/|\/read\/(csv|workbook)\.ts$/, throwing('the library reads no files')],
   [/\/kernels-file\.ts$/, `export function readKernels() { ${throwing('this build of the library is for browsers')} }`],
   // Few runs need it. The name of a worker ends with the address of the lab's data sets.
   [/\/cifar10-model-url\.ts$/, `export const modelUrl = new URL('../library/${STARTING_MODEL}', self.name.split(' ').at(-1)).href`],
@@ -35,7 +35,11 @@ const partsWith = (replacements: typeof replaced, outside: typeof later = []): P
   name: 'parts-of-the-library',
   setup({ onResolve, onLoad }) {
     for (const [filter, file] of outside) onResolve({ filter }, () => ({ path: file, external: true }))
-    for (const [i, [filter]] of replacements.entries()) onResolve({ filter }, () => ({ path: String(i), namespace: 'replaced' }))
+    onResolve({ filter: /./ }, ({ path: file, resolveDir }) => {
+      const whole = file.startsWith('.') ? path.resolve(resolveDir, file).replaceAll(path.sep, '/') : file
+      const i = replacements.findIndex(([filter]) => filter.test(whole))
+      return i < 0 ? undefined : { path: String(i), namespace: 'replaced' }
+    })
     onLoad({ filter: /./, namespace: 'replaced' }, ({ path: i }) => ({ contents: replacements[Number(i)][1] }))
     onResolve({ filter: /\?url/ }, ({ path: file, resolveDir }) => ({
       path: path.resolve(resolveDir, file.split('?')[0]),

@@ -20,6 +20,8 @@ export interface PageExtra {
   /** What it adds to screens of the core, by place. */
   parts?: { [Place in keyof Places]?: ExtraPart<Places[Place]> }
   fileTypes?: readonly FileType[]
+  /** Called once, before the page chooses its screen and enters its room. An embedded page does neither. */
+  beforeRoom?(): void
   /** Called once, when the page has a tab. */
   start?(session: Session): void
   /** Adds what a run needs of this extra. Returns undefined for a run that needs nothing. */

@@ -52,6 +52,7 @@ export async function startSession(inRoom: readonly RoomExtra[]): Promise<Sessio
   if (!keepsData()) addToLog('warning', pageTexts.keepsNothing)
   tellFullStorage()
   keepRuns()
+  for (const extra of useLab.getState().extras) extra.beforeRoom?.()
   watchInterrupted()
   keepScreenOn()
   keepAddress(inAddress)

@@ -1,7 +1,6 @@
 import { Menu } from '@mantine/core'
 import { GitCompareArrowsIcon } from 'lucide-react'
 import { lazy } from 'react'
-import { isEmbedded } from '../../../app/base/embedded.ts'
 import { pageTexts } from '../../../app/base/texts/page.ts'
 import { RunAction } from '../../../app/dashboard/past-runs/RunRow.tsx'
 import type { PageExtra } from '../../../app/lab/extras.ts'
@@ -51,9 +50,8 @@ export const experimentsPage: PageExtra = {
     },
   },
   fileTypes: [{ priority: 40, takes: ([{ name }]) => /\.ya?ml$/i.test(name), open: ([file]) => openSweepFile(file) }],
+  beforeRoom: watchComparison,
   start({ actions }) {
-    if (isEmbedded) return
-    watchComparison()
     if (useComparison.getState().comparison?.isRunning)
       void import('./compare/queue.ts').then(({ runComparison }) => runComparison(actions, { afterReload: true }))
   },
