@@ -43,7 +43,7 @@ test('without src/extras, page and command compile, and four tabs train ResNet20
     const help = await node(core, 'scripts/lab.mjs', '--help')
     expect([/^ +simulate/m.test(help), /^ +sweep/m.test(help)]).toEqual([true, false])
 
-    const flags = '--tabs 4 --dataset shapes10 --model resnet20-bn --algorithm gt-dsum --alpha 0.1 --backend simd --steps 8 --batch-size 4'
+    const flags = '--workers 4 --dataset shapes10 --model resnet20-bn --algorithm gt-dsum --alpha 0.1 --backend simd --steps 8 --batch-size 4'
     const small = '--train-images 200 --test-images 20 --calibration-images 8 --json'
     const train = async (lab: string) =>
       JSON.parse(await node(lab, 'scripts/lab.mjs', 'run', ...`${flags} ${small}`.split(' '), '--out', test.info().outputPath('runs')))
@@ -56,7 +56,7 @@ test('without src/extras, page and command compile, and four tabs train ResNet20
     try {
       const tab = new Tab(page)
       await page.goto(server.url)
-      await tab.start({ dataset: 'shapes10', steps: 2, trainImages: 40, testImages: 10, workers: 2 }, { simulated: true })
+      await tab.start({ dataset: 'shapes10', steps: 2, trainImages: 80, testImages: 10, workers: 2 }, { simulated: true })
       await tab.waitForPhase('finished')
       await expect(page.locator('.recharts-surface').first()).toBeVisible()
       expect(tab.problems).toEqual([])
