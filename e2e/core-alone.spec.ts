@@ -43,7 +43,8 @@ test('without src/extras, page and command compile, and four tabs train ResNet20
     const help = await node(core, 'scripts/lab.mjs', '--help')
     expect([/^ +simulate/m.test(help), /^ +sweep/m.test(help)]).toEqual([true, false])
 
-    const flags = '--workers 4 --dataset shapes10 --model resnet20-bn --algorithm gt-dsum --alpha 0.1 --backend simd --steps 8 --batch-size 4'
+    const flags =
+      '--workers 4 --dataset shapes10 --model resnet20-bn --algorithm gt-dsum --alpha 0.1 --backend simd --steps 8 --batch-size 4'
     const small = '--train-images 200 --test-images 20 --calibration-images 8 --json'
     const train = async (lab: string) =>
       JSON.parse(await node(lab, 'scripts/lab.mjs', 'run', ...`${flags} ${small}`.split(' '), '--out', test.info().outputPath('runs')))
