@@ -1,5 +1,6 @@
 import type { Page } from '@playwright/test'
 import { parseRunConfig } from '../src/engine/index.ts'
+import { asFlag } from '../src/library/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
 
@@ -90,4 +91,31 @@ test('what a newcomer has chosen while alone is what the tabs train when a secon
   await expect(banner(page)).toContainText(/Start: 6 simulated workers, .*ViT/)
   await (await context.newPage()).goto(server.url)
   await expect(banner(page)).toContainText(/Start: 2 workers, .*ViT/)
+})
+
+test('the form follows a fifth tab, warns of a poor graph, and the tabs train what it shows, as the simulator does', async ({
+  openTabs,
+}) => {
+  const small = { dataset: 'shapes10', trainImages: 400, testImages: 10, steps: 3, calibrationImages: 10 }
+  const chosen = { recipe: 'cifar10-resnet20', backend: 'int16', ...small }
+  const query = `?${new URLSearchParams({ ...chosen, v: 8 } as never)}`
+  const [first] = await openTabs(4, query, 1)
+  const { page } = first
+  const topology = page.getByRole('combobox', { name: 'Topology', exact: true })
+  const field = page.locator('.field').filter({ has: topology })
+  await expect(topology).toHaveValue(/ring/i)
+  await openTabs(1, query, 0)
+  await expect(topology).toHaveValue('Kautz graph')
+  await expect(field).toContainText('from the number of workers')
+
+  await choose(page, 'Topology', /chain/i)
+  await expect(page.locator('.settings-notes')).toContainText('5 workers mix slowly')
+  await field.getByRole('button', { name: /^Back to Kautz/ }).click()
+  await page.getByRole('button', { name: 'Start', exact: true }).click()
+  await first.waitForPhase('finished')
+
+  const flags = Object.entries({ ...chosen, workers: 5 }).map(([name, value]) => `${asFlag(name)}=${value}`)
+  const { config, parametersSha256 } = JSON.parse((await runLab('simulate', ...flags, '--json', '--out', test.info().outputPath())).output)
+  expect(config).toMatchObject({ topology: 'kautz', trainerVersion: 8 })
+  expect(await first.summary()).toMatchObject({ config, parametersSha256 })
 })

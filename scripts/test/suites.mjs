@@ -36,6 +36,7 @@ const long = [
   'src/cluster/gpu/read-backs.browser.test.ts',
   'src/cluster/simulation/combinations.test.ts',
   'src/cluster/worker/faults.test.ts',
+  'src/cluster/worker/many-workers.test.ts',
   'src/cluster/worker/large-model.test.ts',
   'src/cluster/worker/protected-runs.test.ts',
   'src/cluster/worker/insight.test.ts',

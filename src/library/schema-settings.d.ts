@@ -225,8 +225,8 @@ export interface SchemaSettings {
   links?: 'webrtc' | 'direct'
   /** Chance that a gossip message is lost for good; the receiver then uses its own vector instead; 0 to 0.9 */
   dropRate?: number
-  /** Who gossips with whom; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix */
-  topology?: 'ring' | 'complete' | 'torus' | 'exponential' | 'chain' | 'star' | 'one-peer-exponential' | 'random-matching' | 'base-2' | 'own-graph'
+  /** Who gossips with whom; kautz mixes fast with three neighbors for any number of workers; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix */
+  topology?: 'ring' | 'complete' | 'torus' | 'exponential' | 'chain' | 'star' | 'one-peer-exponential' | 'random-matching' | 'base-2' | 'kautz' | 'own-graph'
   /** The graph of the topology own-graph, with a node for each worker: edges such as 0 1;1 2, which get Metropolis weights, or the rows of a doubly stochastic mixing matrix. Semicolons or line ends separate them */
   graph?: string
   /** Partial participation: share of the workers that takes part in each round, drawn from the seed. In federated algorithms, the others rest; in gossip, they train on alone; above 0, at most 1 */
@@ -302,8 +302,8 @@ export interface SchemaSettings {
   optimizerMatrixBeta?: number
   /** Learning rate of matrices, as a multiple of that of the other weights; above 0, at most 100 */
   optimizerMatrixRate?: number
-  /** 6: train as release 0.2.0 did, to repeat its runs bitwise */
-  trainerVersion?: 6 | 7
+  /** 6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently */
+  trainerVersion?: 6 | 7 | 8
   /** Learning rate over the run. constant. cosine: falls to zero. step: x0.1 at 50 % and 75 %. These change between epochs, so a run of a single one keeps its rate. triangle: rises over the first quarter and falls to nearly zero, with every step; best for short runs. linear: falls to zero, with every step */
   schedule?: 'constant' | 'cosine' | 'step' | 'triangle' | 'linear'
   /** Epochs at the start over which the learning rate rises linearly; 0 to 1,000 */

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { algorithms, topologyNames } from '../../engine/index.ts'
+import { algorithms, resolve, topologyNames } from '../../engine/index.ts'
 import { datasetNames } from '../../engine/settings/fields/data.ts'
 import { checkDraft } from '../../library/index.ts'
 import { parseUrl, separateBadFields, writeUrl } from './url-state.ts'
@@ -16,6 +16,13 @@ describe('parseUrl', () => {
     expect(read('noiseMultiplier=2').problems).toEqual([
       { field: 'noiseMultiplier', message: 'allowed only with differentialPrivacy=true' },
     ])
+  })
+
+  it('a link of version 7 keeps its run in a room of any size, and one of today follows the room', () => {
+    const inClass = (version: number) =>
+      checkDraft({ ...parseUrl(new URL(`?recipe=cifar10-resnet20&v=${version}`, base)).draft, workers: '16' }).config
+    expect(inClass(7)).toEqual(resolve({ recipe: 'cifar10-resnet20', workers: 16 }, { version: 7 }).config)
+    expect(inClass(8)).toMatchObject({ topology: 'kautz', batchSize: 24 })
   })
 
   it('a link has the user’s own graph whole, or else a form that asks for it', () => {
@@ -89,7 +96,7 @@ describe('parseUrl', () => {
       expect.stringMatching(/^algo: not a field of a run; left out\. Did you mean algorithm\.id or /),
       'lernrate: not a field of a run; left out. Did you mean learningRate?',
       'nonsense: not a field of a run; left out',
-      expect.stringMatching(/^topology: got "rng"; allowed: .*base-2, own-graph\. Did you mean ring\?$/),
+      expect.stringMatching(/^topology: got "rng"; allowed: .*base-2, kautz, own-graph\. Did you mean ring\?$/),
     ])
   })
 

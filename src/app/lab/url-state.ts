@@ -11,6 +11,7 @@ import {
   isPrivacySwitch,
   MAX_CLASS_NAME_LENGTH,
   MAX_CLASSES,
+  MAX_WORKERS,
   pathOfName,
   storedValue,
   switchedPrivacy,
@@ -138,10 +139,14 @@ function ofVersion(query: URLSearchParams, typed: Draft, problems: ConfigIssue[]
     // What its version ignores must not take effect today.
     const kept = valuesWhere(good, (path) => !old.unused.has(path) || isKept(old, path))
     const notes = [
-      ...(isAssumed && Object.keys(good).length > 0 ? [assumedVersion(old, options, `&${VERSION}=${CONFIG_VERSION}`)] : []),
+      ...(isAssumed && Object.keys(good).length > 0 ? assumedVersion(old, options, `&${VERSION}=${CONFIG_VERSION}`) : []),
       ...old.notes.filter(({ field }) => field in good && !(field in kept)),
     ]
-    return { draft: { ...draftOf(choicesFor(old.values, options, chosenIn(kept))), ...kept }, notes: textsOf(notes) }
+    // A link for tabs does not know their number, which today's recipes follow.
+    const originsIn = (version?: number) => tryResolve({ workers: MAX_WORKERS, ...old.chosen }, { ...options, version }).origins
+    const [then, today] = [originsIn(version), originsIn()]
+    const forAnyRoom = valuesWhere(old.values, (path) => today[path] === 'workers' && then[path] !== 'workers')
+    return { draft: { ...draftOf({ ...choicesFor(old.values, options, chosenIn(kept)), ...forAnyRoom }), ...kept }, notes: textsOf(notes) }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     problems.push(...error.issues.map(({ message }) => ({ field: VERSION, message })))

@@ -86,7 +86,7 @@ const nameOfFlag = (path: string) => flagOf({ path })
 export function tellDefaults(today: Resolved, options: ResolveOptions = { frontEnd: 'flags' }): void {
   if (today.chosen.recipe !== undefined || options.file || options.data?.modality === 'tabular') return
   const corrected = correctedDefaults(tryResolve(today.chosen, { ...options, version: 1 }), today)
-  const ofRecipe = corrected.filter(({ path }) => ['dataset', 'model', 'algorithm'].includes(today.origins[path]))
+  const ofRecipe = corrected.filter(({ path }) => ['dataset', 'model', 'algorithm', 'workers'].includes(today.origins[path]))
   for (const { path, before, now } of corrected.filter(({ path, before }) => today.origins[path] === 'schema' && before !== 'none'))
     process.stderr.write(`${nameOfFlag(path)} is ${now}; in earlier releases it was ${before}, which --defaults 1 brings back\n`)
   const flags = ofRecipe.map(({ path, now }) => `${nameOfFlag(path)} ${now}`).join(' ')

@@ -37,10 +37,10 @@ function pullOnGraph({ algorithm, topology, graph, participation = 1, dropRate =
   if (own && own.eigenvalueFloor < -1 / 3) return PULL.fixed
   // Lost messages make a graph directed. QG-DSUM stays stable then, and its stored runs must keep their results.
   const isUpset = dropRate > 0 && algorithm.id !== 'qg-dsum'
-  return topology === 'torus' || topology === 'exponential' || isUpset ? PULL.fixed : 1
+  return ['torus', 'exponential', 'kautz'].includes(topology) || isUpset ? PULL.fixed : 1
 }
 
 /** The pull as a factor in a box, where 1 is left out. */
 export const factorOf = (pull = 1): string => (pull === 1 ? '' : `${pull} `)
 
-export const pullOnOtherGraphs = `To stay stable, its momentum takes up only ${PULL.timeVarying} of the movement that gossip causes, and ${PULL.fixed} on the torus and the exponential graph. This is the lab’s own change.`
+export const pullOnOtherGraphs = `To stay stable, its momentum takes up only ${PULL.timeVarying} of the movement that gossip causes, and ${PULL.fixed} on the torus, the exponential and the Kautz graph. This is the lab’s own change.`

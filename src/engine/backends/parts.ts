@@ -56,7 +56,7 @@ export function evaluatedParts(count: number, together = EVALUATED_TOGETHER): Ba
 
 /** Returns a part of a batch as views, not copies. */
 export function partOf(model: Model, batch: Batch, { first, count }: BatchPart): Batch {
-  const { images, labels, targets, seeds, isFrozen } = batch
+  const { images, labels, targets, seeds, mode } = batch
   const all = countOf(model, batch)
   const of = <T extends Float32Array | Uint32Array | Uint8Array | Int8Array>(values: T) => {
     const each = values.length / all
@@ -65,7 +65,7 @@ export function partOf(model: Model, batch: Batch, { first, count }: BatchPart):
   return {
     labels: of(labels),
     ...(targets && { targets: of(targets) }),
-    ...(isFrozen && { isFrozen }),
+    ...(mode && { mode }),
     ...(seeds && { seeds: of(seeds) }),
     images: images instanceof Float32Array ? of(images) : { ...images, bytes: of(images.bytes), crops: of(images.crops) },
   }

@@ -67,9 +67,6 @@ export class Plans<C extends DevicePlan> {
 /** Returns the number of images in a batch, which for text has a label for each byte. */
 export const countOf = ({ positions }: Model, { labels }: Batch): number => labels.length / positions
 
-/** The mode of a batch's gradient, for `Plans.get`; undefined is that of training. */
-export const modeOf = ({ isFrozen }: Batch): Mode | undefined => (isFrozen ? 'frozen' : undefined)
-
 /** Returns the seeds of a batch if a plan needs them, and otherwise null. */
 export function seedsFor({ model, operations }: NetworkPlan, { seeds }: Batch): Uint32Array | null {
   if (!operations.some(({ op }) => op === 'dropout')) return null

@@ -35,6 +35,7 @@ export function sizeOf(operation: Operation): string {
     if (batch === 1) return `${outHeight * outWidth} rows, ${mapping}`
     return `${kernel}x${across?.kernel ?? kernel}${stride > 1 ? ` / ${stride}` : ''}, ${outHeight}x${outWidth}, ${mapping}`
   }
+  if ('filter' in operation) return `${operation.filter.size} weights`
   return `${Math.max(...regionsOf(operation).map(({ size }) => size))} values`
 }
 

@@ -58,9 +58,12 @@ export interface Batch {
   targets?: Float32Array
   /** a random number for each image, from which dropout chooses; needed to train a model that has it */
   seeds?: Uint32Array
-  /** whether a gradient is taken with BatchNorm's running statistics, which then stay as they are */
-  isFrozen?: boolean
+  /** set if a gradient is taken with BatchNorm's running statistics, which then stay as they are */
+  mode?: FrozenMode
 }
+
+/** Both give the same gradient, apart from rounding. `folded` is faster: it makes BatchNorm a part of the convolution before it. */
+export type FrozenMode = 'frozen' | 'folded'
 
 /** Test-time augmentation: how often the network can see each test image: as it is, with its mirror image, or both of them shifted too. */
 export const viewCounts = [1, 2, 6] as const

@@ -1,6 +1,7 @@
 /* What a model is to the lab: a list of layers as plain data. Each engine reads it in its own way. */
 
 import type { ImageShape } from '../data/dataset.ts'
+import type { FrozenMode } from '../data/stored-images.ts'
 import type { Activation } from './activations.ts'
 
 /** How a parameter is initialized. */
@@ -28,6 +29,8 @@ export interface Parameter {
   group?: Group
   /** whether `offset` is in the model's base instead */
   isBase?: boolean
+  /** only in a plan: whether it is read from the vector of folded parameters instead, at the same offset (`Fold` in plan/operations.ts) */
+  isFolded?: boolean
 }
 
 /** Frozen layers, in a flat vector of their own. Values that are not given are made up, which will do to test and time a device. */
@@ -54,8 +57,8 @@ export interface StateSlot {
 /** side of the squares of pixels that are whitened */
 export const WHITENED = 2
 
-/** Batch normalization uses the batch's statistics in training, and the running ones in evaluation. `frozen` is training with the running ones. */
-export type Mode = 'training' | 'frozen' | 'evaluation'
+/** Batch normalization uses the batch's statistics in training, and the running ones in all other modes. */
+export type Mode = 'training' | FrozenMode | 'evaluation'
 
 /** Which tokens a token cannot attend to: none of them, itself, or those after it. */
 export type AttentionMask = 'none' | 'self' | 'later'

@@ -1,6 +1,6 @@
 import type { Mode, Model } from '../models/types.ts'
 import { withEarlyFirstToken } from './first-token.ts'
-import { fuse } from './fuse.ts'
+import { folded, fuse } from './fuse.ts'
 import { layOut, type PlanMemory } from './memory.ts'
 import type { Operation, Region } from './operations.ts'
 import { pairUp } from './pairs.ts'
@@ -39,7 +39,7 @@ export function compilePlan(
   const graph = withEarlyFirstToken(model)
   const values: Region[] = []
   const written: WrittenLayer[] = []
-  for (const { node, inputs, residual, relu, output } of fuse(graph)) {
+  for (const { node, inputs, residual, relu, fold, output } of mode === 'folded' ? folded(fuse(graph)) : fuse(graph)) {
     const layer = writeLayer(p, {
       layer: node.layer,
       name: graph.nodes[output].name,
@@ -48,6 +48,7 @@ export function compilePlan(
       shape: node.shape,
       residual: residual === null ? null : values[residual],
       relu,
+      fold,
     })
     values[output] = layer.output
     written.push(layer)

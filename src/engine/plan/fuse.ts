@@ -1,4 +1,5 @@
 import type { Layer, Model, Node } from '../models/types.ts'
+import type { Fold } from './operations.ts'
 
 /** Layers that can add a residual and apply a ReLU while they write their result. Dense layers can only add a residual. */
 const absorbing: Layer['op'][] = ['group-norm', 'batch-norm']
@@ -13,6 +14,8 @@ export interface FusedStep {
   relu: boolean
   /** index of the node whose value the step computes */
   output: number
+  /** for a convolution: the BatchNorm that has become a part of it */
+  fold?: Fold
 }
 
 /**
@@ -45,4 +48,23 @@ export function fuse(model: Model): FusedStep[] {
     return steps.set(output, { node: model.nodes[norm], inputs: model.nodes[norm].inputs, residual, relu: true, output })
   })
   return [...steps].filter(([output]) => !merged.has(output)).map(([, step]) => step)
+}
+
+/** Merges each BatchNorm into the convolution before it, if that is trained and nothing else uses its value. */
+export function folded(steps: FusedStep[]): FusedStep[] {
+  const used = steps.flatMap(({ inputs, residual }) => [...inputs, residual])
+  const merged = new Set<FusedStep>()
+  const all = steps.map((step): FusedStep => {
+    const [norm, [input]] = [step.node.layer, step.inputs]
+    if (norm.op !== 'batch-norm' || norm.scale.isBase || used.indexOf(input) !== used.lastIndexOf(input)) return step
+    const before = steps.find(({ output }) => output === input)
+    const conv = before?.node.layer
+    if (!before || conv?.op !== 'conv' || conv.weight.isBase) return step
+    merged.add(before)
+    const { scale, bias, mean, variance, epsilon } = norm
+    const layer = { ...conv, weight: { ...conv.weight, isFolded: true }, bias: { ...bias, isFolded: true } }
+    const fold = { filter: conv.weight, shift: conv.bias, scale, bias, mean, variance, epsilon }
+    return { ...step, node: { ...before.node, layer }, inputs: before.inputs, fold }
+  })
+  return all.filter((step) => !merged.has(step))
 }

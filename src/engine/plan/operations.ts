@@ -97,8 +97,10 @@ export interface SquaresShape extends SpatialShape {
 export type Operation =
   /** x becomes the batch's images, cropped, mirrored and normalized (`StoredImages`) */
   | { op: 'images'; shape: SpatialShape; x: Region }
-  | { op: 'conv'; shape: ConvShape; x: Region; weight: Parameter; bias: Parameter | null; addend: Region | null; y: Region }
-  | { op: 'conv-input-gradient'; shape: ConvShape; dy: Region; weight: Parameter; addend: Region | null; dx: Region }
+  /** a ReLU comes last, after the addend */
+  | { op: 'conv'; shape: ConvShape; x: Region; weight: Parameter; bias: Parameter | null; addend: Region | null; relu?: boolean; y: Region }
+  /** with a mask, dx becomes 0 wherever that is not positive, which is the gradient of the ReLU that has written it */
+  | { op: 'conv-input-gradient'; shape: ConvShape; dy: Region; weight: Parameter; addend: Region | null; mask?: Region; dx: Region }
   /** computes the gradients of the weights and of the bias, which is the sum of dy over batch and positions */
   | { op: 'conv-filter-gradient'; shape: ConvShape; x: Region; dy: Region; weight: Parameter; bias: Parameter | null }
   /** y becomes the whitened squares of x, by filters in the state */
@@ -110,6 +112,10 @@ export type Operation =
   | ({ op: 'batch-norm'; from: 'batch' | 'running'; update: number; mean: StateSlot; variance: StateSlot } & Norm)
   /** running statistics are constants, so no gradient flows through them */
   | ({ op: 'batch-norm-gradient'; from: 'batch' | 'running' } & Norm & NormGradient)
+  /** writes filter' and bias' to the vector of folded parameters */
+  | ({ op: 'fold' } & Fold)
+  /** replaces the gradient of filter' by that of the filter, and writes that of the scale */
+  | ({ op: 'fold-gradient' } & Fold)
   /** normalizes each of the rows [rows, columns]; statistics [rows, 2] */
   | ({ op: 'layer-norm' } & LayerNorm)
   | ({ op: 'layer-norm-gradient'; dy: Region; addend: Region | null; dx: Region } & LayerNorm)
@@ -180,6 +186,25 @@ export interface NormGradient {
   dx: Region
 }
 
+/**
+ * With constant statistics, a convolution and its BatchNorm are one convolution. For each output channel, with r = 1 / sqrt(variance + epsilon):
+ *
+ *     filter' = scale r filter           d filter = scale r d filter'
+ *     bias' = bias - scale r mean        d bias = d bias'
+ *                                        d scale = r (filter . d filter' - mean d bias')
+ *
+ * The convolution's own bias, the shift, is subtracted from the mean, and has the gradient scale r d bias'.
+ */
+export interface Fold {
+  filter: Parameter
+  shift: Parameter | null
+  scale: Parameter
+  bias: Parameter
+  mean: StateSlot
+  variance: StateSlot
+  epsilon: number
+}
+
 interface LayerNorm {
   rows: number
   columns: number
@@ -204,8 +229,12 @@ interface Attention {
 
 export type OperationOf<K extends Operation['op']> = Extract<Operation, { op: K }>
 
-/** Whether an operation's tensors are in the base. Those of a layer are always in the same place. */
-export const readsBase = (operation: Operation): boolean => parametersIn(operation).some(({ isBase }) => isBase)
+/** The vector from which an operation reads its tensors. Those of a layer are always in the same one. */
+export function sourceOf(operation: Operation): 'parameters' | 'base' | 'folded' {
+  const tensors = parametersIn(operation)
+  if (tensors.some(({ isBase }) => isBase)) return 'base'
+  return tensors.some(({ isFolded }) => isFolded) ? 'folded' : 'parameters'
+}
 
 /** Returns all regions that an operation reads or writes. */
 export function regionsOf(operation: Operation): Region[] {

@@ -14,7 +14,7 @@ export function pairUp(operations: Operation[]): Operation[][] {
   for (const second of operations) {
     const taken = takenBy(second)
     const [first, next, ...others] = (taken && users.get(taken)) ?? []
-    if (next !== second) continue
+    if (next !== second || (first.op === 'conv' && first.relu)) continue
     // Backward operations need the result of a convolution, so it is written in any case. A gradient must not be used by any other operation.
     const isPair = first.op === 'conv' ? first.y === taken : first.op === 'conv-input-gradient' && first.dx === taken && others.length === 0
     if (isPair) firstOf.set(second, first)

@@ -3,7 +3,7 @@
 import { isTrained, parametersIn } from '../models/groups.ts'
 import type { Layer, SlidingWindow } from '../models/types.ts'
 import { type Box, cropped, reversed, transposed } from './boxes.ts'
-import type { ConvShape, Norm, NormGradient, Operation, Region, WindowShape } from './operations.ts'
+import type { ConvShape, Fold, Norm, NormGradient, Operation, Region, WindowShape } from './operations.ts'
 import type { PlanWriter } from './writer.ts'
 
 /** A layer with its inputs and shapes in the plan. */
@@ -18,6 +18,8 @@ export interface PlacedLayer<L extends Layer = Layer> {
   /** Merged into a normalization or a dense layer: this is added to the result, and after normalizations a ReLU can follow. */
   residual: Region | null
   relu: boolean
+  /** The BatchNorm that is folded into a convolution, which then takes over its residual and its ReLU. */
+  fold?: Fold
 }
 
 /** What remains to be known of a layer after its forward operations are written. */
@@ -276,7 +278,8 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
 export function writeLayer(p: PlanWriter, placed: PlacedLayer): WrittenLayer {
   const { layer, inputs, residual } = placed
   const written = (rules[layer.op] as Rule<Layer>)(p, placed)
-  const learns = parametersIn(layer).some(isTrained) || [...inputs, residual].some((input) => input && p.needsGradient(input))
+  const learns =
+    parametersIn({ ...layer, ...placed.fold }).some(isTrained) || [...inputs, residual].some((input) => input && p.needsGradient(input))
   if (!learns && layer.op !== 'input') p.constant(written.output)
   return written
 }
@@ -289,14 +292,17 @@ function windowOf({ batch }: PlanWriter, { layer, inputShape, shape }: PlacedLay
 }
 
 function convolve(p: PlanWriter, placed: PlacedLayer<LayerOf<'conv' | 'dense'>>, shape: ConvShape): WrittenLayer {
-  const { layer, name, inputs, residual } = placed
+  const { layer, name, inputs, residual, relu, fold } = placed
   const [{ weight, bias }, [x]] = [layer, inputs]
   const y = p.perImage(name, product(placed.shape))
-  p.emit({ op: 'conv', shape, x, weight, bias, addend: residual, y })
+  if (fold) p.emit({ op: 'fold', ...fold })
+  p.emit({ op: 'conv', shape, x, weight, bias, addend: residual, ...(relu && { relu }), y })
   return {
     output: y,
-    backward(dy) {
+    backward(dOutput) {
+      const dy = relu ? p.beforeRelu(y, dOutput) : dOutput
       if (!weight.isBase) p.emit({ op: 'conv-filter-gradient', shape, x, dy, weight, bias })
+      if (fold) p.emit({ op: 'fold-gradient', ...fold })
       if (residual) p.contribute(residual, (addend) => p.sum(dy, addend))
       p.contribute(x, (addend) => {
         const dx = p.region(`d ${x.name}`, x.size)

@@ -1,5 +1,5 @@
 import type { Mode } from '../models/types.ts'
-import type { Operation, Region } from './operations.ts'
+import { type Operation, type Region, regionsOf } from './operations.ts'
 
 /** What a plan computes: loss and gradient, the same with the gradient of the images, loss and accuracy, or only the output of the last node. */
 export type Purpose = 'gradient' | 'image-gradient' | 'evaluation' | 'logits'
@@ -60,6 +60,19 @@ export class PlanWriter {
       this.emit(operation(gradient))
       return this.sum(gradient, addend)
     })
+  }
+
+  /** Returns the gradient before the ReLU that has written y. A convolution that computes dy for y alone masks it on the way, which saves a pass. */
+  beforeRelu(y: Region, dy: Region): Region {
+    const [writer, ...readers] = this.operations.filter((operation) => regionsOf(operation).includes(dy))
+    const isShared = [...this.gradients].some(([value, gradient]) => gradient === dy && value !== y)
+    if (writer.op === 'conv-input-gradient' && readers.length === 0 && !isShared) {
+      writer.mask = y
+      return dy
+    }
+    const dx = this.region(`d ${y.name} before relu`, y.size)
+    this.emit({ op: 'relu-gradient', y, dy, dx })
+    return dx
   }
 
   /** Adds a gradient to the previous sum, if there is one. */

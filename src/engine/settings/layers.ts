@@ -6,15 +6,15 @@ import { type ConfigIssue, issueAt, schemaIssue } from './errors.ts'
 import { hasClients } from './fields/clients.ts'
 import { type Field, fieldsByName, type RunConfig } from './fields/index.ts'
 import { hasTrainedStart } from './fields/model.ts'
-import type { ResolveOptions } from './resolve.ts'
+import type { Note, ResolveOptions } from './resolve.ts'
 import { isPrivacySwitch, switchedPrivacy } from './versions/aliases.ts'
 import type { Edition } from './versions/versions.ts'
 
 /**
  * From the lowest layer to the highest. `version`: a default of an earlier version, or of scripts. `file`: a stored configuration that flags change.
- * `implied`: it follows from another setting, as steps do from epochs.
+ * `workers`: it follows from their number. `implied`: it follows from another setting, as steps do from epochs.
  */
-const order = ['schema', 'version', 'dataset', 'model', 'algorithm', 'file', 'recipe', 'user', 'implied'] as const
+const order = ['schema', 'version', 'dataset', 'model', 'algorithm', 'file', 'recipe', 'workers', 'user', 'implied'] as const
 export type Origin = (typeof order)[number]
 
 export interface Layer {
@@ -24,6 +24,8 @@ export interface Layer {
   above?: Origin
   /** Names a layer that gives way if it does not go with what the user has chosen. */
   optional?: string
+  /** Says what the run loses where it has other values than these. */
+  warnings?(run: RunConfig): Note[]
 }
 
 export interface Merged {
@@ -82,8 +84,8 @@ export function withDerived(run: RunConfig, { 'algorithm.localSteps': localSteps
   return { ...run, ...others, ...(typeof localSteps === 'number' && { algorithm: { ...run.algorithm, localSteps } }) }
 }
 
-/** What a recipe knows: the run as far as it is decided, what the layers so far have `given`, and what the user has `chosen`. */
-export type StageInput = ResolveOptions & { run: RunConfig; given: Values; chosen: Values; edition: Edition }
+/** What a recipe knows: the run as far as it is decided, what the layers so far have `given`, what the user has `chosen`, and what recipes alone have `suggested`. */
+export type StageInput = ResolveOptions & { run: RunConfig; given: Values; chosen: Values; edition: Edition; suggested(): RunConfig }
 export type Stage = (input: StageInput) => (Layer | false | null | undefined)[]
 
 /** What the settings depend on if users bring their own data. The tabs of a room know this much about each other. */

@@ -93,7 +93,7 @@ it('recipes follow what flags change in a file that leaves settings open, but no
   const over = (written: object) =>
     resolve({ algorithm: 'd-sum' }, { frontEnd: 'flags', file: resolveStored(written, { frontEnd: 'file' }) })
   const { config } = resolve(main)
-  expect(over(main).config).toEqual(resolve({ ...main, algorithm: 'd-sum' }).config)
+  expect(over({ ...main, version: 8 }).config).toEqual(resolve({ ...main, algorithm: 'd-sum' }).config)
   expect(over(storedConfig(config)).config.learningRate).toBe(config.learningRate)
   expect(over({ localEpochs: 2 }).notes.map(({ field }) => field)).toEqual(['version', 'localEpochs'])
 })

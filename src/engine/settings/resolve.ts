@@ -27,6 +27,7 @@ import { dataRecipe, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
 import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
 import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
+import { forWorkers } from './recipes/workers.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
 import { CONFIG_VERSION, editionOf, fixedBy, isComplete } from './versions/versions.ts'
 
@@ -91,6 +92,7 @@ export function tryResolve(chosen: Values, options: ResolveOptions = {}): Resolv
     best = other
   }
   notes.push(...best.notes)
+  if (best.issues.length === 0) notes.push(...best.layers.flatMap(({ warnings }) => warnings?.(best.config) ?? []))
   const { layers, conflicts, given, ...resolved } = best
   if (!file) return { ...resolved, notes }
   const stillHolds = ({ field }: Note) =>
@@ -102,10 +104,11 @@ export function tryResolve(chosen: Values, options: ResolveOptions = {}): Resolv
 
 /** Resolves without some optional layers. */
 function attempt(typed: Values, options: ResolveOptions, withdrawn: readonly string[]) {
-  const { file, version = CONFIG_VERSION } = options
-  const edition = editionOf(options)
+  const { file } = options
   // A file that leaves settings open is a part of the choices, so that the rest follows both.
   const isOpen = file && editionOf(file).followsChoices && !isComplete(file.chosen)
+  const { version = isOpen ? file.version : CONFIG_VERSION } = options
+  const edition = editionOf({ ...options, version })
   const isReplaced = (path: string) => (isPrivacySwitch(path) && 'privacy.id' in typed) || (path === 'epochs' && 'steps' in typed)
   const chosen = isOpen ? { ...valuesWhere(file.chosen, (path) => !isReplaced(path)), ...typed } : typed
   const given: Layer[] = [
@@ -125,13 +128,14 @@ function attempt(typed: Values, options: ResolveOptions, withdrawn: readonly str
 /** Adds the layers of all recipes to those given, and merges them. `dropped` are settings, and `withdrawn` optional layers, that are left out. */
 function withRecipes(
   given: readonly Layer[],
-  input: Omit<StageInput, 'run' | 'given'>,
+  input: Omit<StageInput, 'run' | 'given' | 'suggested'>,
   { dropped, withdrawn }: { dropped: ReadonlySet<string>; withdrawn: readonly string[] },
 ): Merged & { layers: Layer[] } {
   const layers = [...given]
   let merged = merge(layers, dropped)
+  const suggested = () => merge(layers.slice(given.length)).config
   for (const stage of stages) {
-    const added = stage({ ...input, run: merged.config, given: merged.given })
+    const added = stage({ ...input, run: merged.config, given: merged.given, suggested })
     const kept = added.filter((layer): layer is Layer => Boolean(layer) && !withdrawn.includes((layer as Layer).optional ?? ''))
     layers.push(...kept)
     if (kept.length > 0) merged = merge(layers, dropped)
@@ -148,6 +152,7 @@ const stages: readonly Stage[] = [
   namedTuning,
   implied,
   modelRecipe,
+  forWorkers,
   ownTrainImages,
   namedEvaluations,
   ({ edition, run, chosen, frontEnd, file }) => [
@@ -155,6 +160,8 @@ const stages: readonly Stage[] = [
       origin: 'version',
       values: { ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults), ...edition.defaults(run, chosen) },
     },
+    // Only where it makes a difference, so that other runs keep their identity, and open in earlier releases.
+    edition.foldsBatchNorm && run.freezeBatchNorm > 0 && !isComplete(chosen) && { origin: 'model', values: { trainerVersion: 8 } },
   ],
 ]
 

@@ -20,6 +20,8 @@ interface TopologyDefinition {
   period?(n: number): number
   /** whether a worker can send to another without receiving from it */
   hasOneWayLinks?: true
+  /** Returns the mixing matrix without its diagonal, if it has other than Metropolis weights. */
+  weights?(n: number, at: GossipRound): MixingMatrix
 }
 
 const definitions = {
@@ -66,6 +68,20 @@ const definitions = {
       return graph
     },
     period: base2Length,
+    weights(n, { round }) {
+      const W = zeros(n)
+      for (const [a, b, weight] of base2Pairs(n, round)) W[a][b] = W[b][a] = weight
+      return W
+    },
+  },
+  /**
+   * The generalized Kautz graph of degree 3, an expander: i hears from -3i - 1, -3i - 2 and -3i - 3 mod n. Apart from 3, its eigenvalues are at most 1
+   * in size, so with equal weights the spectral gap is at least 1/2 for every n.
+   */
+  kautz: {
+    graph: (n) => build(n, (j) => upTo(n).filter((i) => kautzSources(n, i).includes(j))),
+    weights: (n) => upTo(n).map((i) => upTo(n).map((j) => (kautzSources(n, i).includes(j) ? 1 / Math.min(n, 4) : 0))),
+    hasOneWayLinks: true,
   },
 } satisfies Record<string, TopologyDefinition>
 
@@ -126,6 +142,8 @@ function hops(n: number): number[] {
   return distances
 }
 
+const kautzSources = (n: number, i: number) => [0, 1, 2].map((k) => n - 1 - ((3 * i + k) % n))
+
 const upTo = (n: number) => Array.from({ length: n }, (_, i) => i)
 
 function build(n: number, neighbors: (i: number) => number[]): Graph {
@@ -149,15 +167,13 @@ function torusShape(n: number): [rows: number, columns: number] {
 export type MixingMatrix = number[][]
 
 /**
- * Returns the mixing matrix of a topology in a round. Only the pairs of `base-2` and the user's own matrix have other than Metropolis weights.
+ * Returns the mixing matrix of a topology in a round.
  * @throws LabError `topology` when the topology does not exist for n workers.
  */
-export function mixingMatrix(topology: Topology, n: number, at?: GossipRound): MixingMatrix {
+export function mixingMatrix(topology: Topology, n: number, at: GossipRound = { seed: 0, round: 0 }): MixingMatrix {
   if (typeof topology !== 'string') return ofSize(topology, n).matrix
-  if (topology !== 'base-2') return metropolisMatrix(graphOf(topology, n, at))
-  const W = zeros(n)
-  for (const [a, b, weight] of base2Pairs(n, at?.round ?? 0)) W[a][b] = W[b][a] = weight
-  return withDiagonal(W)
+  const { graph, weights } = topologies[topology]
+  return weights ? withDiagonal(weights(n, at)) : metropolisMatrix(graph(n, at))
 }
 
 /**

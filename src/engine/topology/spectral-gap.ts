@@ -1,5 +1,8 @@
+import { LabError } from '../base/errors.ts'
+import { remembering } from '../base/remembering.ts'
 import { product, spectralRadius, transposed } from './eigenvalues.ts'
 import { type MixingMatrix, mixingMatrix, periodOf, type Topology } from './graphs.ts'
+import { topologyOf } from './own-graph.ts'
 
 // Workers need not agree on the last bits of these numbers, so the functions of Math are good enough.
 
@@ -50,7 +53,35 @@ export function gapPerRound(topology: Topology, n: number): number {
     const m = n % 2 === 0 ? n - 1 : n
     return 1 - Math.sqrt(1 - n / (2 * m))
   }
+  if (topology === 'kautz') return kautzGap(n)
   if (typeof topology === 'string') return spectralGap(mixingMatrix(topology, n))
   const W = mixingMatrix(topology, n)
   return 1 - Math.sqrt(Math.max(0, 1 - spectralGap(product(transposed(W), W))))
 }
+
+/**
+ * On the cumulative sums F of a vector with mean zero, the Kautz graph acts as F(i) -> -F(-3i). So a cycle of length L of i -> -3i mod n gives W the
+ * eigenvalues (1 - z) / 4 with z^L = 1, and a worker on no cycle gives 1 / 4. Worker 1 leads into the longest cycle.
+ */
+function kautzGap(n: number): number {
+  if (n <= 4) return 1
+  const orbit: number[] = []
+  let at = 1
+  for (; !orbit.includes(at); at = (3 * (n - at)) % n) orbit.push(at)
+  const length = orbit.length - orbit.indexOf(at)
+  return 1 - Math.max(1, 2 * Math.sin((Math.PI * Math.floor(length / 2)) / length)) / 4
+}
+
+/** `gapPerRound` of a run; null if its topology does not exist for its workers. It takes up to 0.2 s for 128 of them, so it is remembered. */
+export const knownGapOf = ({ topology, graph, workers }: Parameters<typeof topologyOf>[0] & { workers: number }): number | null =>
+  gapOfText(JSON.stringify({ topology, graph, workers }))
+
+const gapOfText = remembering((text) => {
+  const run = JSON.parse(text)
+  try {
+    return gapPerRound(topologyOf(run), run.workers)
+  } catch (error) {
+    if (error instanceof LabError) return null
+    throw error
+  }
+})

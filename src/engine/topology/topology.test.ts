@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { Matrix } from 'ml-matrix'
+import { EigenvalueDecomposition, Matrix } from 'ml-matrix'
 import { describe, expect, it } from 'vitest'
 import { everyLink, graphOf, mixingMatrix, periodOf, type TopologyName, topologyNames } from './graphs.ts'
 import { gapPerRound, spectralGap } from './spectral-gap.ts'
@@ -42,6 +42,17 @@ describe('mixing matrices', () => {
         expect(gap).toBeLessThanOrEqual(1 + 1e-9)
       }),
     )
+  })
+
+  it('the Kautz graph has at most three neighbors and a spectral gap of at least 1/2, for any number of workers', () => {
+    for (const n of [...Array.from({ length: 40 }, (_, i) => i + 2), 127, 128]) {
+      const centered = new Matrix(mixingMatrix('kautz', n)).sub(1 / n)
+      const { realEigenvalues, imaginaryEigenvalues } = new EigenvalueDecomposition(centered)
+      const gap = 1 - Math.max(...realEigenvalues.map((real, i) => Math.hypot(real, imaginaryEigenvalues[i])))
+      expect(gap, `${n} workers`).toBeGreaterThan(0.5 - 1e-9)
+      expect(gapPerRound('kautz', n), `${n} workers`).toBeCloseTo(gap, 2)
+      expect(Math.max(...graphOf('kautz', n).map(({ length }) => length))).toBeLessThanOrEqual(3)
+    }
   })
 
   it.each<[TopologyName, number, number]>([

@@ -11,7 +11,7 @@ import { tensorsFor } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
 import { finishGradient } from './gradient.ts'
-import { isFrozenAt } from './model-state.ts'
+import { frozenModeAt } from './model-state.ts'
 import { plainSteps } from './own-tensors.ts'
 import type { OnDevice, Snapshot } from './worker-state.ts'
 
@@ -32,7 +32,7 @@ export const fineTuning =
       const trained = model.size - sizeOfGroup(model.parameters, 'frozen')
       for (let step = 0; step < steps && !isStopped(); step++) {
         await yieldToMessages()
-        await runner.gradient(x, { ...batches.take(), isFrozen: isFrozenAt(config, config.steps) }, g)
+        await runner.gradient(x, { ...batches.take(), mode: frozenModeAt(config, config.steps) }, g)
         if (!Number.isFinite(await runner.loss()))
           throw new LabError('diverged', `fineTuneRate: got ${fineTuneRate}, with which fine-tuning has diverged; take a smaller one`)
         await finishGradient(g, x, model, config)

@@ -7,6 +7,7 @@ import { findAlgorithm, optimizerOf, partnersOf } from '../algorithms/index.ts'
 import type { Exchanged, StepContext } from '../algorithms/types.ts'
 import type { ModelRunner } from '../backends/types.ts'
 import type { Vector } from '../base/vector.ts'
+import type { FrozenMode } from '../data/stored-images.ts'
 import { filtersFrom } from '../models/whitening.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
@@ -21,6 +22,10 @@ import type { OnDevice, Snapshot } from './worker-state.ts'
  */
 export const isFrozenAt = ({ freezeBatchNorm, steps }: Pick<RunConfig, 'freezeBatchNorm' | 'steps'>, step: number): boolean =>
   step >= steps - Math.round(freezeBatchNorm * steps) && freezeBatchNorm > 0
+
+export function frozenModeAt(config: RunConfig, step: number): FrozenMode | undefined {
+  if (isFrozenAt(config, step)) return behaviorOf(config).foldsBatchNorm ? 'folded' : 'frozen'
+}
 
 /** Workers that never exchange have different models, which the statistics of all would not fit. */
 export const keepsOwnState = (config: RunConfig): boolean => partnersOf(config) === 'nobody' && behaviorOf(config).keepsOwnStatistics

@@ -9,7 +9,7 @@ import { beginExchange, exchangeVectors, type RoundArray, tradeCounted, weighted
 import { noisyGradient } from './dp-sgd.ts'
 import { finishGradient } from './gradient.ts'
 import type { Losses } from './losses.ts'
-import { isFrozenAt, type ModelState } from './model-state.ts'
+import { frozenModeAt, type ModelState } from './model-state.ts'
 import { participationAt, restsAt } from './participation.ts'
 import type { RecoverableDevice } from './recoverable-device.ts'
 import { learningRateAt } from './schedule.ts'
@@ -183,7 +183,7 @@ export class StepContexts {
         deviation,
         random: randomness(step),
       })
-    } else await runner.gradient(at, isFrozenAt(config, step) ? { ...batch, isFrozen: true } : batch, into)
+    } else await runner.gradient(at, { ...batch, mode: frozenModeAt(config, step) }, into)
     this.losses.renew()
     // Only the sum over the workers has all of the noise, so nothing but linear maps may come before it.
     await finishGradient(into, at, runner.model, share < 1 ? { ...config, clipNorm: 0 } : config)

@@ -13,7 +13,7 @@ it('says what came and what is allowed, in words', () => {
     'got "imagenet"; allowed: shapes10, cifar10, cifar100, mnist, fashion-mnist, emnist-balanced, emnist-letters, emnist-digits, emnist-mnist, emnist-byclass, emnist-bymerge, speeches, own, own-texts, own-table',
   )
   expect(shown('topology', 'rng')).toBe(
-    'got "rng"; allowed: ring, complete, torus, exponential, chain, star, one-peer-exponential, random-matching, base-2, own-graph. Did you mean ring?',
+    'got "rng"; allowed: ring, complete, torus, exponential, chain, star, one-peer-exponential, random-matching, base-2, kautz, own-graph. Did you mean ring?',
   )
 })
 

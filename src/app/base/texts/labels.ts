@@ -102,6 +102,7 @@ const optionLabels: Record<string, string> = {
   'one-peer-exponential': 'one-peer exponential',
   'random-matching': 'random matching',
   'base-2': 'Base-2 graph',
+  kautz: 'Kautz graph',
   'own-graph': 'your own graph',
   step: 'step (×0.1 at 50 % and 75 %)',
   triangle: 'triangle: up, then down',

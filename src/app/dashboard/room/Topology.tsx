@@ -9,7 +9,7 @@ import { pageTexts } from '../../base/texts/page.ts'
 import { workerColor } from '../../base/theme.ts'
 import { Card } from '../../base/widgets/Card.tsx'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { simulatedWorkers } from '../../lab/run/check-run.ts'
+import { nextDraft, simulatedWorkers } from '../../lab/run/check-run.ts'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import {
@@ -40,8 +40,7 @@ export function Topology() {
   const room = useLab((state) => state.room)
   const ownLinks = useLab((state) => state.links)
   const run = useLab((state) => state.run)
-  const draft = useLab((state) => state.draft)
-  const next = plannedIn(draft)
+  const next = plannedIn(useLab(nextDraft))
   const planned = useLab(simulatedWorkers)
   const different = isNextRunDifferent(room, run, next, planned)
   const shownRun = different ? null : run

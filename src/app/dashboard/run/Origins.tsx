@@ -6,6 +6,7 @@ import { chosenIn, type FieldSpec, fieldValue, resolvedDraft, without } from '..
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
 import { draftsAt } from '../../lab/lessons/place.ts'
 import { resetField } from '../../lab/page-actions.ts'
+import { nextDraft, tabWorkers } from '../../lab/run/check-run.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
 import { methodOf } from '../../record/past-runs/kept-run.ts'
@@ -13,7 +14,7 @@ import { methodOf } from '../../record/past-runs/kept-run.ts'
 /** Stands below a field, unless that has its plain default. For a choice, it is the way back to the value beneath. */
 export function FieldOrigin({ field }: { field: FieldSpec }) {
   const { path } = field
-  const draft = useLab((state) => state.draft)
+  const draft = useLab(nextDraft)
   const beneath = useMemo(() => (path in draft ? without(draft, path) : draft), [draft, path])
   const origin = resolvedDraft(beneath).origins[path]
   if (!origin || (beneath === draft && origin === 'schema')) return null
@@ -34,7 +35,8 @@ export function FieldOrigin({ field }: { field: FieldSpec }) {
 }
 
 export function SettingsNotes() {
-  const draft = useLab((state) => state.draft)
+  // A tab that is alone is usually waiting for others, so it is not told what takes several workers.
+  const draft = useLab((state) => (tabWorkers(state) === 1 ? state.draft : nextDraft(state)))
   const isSimulated = useLab((state) => state.simulated)
   const earlier = useLab((state) => state.settingsNotes)
   const lesson = useLab((state) => state.lesson)

@@ -23,7 +23,7 @@ import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import type { ControlName } from '../../lab/lessons/schema.ts'
 import { lessonTexts } from '../../lab/lessons/texts.ts'
 import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
-import { checkRun, tabWorkers } from '../../lab/run/check-run.ts'
+import { checkRun, nextDraft, tabWorkers } from '../../lab/run/check-run.ts'
 import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
@@ -37,6 +37,7 @@ export function RunForm() {
   const draft = useLab((state) => state.draft)
   const simulated = useLab((state) => state.simulated)
   const tabs = useLab(tabWorkers)
+  const next = useLab(nextDraft)
   const controls = useLab(({ lesson }) => lesson?.lesson.controls)
   const { issues } = useMemo(() => checkRun(draft, tabs), [draft, tabs])
   const unplaced = Object.entries(issues).filter(([path]) => !fieldAt.has(path) || !isAsked(path, draft, simulated))
@@ -45,7 +46,7 @@ export function RunForm() {
   const asksWhere = controls?.includes('where') ?? true
   const others = fields.filter((field) => !isFirst(field))
   const entry = (field: FieldSpec) => (
-    <FieldInput key={field.path} field={field} value={fieldValue(draft, field)} issue={issues[field.path]} />
+    <FieldInput key={field.path} field={field} value={fieldValue(next, field)} issue={issues[field.path]} />
   )
   const isWrong = others.some(({ path }) => issues[path])
   const isOpen = useLab((state) => state.allControls) || isWrong

@@ -4,17 +4,29 @@ import { freeTabs } from '../../record/cluster-view.ts'
 import type { LabState } from '../store.ts'
 import { runTexts } from './texts.ts'
 
-/** The results of `checkRun`, because many parts of the screen ask for the same one at every change. */
-const results = new WeakMap<Draft, Map<number | null, CheckedDraft>>()
+/** Many parts of the screen ask for the same at every change, and compare what they get by its identity. */
+const drafts = new WeakMap<Draft, Map<number, Draft>>()
+const results = new WeakMap<Draft, CheckedDraft>()
+
+export function withWorkers(draft: Draft, workers: number | null): Draft {
+  if (workers === null) return draft
+  const known = drafts.get(draft) ?? new Map<number, Draft>()
+  const whole = known.get(workers) ?? { ...draft, workers: String(workers) }
+  drafts.set(draft, known.set(workers, whole))
+  return whole
+}
+
+/** The form's draft with the number of workers that would train, which recipes follow. */
+export const nextDraft = (state: Pick<LabState, 'draft' | 'room' | 'simulated'>): Draft => withWorkers(state.draft, tabWorkers(state))
 
 /**
  * Checks a draft for a run with this many workers. Only here is their number certain, so only here can a batch be too large for their shards.
  * @param workers null for simulated workers, whose number is in the draft
  */
 export function checkRun(draft: Draft, workers: number | null): CheckedDraft {
-  const known = results.get(draft) ?? new Map<number | null, CheckedDraft>()
-  const result = known.get(workers) ?? withFittingBatch(checkDraft(workers === null ? draft : { ...draft, workers: String(workers) }))
-  results.set(draft, known.set(workers, result))
+  const whole = withWorkers(draft, workers)
+  const result = results.get(whole) ?? withFittingBatch(checkDraft(whole))
+  results.set(whole, result)
   return result
 }
 

@@ -10,7 +10,7 @@ import { keepsTo } from '../room/home.ts'
 import { keepEqual } from '../room/room-view.ts'
 import { swarmTexts } from '../room/texts.ts'
 import { addToLog, screensOf, useLab } from '../store.ts'
-import { checkRun } from './check-run.ts'
+import { checkRun, withWorkers } from './check-run.ts'
 import { drawNext } from './live-metrics.ts'
 import { isRace } from './race.ts'
 import type { SimulatedRun } from './simulated-run.ts'
@@ -120,7 +120,12 @@ function showInForm({ config, simulation }: ShownRun): string[] {
   const isTyped = typed !== null && isSameConfig(typed, config)
   const workers = draftOf({ workers: simulated ? config.workers : draft.workers })
   useLab.setState({ simulated, draft: isTyped ? draft : { ...without(draftFor(config), 'workers'), ...workers } })
-  return [...new Set([...settingsNotes, ...(isTyped ? textsOf(resolvedDraft(draft).notes) : [])])]
+  return [
+    ...new Set([
+      ...settingsNotes,
+      ...(isTyped ? textsOf(resolvedDraft(config.workers > 1 ? withWorkers(draft, config.workers) : draft).notes) : []),
+    ]),
+  ]
 }
 
 const watches = new WeakMap<MetricsStore, ReturnType<typeof watchForWarnings>>()

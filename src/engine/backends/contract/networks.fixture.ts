@@ -71,9 +71,13 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     const { lossSum, predictions, probabilities } = await runner.evaluate(x, batch)
     // After the gradient above, the running statistics are no longer the plain ones of the start.
     const frozen = runner.space.zeros()
-    if (model.normalizes) await runner.gradient(x, { ...batch, isFrozen: true }, frozen)
+    const gradientIn = async (mode: Batch['mode']) => {
+      if (model.normalizes) await runner.gradient(x, { ...batch, mode }, frozen)
+      return frozen.read()
+    }
     const results = {
-      frozenGradient: await frozen.read(),
+      frozenGradient: await gradientIn('frozen'),
+      foldedGradient: await gradientIn('folded'),
       losses: Float32Array.of(loss, lossSum),
       predictions,
       probabilities,
@@ -112,6 +116,8 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
     for (const { name, offset, size } of parts) {
       const part = (values: Float32Array) => values.subarray(offset, offset + size)
       expectClose(part(mine.gradient), part(its.gradient), `gradient of ${name}`, { tolerance: TOLERANCE })
+      if (model.normalizes)
+        expectClose(part(mine.foldedGradient), part(its.frozenGradient), `folded gradient of ${name}`, { tolerance: TOLERANCE })
     }
     if (model.normalizes) expectClose(mine.frozenGradient, its.frozenGradient, 'gradient with frozen statistics', { tolerance: TOLERANCE })
     expectClose(mine.training, its.training, 'logits in training mode', { tolerance: TOLERANCE })
@@ -159,6 +165,21 @@ export function networksContract({ name: target }: Target, networks: 'all' | 'fe
         x = g.relu('b', g.add('b.add', shortcut, g.batchNorm('b.norm2', conv('b.conv2', h, 8))))
         return g.meanPool('pool', x)
       }))
+
+    it('batch normalization behind the fastest convolutions, with a bias, a residual, and a value that two layers use', () => {
+      const model = modelOf((g) => {
+        const normalized = (name: string, x: Wire, pad = 1, bias?: Init) =>
+          g.batchNorm(`${name}.norm`, g.conv(name, x, { out: 16, kernel: 3, pad, bias }))
+        let x = g.relu('a.relu', normalized('a', g.maxPool('small', g.input, 5), 1, uniform))
+        x = g.relu('b.relu', normalized('b', x, 0))
+        x = g.relu('d.relu', g.add('d.add', normalized('d', g.relu('c.relu', normalized('c', x))), x))
+        // Both get the same gradient, which neither may mask for the other.
+        x = g.add('both', g.relu('e.relu', normalized('e', x)), g.relu('f.relu', normalized('f', x)))
+        const twice = g.conv('twice', x, { out: 16, kernel: 1, pad: 0 })
+        return g.flatten('flat', g.add('last', g.batchNorm('twice.norm', twice), twice))
+      })
+      return compareModel(3, model, [{ name: 'all layers', offset: 0, size: model.size }])
+    })
 
     it('whitened images and smoothed labels', () =>
       compare(3, (g) => g.flatten('flat', g.maxPool('pool', g.conv('conv', g.input, { out: 8, kernel: 3, pad: 1 }), 8)), {

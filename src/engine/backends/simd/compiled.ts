@@ -44,6 +44,7 @@ export function compileForCpu(plan: NetworkPlan, heap: Heap): PlanInMemory {
       seeds: take(plan.batch),
       table: take(plan.model.imageShape[2] * 256),
       base: base?.copy,
+      folded: plan.operations.some(({ op }) => op === 'fold') ? take(plan.model.size) : undefined,
     }
     // A plan can run with fewer images than it has room for, and the labels of the others must be valid.
     heap.bytes(layout.labels, labelBytes).fill(0)

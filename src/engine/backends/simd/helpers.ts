@@ -165,9 +165,9 @@ export async function helperFunctions(backend: BackendName): Promise<HelperFunct
   }
 }
 
-function copyOf({ images, labels, targets, seeds, isFrozen }: Batch): Batch {
+function copyOf({ images, labels, targets, seeds, mode }: Batch): Batch {
   return {
-    isFrozen,
+    mode,
     labels: labels.slice(),
     ...(targets && { targets: targets.slice() }),
     ...(seeds && { seeds: seeds.slice() }),

@@ -160,12 +160,12 @@ it('convolves by Winograd’s method within a percent, forward and in both gradi
       const shape = [batch, side, side, from, to, border] as const
       const scratch = (k: Kernels) => k.winogradConvScratch(side, from, to)
       for (const turned of [false, true])
-        expectAsFloats([x, w], y, scratch, (k, [a, b, c, s]) => k.winogradConv(a, b, turned, 0, false, c, ...shape, s))
+        expectAsFloats([x, w], y, scratch, (k, [a, b, c, s]) => k.winogradConv(a, b, turned, 0, 0, false, 0, c, ...shape, s))
       expectAsFloats(
         [x, y],
         w,
         (k) => k.winogradFilterScratch(side, from, to),
-        (k, [a, b, c, s]) => k.winogradFilterGradient(a, b, c, ...shape, s),
+        (k, [a, b, c, s]) => k.winogradFilterGradient(a, b, c, 0, ...shape, s),
       )
       expectAsFloats([x, w], batch * (side + 2) ** 2 * to, scratch, (k, [a, b, c, s]) =>
         k.winogradInputGradient(a, b, 0, c, batch, side, side, to, from, s),

@@ -3,7 +3,7 @@ import { initialState } from '../../models/initialize.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import { RESULTS } from '../../plan/compile.ts'
 import { EVALUATED_TOGETHER } from '../parts.ts'
-import { countOf, modeOf, type Plans, seedsFor } from '../plans.ts'
+import { countOf, type Plans, seedsFor } from '../plans.ts'
 import type { PlanInMemory } from './compiled.ts'
 import type { Heap } from './heap.ts'
 import { type LayerHelper, SharedLayers } from './shared-layers.ts'
@@ -28,7 +28,7 @@ export class PartComputer {
 
   /** Writes the gradient to an address. Helpers share the work of its layers. @returns the plan's results */
   async learn(at: SimdVector, part: Batch, gradient: number, helpers: readonly LayerHelper[] = []): Promise<Float32Array<ArrayBuffer>> {
-    const compiled = await this.plans.get(this.model, countOf(this.model, part), 'gradient', { mode: modeOf(part) })
+    const compiled = await this.plans.get(this.model, countOf(this.model, part), 'gradient', { mode: part.mode })
     while (compiled.inUse) await compiled.inUse
     if (helpers.length > 0) {
       const before = this.state?.copy()

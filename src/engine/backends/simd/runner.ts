@@ -81,7 +81,7 @@ interface Learning {
 /** Writes the gradient of a batch into `sum`, computing it in parts. @returns the plan's results for all images */
 async function learn({ model, heap, computer, helpers }: Learning, at: SimdVector, batch: Batch, sum: SimdVector): Promise<Float32Array> {
   const count = countOf(model, batch)
-  const parts = learnedParts(model, count, batch.isFrozen)
+  const parts = learnedParts(model, count, batch.mode !== undefined)
   if (parts.length === 1) return computer.learn(at, batch, sum.address, model.normalizes ? helpers : [])
   const each = RESULTS * model.positions
   const results = new Float32Array(each * count)

@@ -5,7 +5,7 @@
  */
 
 import type { Parameter } from '../../models/types.ts'
-import { convFlops, type Operation, type OperationOf, type Region } from '../../plan/operations.ts'
+import { convFlops, type Operation, type OperationOf, type Region, sourceOf } from '../../plan/operations.ts'
 import type { PlanInMemory } from './compiled.ts'
 import type { Heap } from './heap.ts'
 import { type Layout, type Places, stepOf } from './steps.ts'
@@ -35,7 +35,7 @@ const MAX_IMAGES = 128
 
 const isWorthSharing = (operation: Operation): operation is Convolution =>
   (operation.op === 'conv-filter-gradient' || (operation.op === 'conv' && !operation.addend)) &&
-  !operation.weight.isBase &&
+  sourceOf(operation) === 'parameters' &&
   operation.shape.kernel > 1 &&
   operation.shape.batch <= MAX_IMAGES &&
   operation.shape.channels >= MIN_CHANNELS &&

@@ -3,7 +3,7 @@
 import { dropoutOf } from '../../models/dropout.ts'
 import type { AttentionMask } from '../../models/types.ts'
 import { mergedAxes, volumeOf } from '../../plan/boxes.ts'
-import { type Norm, type Operation, type OperationOf, type Region, readsBase } from '../../plan/operations.ts'
+import { type Fold, type Norm, type Operation, type OperationOf, type Region, sourceOf } from '../../plan/operations.ts'
 import { activationOf } from './activation.ts'
 import { convolutionFor, inWindow } from './convolutions.ts'
 import type { Kernels } from './heap.ts'
@@ -26,6 +26,8 @@ export interface Layout {
   table: number
   /** of the model's frozen base, if it has one */
   base?: number
+  /** of the vector of folded parameters, if the plan has one */
+  folded?: number
 }
 
 /** An operation that is bound to its memory. */
@@ -46,22 +48,30 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
     run: () => k.pictures(pixels, crops, table, of(x), batch, height, width, channels),
   }),
 
-  conv({ shape, x, weight, bias, addend, y }, k, { of }) {
+  conv({ shape, x, weight, bias, addend, relu = false, y }, k, { of }) {
     const { scratch, forward } = convolutionFor(shape, k)
     return {
       scratch: scratch.forward,
       run({ parameters, scratch }) {
-        forward(of(x), parameters + 4 * weight.offset, bias ? parameters + 4 * bias.offset : 0, of(y), scratch)
-        if (addend) k.add(of(addend), of(y), of(y), y.size)
+        forward(
+          of(x),
+          parameters + 4 * weight.offset,
+          bias ? parameters + 4 * bias.offset : 0,
+          addend ? of(addend) : 0,
+          relu,
+          of(y),
+          scratch,
+        )
       },
     }
   },
 
-  'conv-input-gradient'({ shape, dy, weight, addend, dx }, k, { of }) {
+  'conv-input-gradient'({ shape, dy, weight, addend, mask, dx }, k, { of }) {
     const { scratch, inputGradient } = convolutionFor(shape, k)
     return {
       scratch: scratch.inputGradient,
-      run: ({ parameters, scratch }) => inputGradient(of(dy), parameters + 4 * weight.offset, addend ? of(addend) : 0, of(dx), scratch),
+      run: ({ parameters, scratch }) =>
+        inputGradient(of(dy), parameters + 4 * weight.offset, addend ? of(addend) : 0, mask ? of(mask) : 0, of(dx), scratch),
     }
   },
 
@@ -70,8 +80,9 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
     return {
       scratch: scratch.filterGradient,
       run({ gradient, scratch }) {
-        filterGradient(of(x), of(dy), gradient + 4 * weight.offset, scratch)
-        if (bias) k.sumPositions(of(dy), 0, gradient + 4 * bias.offset, 1, dy.size / bias.size, bias.size)
+        filterGradient(of(x), of(dy), gradient + 4 * weight.offset, bias?.isFolded ? gradient + 4 * bias.offset : 0, scratch)
+        // Stored runs depend on the order of this sum.
+        if (bias && !bias.isFolded) k.sumPositions(of(dy), 0, gradient + 4 * bias.offset, 1, dy.size / bias.size, bias.size)
       },
     }
   },
@@ -105,6 +116,18 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
 
   'batch-norm-gradient': ({ from, ...norm }, k, layout) =>
     normalizationGradient(norm, [1, norm.shape.batch * norm.shape.positions, norm.shape.channels], k, layout, from === 'running'),
+
+  fold: (fold, k, { folded = 0 }) =>
+    folding(fold, k, ({ parameters }, statistics, ...sizes) => {
+      const [filter, , bias] = tensorsAt(folded, fold)
+      k.fold(...tensorsAt(parameters, fold), statistics, filter, bias, ...sizes)
+    }),
+
+  'fold-gradient': (fold, k) =>
+    folding(fold, k, ({ parameters, gradient }, statistics, ...sizes) => {
+      const [filter, scale] = tensorsAt(parameters, fold)
+      k.foldGradient(filter, scale, statistics, ...tensorsAt(gradient, fold), fold.shift ? gradient + 4 * fold.shift.offset : 0, ...sizes)
+    }),
 
   'layer-norm': ({ rows, columns, epsilon, scale, bias, x, y, statistics }, k, { of }) => ({
     run({ parameters }) {
@@ -241,8 +264,29 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
 
 export function stepOf(operation: Operation, kernels: Kernels, layout: Layout): BoundOperation {
   const bound = (makers[operation.op] as Maker<Operation['op']>)(operation, kernels, layout)
-  const { base } = layout
-  return base && readsBase(operation) ? { ...bound, run: (at) => bound.run({ ...at, parameters: base }) } : bound
+  const source = sourceOf(operation)
+  const parameters = source !== 'parameters' && layout[source]
+  return parameters ? { ...bound, run: (at) => bound.run({ ...at, parameters }) } : bound
+}
+
+const tensorsAt = (vector: number, { filter, scale, bias }: Fold) =>
+  [vector + 4 * filter.offset, vector + 4 * scale.offset, vector + 4 * bias.offset] as const
+
+function folding(
+  { filter, shift, mean, variance, epsilon }: Fold,
+  k: Kernels,
+  run: (at: Places, statistics: number, rows: number, channels: number, scratch: number) => void,
+): BoundOperation {
+  const channels = mean.size
+  return {
+    scratch: k.normScratch(channels),
+    run(at) {
+      const [means, statistics, rest] = [at.state + 4 * mean.offset, at.scratch, at.scratch + 8 * channels]
+      if (shift) k.sub(means, at.parameters + 4 * shift.offset, rest, channels)
+      k.runningStatistics(shift ? rest : means, at.state + 4 * variance.offset, statistics, channels, epsilon)
+      run(at, statistics, filter.size / channels, channels, rest)
+    },
+  }
 }
 
 /** @param extent batch, positions and groups as the kernels should see them */

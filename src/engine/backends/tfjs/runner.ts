@@ -5,7 +5,7 @@ import { initialState } from '../../models/initialize.ts'
 import type { Base, Mode, Model, StateSlot } from '../../models/types.ts'
 import { holdBase, valuesOfBase } from '../base-weights.ts'
 import { InParts } from '../in-parts.ts'
-import { countOf, modeOf } from '../plans.ts'
+import { countOf } from '../plans.ts'
 import type { EvaluationResult, ModelRunner } from '../types.ts'
 import type { LayerContext } from './layer-parts.ts'
 import { applyLayer } from './layers.ts'
@@ -39,7 +39,7 @@ export function tfjsRunner(model: Model): ModelRunner {
     const gradient = tf.tidy(() => {
       const meanLoss = (...parameters: tf.Tensor[]) => {
         const logits = rowsOf(
-          forward(parameters, batch, modeOf(batch) ?? 'training', ({ name }, values) => newState.set(name, tf.keep(values))),
+          forward(parameters, batch, batch.mode ?? 'training', ({ name }, values) => newState.set(name, tf.keep(values))),
         )
         loss = tf.keep(tf.mean(lossesOf(model, logits, batch)) as tf.Scalar)
         return smoothed(loss, logits, model.extras.labelSmoothing)

@@ -1,5 +1,5 @@
 import { parametersIn } from '../../models/groups.ts'
-import type { Model } from '../../models/types.ts'
+import type { Mode, Model } from '../../models/types.ts'
 import { compilePlan } from '../../plan/compile.ts'
 import type { Operation } from '../../plan/operations.ts'
 import { openDevice } from '../gpu.ts'
@@ -23,6 +23,8 @@ export interface EstimatedStep {
   workers: number
   /** default: the large ones */
   kernels?: Kernels
+  /** default: training */
+  mode?: Mode
 }
 
 /** The work of one dispatch in a training step, to estimate its time on hardware that is not here. */
@@ -77,8 +79,15 @@ export async function compileStep(step: EstimatedStep, begin: () => void): Promi
 }
 
 /** Returns the dispatches of the step, each with its number of networks. */
-function kernelsOfStep({ backend, model, batch, workers, kernels: chosen = largeKernels }: EstimatedStep): (Work & { networks: number })[] {
-  const plan = compilePlan(model, batch, 'gradient')
+function kernelsOfStep({
+  backend,
+  model,
+  batch,
+  workers,
+  mode,
+  kernels: chosen = largeKernels,
+}: EstimatedStep): (Work & { networks: number })[] {
+  const plan = compilePlan(model, batch, 'gradient', mode)
   const lossScale = backend === 'wgsl-f16' ? storeAsHalves(plan.operations) : 1
   const { work, slices } = kernelsOf(plan.operations, tilesOf(chosen), lossScale)
   const kernels = work.map(({ kernel }) => kernel)
@@ -90,7 +99,7 @@ function kernelsOfStep({ backend, model, batch, workers, kernels: chosen = large
 
 function bytesOf({ buffers }: Kernel, operation: Operation | null, left: Record<string, number>): number {
   const parameters = operation ? parametersIn(operation).reduce((sum, { size }) => sum + size, 0) : 0
-  const sizes: Record<string, number> = { ...left, parameters, base: parameters, gradient: parameters }
+  const sizes: Record<string, number> = { ...left, parameters, base: parameters, folded: parameters, gradient: parameters }
   return Object.values(buffers).reduce(
     (sum, { at, floats }) => sum + (isHalf(at) ? 2 : 4) * (floats ?? (typeof at === 'string' ? (sizes[at] ?? 0) : at.size)),
     0,

@@ -11,6 +11,7 @@ export type KernelMemory =
   | Region
   | 'parameters'
   | 'base'
+  | 'folded'
   | 'gradient'
   | 'state'
   | 'labels'
@@ -32,6 +33,8 @@ export interface Binding {
   writes?: true
   /** `store_name` multiplies by this */
   factor?: number
+  /** `store_name` writes 0 wherever this WGSL expression of its `value` and its index `at` is not positive */
+  gate?: string
   /**
    * Number of floats that the kernel reads or writes, for the estimate. Needed if it is only a part of a region, or if it is more of a shared
    * buffer than the operation's own parameters.
@@ -80,9 +83,10 @@ const ROW = ROW_GROUPS * WORKGROUP
 /** Returns the complete shader. Kernels that differ only in their integers have the same one. */
 export function shaderOf({ buffers, integers, body, workgroup, apart }: Kernel): string {
   const fields = ['threads', ...Object.keys(integers), ...Object.keys(apart ?? {}).map((name) => `apart_${name}`)]
+  const uses = [body, ...Object.values(buffers).map(({ gate }) => gate)].join()
   const declarations = Object.entries(buffers).flatMap(([name, binding], index) => [
     `@group(0) @binding(${index + 1}) var<storage, ${binding.writes ? 'read_write' : 'read'}> ${name}: array<${storedType(binding)}>;`,
-    ...accessTo(name, binding, body, apart !== undefined),
+    ...accessTo(name, binding, uses, apart !== undefined),
   ])
   const extension = Object.values(buffers).some(({ at }) => isHalf(at)) ? 'enable f16;\n' : ''
   const subgroups = workgroup?.hasSubgroups ? ['enable subgroups;\n', ', @builtin(subgroup_size) subgroupSize: u32'] : ['', '']

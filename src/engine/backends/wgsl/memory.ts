@@ -44,6 +44,7 @@ export class BufferMemory {
     const words: [Key, number][] = [
       ...memory.slots.map((size, i): [Key, number] => [i, halves.has(i) && !floats.has(i) ? size / 2 : size]),
       ['parameters', model.size],
+      ['folded', operations.some(({ op }) => op === 'fold') ? model.size : 0],
       ['gradient', model.size],
       ['state', model.stateSize],
       ['labels', batch * model.positions],

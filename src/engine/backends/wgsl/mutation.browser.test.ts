@@ -33,20 +33,21 @@ class Miscompiling extends Pipelines {
 
 interface Case {
   model: ModelName
+  layers?: string
   kernels: Kernels
   purpose: Purpose
   mode?: Mode
   networks?: number
 }
 
-async function tested({ model, kernels, purpose, mode, networks }: Case, change: (shader: Shader) => string) {
-  const plan = compilePlan(buildModel(model, shapes10.manifest), 2, purpose, mode)
+async function tested({ model, layers, kernels, purpose, mode, networks }: Case, change: (shader: Shader) => string) {
+  const plan = compilePlan(buildModel(model, shapes10.manifest, { layers }), 2, purpose, mode)
   const compiled = await compileForDevice(plan, gpu.commands, new Miscompiling(change), { tiles: tilesOf(kernels), networks })
   return selfTest('wgsl', gpu.vectors, { compiled, purpose, mode }).finally(compiled.destroy)
 }
 
 /** Every third value that the shader stores is a quarter too small. A factor for all would be undone by a normalization. */
-const wrongStores = (code: string) => code.replaceAll(/(fn store_.* = \w+\()value/g, '$1select(1.0, 0.75, at % 3 == 0) * value')
+const wrongStores = (code: string) => code.replaceAll(/(fn store_.* = \w+\()/g, '$1select(1.0, 0.75, at % 3 == 0) * ')
 const wrongWorker = (code: string) => code.replace('network = i32(id.z);', 'network = 0;')
 
 async function survivorsOf(given: Case, mutate: (code: string) => string): Promise<{ mutants: number; survivors: string[] }> {
@@ -71,7 +72,7 @@ const chosen = String(import.meta.env.VITE_MUTATE ?? 'cnn-tiny:large').split(','
 describe.each(chosen)('the self-test of %s', (name) => {
   const [model, variant] = name.split(':') as [ModelName, keyof typeof variants]
   const plans: [Purpose, Mode?][] = [['gradient'], ['evaluation']]
-  if (buildModel(model, shapes10.manifest).normalizes) plans.push(['gradient', 'frozen'])
+  if (buildModel(model, shapes10.manifest).normalizes) plans.push(['gradient', 'frozen'], ['gradient', 'folded'])
 
   it.for(plans)('notices wrong values from each shader: %s', async ([purpose, mode], { annotate }) => {
     const { mutants, survivors } = await survivorsOf({ model, kernels: variants[variant], purpose, mode }, wrongStores)
@@ -81,6 +82,17 @@ describe.each(chosen)('the self-test of %s', (name) => {
 })
 
 describe('the self-test', () => {
+  const normalized = (stride: number) => [{ op: 'conv', out: 16, stride }, { op: 'batch-norm' }]
+  const block = [...normalized(2), { op: 'relu', name: 'x' }, ...normalized(1), { op: 'add', with: 'x' }, { op: 'relu' }]
+  const layers = JSON.stringify([{ op: 'max-pool', size: 4 }, ...block])
+
+  it.each(['plain', 'large'] as const)('passes folded BatchNorm with the %s kernels, and notices a fault in the fold', async (variant) => {
+    const given: Case = { model: 'own-layers', layers, kernels: variants[variant], purpose: 'gradient', mode: 'folded', networks: 2 }
+    expect(await tested(given, ({ code }) => code)).toMatchObject({ loss: expect.any(Number) })
+    for (const victim of ['fold', 'folded filter gradient', 'folded scale gradient'])
+      expect(await tested(given, ({ name, code }) => (name === victim ? wrongStores(code) : code)), victim).toMatch(/off by/)
+  })
+
   it('notices each shader that computes in the memory of worker 0', async ({ annotate }) => {
     const { mutants, survivors } = await survivorsOf({ model: 'cnn-tiny', kernels: 'plain', purpose: 'gradient', networks: 2 }, wrongWorker)
     await annotate(`${mutants - survivors.length} of ${mutants} mutants noticed`)

@@ -27,7 +27,13 @@ const allTiles = [
 function shadersOf(model: Model): string[] {
   const [several, halves] = [0, 1].map(() => compilePlan(model, 16, 'gradient'))
   storeAsHalves(halves.operations)
-  return [several, halves, compilePlan(model, 16, 'gradient', 'frozen'), compilePlan(model, 16, 'evaluation')].flatMap((plan) =>
+  return [
+    several,
+    halves,
+    compilePlan(model, 16, 'gradient', 'frozen'),
+    compilePlan(model, 16, 'gradient', 'folded'),
+    compilePlan(model, 16, 'evaluation'),
+  ].flatMap((plan) =>
     allTiles.flatMap((tiles) => {
       const { work, slices } = kernelsOf(plan.operations, tiles)
       const memory = new BufferMemory(plan, [], slices, 2, { maxStorageBufferBindingSize: 2 ** 30 })

@@ -8,7 +8,7 @@ import type { Mode, Model } from '../../models/types.ts'
 import type { Purpose } from '../../plan/writer.ts'
 import { InParts } from '../in-parts.ts'
 import { normalizedTogether } from '../parts.ts'
-import { countOf, modeOf, type Plans, resultsOf } from '../plans.ts'
+import { countOf, type Plans, resultsOf } from '../plans.ts'
 import type { ModelRunner, SelfTest } from '../types.ts'
 import type { Commands, Reading } from './commands.ts'
 import type { PlanOnDevice } from './compiled.ts'
@@ -79,7 +79,7 @@ export function wgslRunner(model: Model, { commands, plans, vectors, verify, ...
       for (const reading of unread) reading.drop()
       unread = []
       await inParts.learn(batch, into, async (part, to) => {
-        const { steps } = await planFor(countOf(model, part), 'gradient', modeOf(part))
+        const { steps } = await planFor(countOf(model, part), 'gradient', part.mode)
         unread.push(await steps.record({ at: at as GpuVector, into: to as GpuVector, state, batch: part, isOver: () => isOver }))
       })
     },

@@ -114,7 +114,7 @@ async function trialFor(tested: TestedPlan, oracle: ModelRunner, network: number
   const different = divisor === 1 && model.normalizes ? count : divisor
   const [few, batch] = [different, count].map((size) => ({
     ...trialBatch(model, size, seed, different),
-    isFrozen: tested.mode === 'frozen',
+    mode: frozenModeOf(tested.mode),
   }))
   const trial = { parameters: trialParameters(model, seed), state: trialState(model, seed), few, batch }
   if (!model.normalizes || learnsStatistics(tested)) return trial
@@ -123,7 +123,9 @@ async function trialFor(tested: TestedPlan, oracle: ModelRunner, network: number
   return { ...trial, state: statistics ?? trial.state }
 }
 
-const learnsStatistics = ({ purpose, mode }: Omit<TestedPlan, 'compiled'>) => purpose === 'gradient' && mode !== 'frozen'
+const frozenModeOf = (mode?: Mode) => (mode === 'frozen' || mode === 'folded' ? mode : undefined)
+
+const learnsStatistics = ({ purpose, mode }: Omit<TestedPlan, 'compiled'>) => purpose === 'gradient' && !frozenModeOf(mode)
 
 async function onGpu(vectors: VectorKernels, tested: TestedPlan, trials: readonly Trial[]): Promise<Outcome[]> {
   const { compiled, purpose } = tested

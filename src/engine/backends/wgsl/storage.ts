@@ -59,14 +59,15 @@ export const elementBytes = ({ at, as }: Binding): number => bytesOf[as] / (isHa
  * @param several whether the dispatch computes several networks
  */
 export function accessTo(name: string, binding: Binding, body: string, several: boolean): string[] {
-  const { as, factor = 1 } = binding
+  const { as, factor = 1, gate } = binding
   const stored = storedType(binding)
   const element = `${name}[${several ? `network * g.apart_${name} + ` : ''}at]`
   const loaded = isHalf(binding.at) ? `${as}(${element}) * f32(min(g.threads, 1))` : element
   const value = factor === 1 ? 'value' : `value * ${factor}`
+  const gated = gate ? `select(${as}(), ${value}, ${gate} > ${as}())` : value
   const [load, store] = [`load_${name}`, `store_${name}`]
   return [
     ...(body.includes(`${load}(`) ? [`fn ${load}(at: i32) -> ${as} { return ${loaded}; }`] : []),
-    ...(body.includes(`${store}(`) ? [`fn ${store}(at: i32, value: ${as}) { ${element} = ${stored}(${value}); }`] : []),
+    ...(body.includes(`${store}(`) ? [`fn ${store}(at: i32, value: ${as}) { ${element} = ${stored}(${gated}); }`] : []),
   ]
 }

@@ -54,7 +54,7 @@ export const communication = {
   },
   topology: {
     schema: z.enum([...topologyNames, 'own-graph']).default('ring'),
-    help: 'Who gossips with whom; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix',
+    help: 'Who gossips with whom; kautz mixes fast with three neighbors for any number of workers; one-peer-exponential, random-matching and base-2 change every round, and base-2 reaches the exact mean in a few of them. As a flag, also a file with an edge list or a mixing matrix',
     isBasic: true,
   },
   graph: {

@@ -69,8 +69,8 @@ export const training = {
     off: 'sgd',
   },
   trainerVersion: {
-    schema: z.literal([6, 7]).default(7),
-    help: '6: train as release 0.2.0 did, to repeat its runs bitwise',
+    schema: z.literal([6, 7, 8]).default(7),
+    help: '6: train as release 0.2.0 did, to repeat its runs bitwise. 8: fold frozen BatchNorm into its convolution, which is faster than 7 and rounds differently',
     label: 'Trainer as in version',
     isForOldRuns: true,
   },

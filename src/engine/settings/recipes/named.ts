@@ -21,6 +21,8 @@ interface NamedRecipe {
   tuned?: RunConfigInput
   /** Each of these gives way if it does not go with the user's choices. */
   extras?: RunConfigInput
+  /** whether the rules of workers.ts apply */
+  followsWorkers?: true
 }
 
 const signsToAServer = {
@@ -50,6 +52,7 @@ export const namedRecipes = {
     forAlgorithm: { freezeBatchNorm: 0.75 },
     tuned: { schedule: 'linear', learningRate: 0.015 },
     evaluations: 7,
+    followsWorkers: true,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
   },
   'cifar10-vit': {
@@ -60,6 +63,7 @@ export const namedRecipes = {
     // Bytes are sent for each step, so large batches save them.
     tuned: { batchSize: 192, learningRate: 0.012 },
     evaluations: 8,
+    followsWorkers: true,
   },
   'cifar10-lora': {
     title: 'CIFAR-10: LoRA on DINOv2',
@@ -67,6 +71,7 @@ export const namedRecipes = {
     choices: { ...mainJob, model: 'dinov2-small', epochs: 0.5, batchSize: 32, evaluateAveraged: 'always' },
     compression: twoBits,
     evaluations: 3,
+    followsWorkers: true,
   },
   fast: {
     title: 'Fast CNN',
@@ -101,7 +106,7 @@ export const namedRecipes = {
 export type RecipeName = keyof typeof namedRecipes
 export const recipeNames = Object.keys(namedRecipes) as RecipeName[]
 
-function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRecipe> {
+export function recipeIn({ chosen, file, edition }: StageInput): Partial<NamedRecipe> {
   const isProbe = chosen.startFrom === 'photos' && edition.backboneHasRecipe && file?.config.startFrom !== 'photos'
   const name = recipeNames.find((known) => known === (chosen.recipe ?? (isProbe && 'photos')))
   return name ? (edition.namedRecipes[name] ?? namedRecipes[name]) : {}

@@ -15,6 +15,8 @@ export interface Switches {
 export function behaviorOf({ trainerVersion = 7, drawVersion = 5, pipelineVersion = 6 }: Switches) {
   const [trains7, draws5] = [trainerVersion >= 7, drawVersion >= 5]
   return {
+    /** Frozen BatchNorm is folded into the convolution before it. */
+    foldsBatchNorm: trainerVersion >= 8,
     /** Compressed gossip sends all kinds of vectors of a step in one message. */
     gossipsInOneMessage: trains7,
     /** Gossip with at most 4 bits sends the changes of close models as signs. */

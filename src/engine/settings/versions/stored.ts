@@ -27,6 +27,7 @@ export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
   const values = chosenOf(config)
   const isSet = (name: string) => values[pathOfName(name)] !== fieldsByName.get(name)?.initial
+  if (config.trainerVersion > 7 || config.topology === 'kautz') return 8
   if (constraintsUpTo6.some(({ subjects, why }) => subjects.some(isSet) && why(judgedOf({ config, values })))) return 7
   if (
     (config.trainerVersion > 6 && hasTrainerVersions(config)) ||
@@ -53,7 +54,7 @@ export const storedConfig = (config: RunConfig): StoredConfig => ({ version: ver
 
 /** The same for the choices of a link, so that it also opens in earlier releases unless it needs something newer. */
 export function versionOfChoices({ chosen, config, issues }: Resolved): number {
-  if (issues.length > 0 || 'recipe' in chosen) return CONFIG_VERSION
+  if (issues.length > 0 || 'recipe' in chosen || isImported(config)) return CONFIG_VERSION
   let version = versionOfNew(config)
   while (version < CONFIG_VERSION && !isSameConfig(tryResolve(chosen, { version, frontEnd: 'form' }).config, config)) version++
   return version
@@ -65,7 +66,7 @@ export function withVersion(written: unknown): { chosen: Values; version: number
   const version = named !== undefined ? named : 'recipe' in chosen ? NAMED_RECIPES_VERSION : isComplete(chosen) ? 0 : 1
   if (defaults !== undefined && defaults !== named)
     throw new ConfigError([issueAt('defaults', defaults, 'version is given too; allowed: one of them')])
-  if (isVersion(version)) return { chosen, version, isAssumed: named === undefined && version === 1 }
+  if (isVersion(version)) return { chosen, version, isAssumed: named === undefined && version > 0 }
   throw new ConfigError([
     issueAt('version', version, `this Tabswarm reads versions 0 to ${CONFIG_VERSION}. Update it to open what a newer one has written`),
   ])
@@ -75,22 +76,28 @@ export function withVersion(written: unknown): { chosen: Values; version: number
 export function resolveStored(written: unknown, options: ResolveOptions = {}): Resolved {
   const { chosen, version, isAssumed } = withVersion(written)
   const resolved = resolve(chosen, { ...options, version })
-  return isAssumed ? { ...resolved, notes: [assumedVersion(resolved, options), ...resolved.notes] } : resolved
+  return isAssumed ? { ...resolved, notes: [...assumedVersion(resolved, options), ...resolved.notes] } : resolved
 }
 
-/** For `window.lab`: settings without a version have the defaults of the first release, but today's recipes. @throws ConfigError */
-export const resolveScripted = (written: unknown, options: ResolveOptions): Resolved =>
-  resolveStored(written, { ...options, ...(withVersion(written).isAssumed && { versionOfRecipes: CONFIG_VERSION }) })
+/** For `window.lab`: settings without a version have the defaults of the first release, but today's recipes. With a named one, all is today's. @throws ConfigError */
+export function resolveScripted(written: unknown, options: ResolveOptions): Resolved {
+  const { chosen, isAssumed } = withVersion(written)
+  if (isAssumed && 'recipe' in chosen) return resolve(chosen, options)
+  return resolveStored(written, { ...options, ...(isAssumed && { versionOfRecipes: CONFIG_VERSION }) })
+}
 
 /** @param remedy how this front end names today's version */
-export function assumedVersion(old: Resolved, options: ResolveOptions, remedy = `"version": ${CONFIG_VERSION}`): Note {
+export function assumedVersion(old: Resolved, options: ResolveOptions, remedy = `"version": ${CONFIG_VERSION}`): Note[] {
   const { nameOf = writtenName } = options
   const corrected = correctedDefaults(old, tryResolve(old.chosen, { ...options, version: CONFIG_VERSION }))
   const listed = corrected.map(({ path, before, now }) => `${nameOf(path)} ${before} instead of ${now}`).join(', ')
-  return {
-    field: 'version',
-    text: `These settings name no version, so they count as version 1${listed && `, with ${listed}`}. Add ${remedy} for today’s defaults.`,
-  }
+  if (old.version === NAMED_RECIPES_VERSION && !listed) return []
+  return [
+    {
+      field: 'version',
+      text: `These settings name no version, so they count as version ${old.version}${listed && `, with ${listed}`}. Add ${remedy} for today’s defaults.`,
+    },
+  ]
 }
 
 export interface CorrectedDefault {
@@ -144,7 +151,7 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
     secretShare: secret === 'none' ? 0 : secretShare,
     defendAgainst: defence === 'none' || defendAgainst === 'fixed-share' ? 0 : defendAgainst,
     pipelineVersion: ofRows && config.pipelineVersion > 5 ? config.pipelineVersion : 0,
-    trainerVersion: config.trainerVersion > 6 && hasTrainerVersions(config) ? config.trainerVersion : 0,
+    trainerVersion: config.trainerVersion > (hasTrainerVersions(config) ? 6 : 7) ? config.trainerVersion : 0,
     repeatableNoise: userDataOf(config) && differentialPrivacyOf(config) && !config.repeatableNoise ? 'no' : 0,
     drawVersion: drawVersion === 4 || !isDrawnAnew(config) ? 0 : drawVersion,
   }

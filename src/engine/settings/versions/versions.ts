@@ -41,6 +41,8 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
     ...(hasTrainerVersions(run) && { trainerVersion: 6 }),
     ...(userDataOf(run) && differentialPrivacyOf(run) && { repeatableNoise: true }),
   }),
+  // In version 7, only recipes differed: see `editionOf`.
+  () => ({}),
 ]
 
 export const CONFIG_VERSION = formerDefaults.length
@@ -49,6 +51,9 @@ export const isVersion = (version: unknown): version is number =>
   Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
 
 /** Whether `trainerVersion` can make a difference. */
+const dependsOnTrainer = (run: RunConfig) => hasTrainerVersions(run) || run.freezeBatchNorm > 0
+
+/** Whether trainers 6 and 7 differ in this run. */
 export function hasTrainerVersions(run: RunConfig): boolean {
   const { partners, tracksSums, commonModel, recipe } = findAlgorithm(run.algorithm) ?? {}
   return (
@@ -69,7 +74,7 @@ export const readsAsIn5 = (chosen: { pipelineVersion?: unknown }, version: unkno
 const ofVersionFields = [
   tolerated('drawVersion', (run) => !isDrawnAnew(run) && 'all versions draw this run’s shards and clients alike'),
   tolerated('pipelineVersion', (run) => !userDataOf(run) && 'only your own data is prepared'),
-  tolerated('trainerVersion', (run) => !hasTrainerVersions(run) && 'all versions train this run alike'),
+  tolerated('trainerVersion', (run) => !dependsOnTrainer(run) && 'all versions train this run alike'),
 ]
 
 export const constraintsUpTo6 = [
@@ -116,6 +121,8 @@ export function editionOf({
     namedRecipes: isOld ? recipesUpTo6 : {},
     /** whether ResNet20 and the ViT on CIFAR have rates for single algorithms, and ResNet20 freezes BatchNorm with all of them */
     isTunedByAlgorithm: !isOld,
+    followsWorkers: versionOfRecipes >= 8,
+    foldsBatchNorm: version >= 8 && frontEnd !== 'internal',
     plainRecipes: isOld ? plainRecipesUpTo6 : {},
     /** whether text has a recipe, fewer bits turn compression on, and recipes follow what flags change in a file */
     followsChoices: !isOld,
@@ -146,4 +153,4 @@ export const isComplete = (chosen: Values): boolean => fieldsOfVersion0.every((n
 
 /** What a file says beneath flags. If only these choose Muon or AdamW, their version decides which one that is. */
 export const fixedBy = ({ values, config }: Resolved): Values =>
-  hasTrainerVersions(config) ? values : { ...values, trainerVersion: undefined }
+  dependsOnTrainer(config) ? values : { ...values, trainerVersion: undefined }

@@ -16,7 +16,7 @@ const ROW: usize = 6 * PIXEL
 const between: usize = (memory.data(36 * 4 * CHANNELS + 64) + 63) & ~63
 
 /** Constants are in memory for the same reason as in exp.ts. */
-const numbers: usize = memory.data<f32>([-5, -4, -2, 2, 4, 8])
+const numbers: usize = memory.data<f32>([-5, -4, -2, 2, 4, 8, 0])
 
 /** Returns the number of tiles in an image. */
 export function tilesOf(height: i32, width: i32): i32 {
@@ -115,15 +115,17 @@ function combineInput(
   }
 }
 
-/** Computes A' m A, the 4x4 outputs of a tile. */
+/** Computes A' m A, the 4x4 outputs of a tile, and finishes them as `winogradConv` says. */
 export function transformOutput(
   from: usize,
   tile: i32,
   height: i32,
   width: i32,
   channels: i32,
+  bias: usize,
   addend: usize,
-  isBias: bool,
+  relu: bool,
+  mask: usize,
   y: usize,
 ): void {
   const pixel = (<usize>channels) << 2
@@ -132,24 +134,25 @@ export function transformOutput(
   let at = <usize>cornerOf(tile, height, width) * pixel
   for (let c = 0; c < channels; c += CHANNELS) {
     const count = min(CHANNELS, channels - c)
-    combineOutput(from, 6 * apart, apart, 6, count, 0, 0, 0, between, ROW, PIXEL)
-    if (isBias) combineOutput(between, PIXEL, ROW, 4, count, addend + ((<usize>c) << 2), 0, 0, y + at, pixel, row)
-    else combineOutput(between, PIXEL, ROW, 4, count, addend ? addend + at : 0, pixel, row, y + at, pixel, row)
+    combineOutput(from, 6 * apart, apart, 6, count, 0, 0, false, 0, between, ROW, PIXEL)
+    combineOutput(between, PIXEL, ROW, 4, count, bias, addend ? addend + at : 0, relu, mask ? mask + at : 0, y + at, pixel, row)
+    if (bias) bias += PIXEL
     from += PIXEL
     at += PIXEL
   }
 }
 
-/** Computes A' m (+ addend) `times` times. It turns six lines of `count` floats into four. */
+/** Computes A' m `times` times. It turns six lines of `count` floats into four. `addend` and `mask` lie like the result. */
 function combineOutput(
   from: usize,
   step: usize,
   next: usize,
   times: i32,
   count: i32,
+  bias: usize,
   addend: usize,
-  addendStep: usize,
-  addendNext: usize,
+  relu: bool,
+  mask: usize,
   to: usize,
   toStep: usize,
   toNext: usize,
@@ -157,6 +160,7 @@ function combineOutput(
   const two = v128.load32_splat(numbers + 12)
   const four = v128.load32_splat(numbers + 16)
   const eight = v128.load32_splat(numbers + 20)
+  const zero = v128.load32_splat(numbers + 24)
   for (let i = 0; i < times; i++) {
     // @widen
     for (let c = 0; c < count; c += 4) {
@@ -180,15 +184,38 @@ function combineOutput(
       let y1 = multiplyAdd(difference2, two, difference)
       let y2 = multiplyAdd(sum2, four, sum)
       let y3 = f32x4.add(multiplyAdd(difference2, eight, difference), v128.load(p))
+      if (bias) {
+        m = v128.load(bias + k)
+        y0 = f32x4.add(y0, m)
+        y1 = f32x4.add(y1, m)
+        y2 = f32x4.add(y2, m)
+        y3 = f32x4.add(y3, m)
+      }
       if (addend) {
         p = addend + k
         y0 = f32x4.add(y0, v128.load(p))
-        p += addendStep
+        p += toStep
         y1 = f32x4.add(y1, v128.load(p))
-        p += addendStep
+        p += toStep
         y2 = f32x4.add(y2, v128.load(p))
-        p += addendStep
+        p += toStep
         y3 = f32x4.add(y3, v128.load(p))
+      }
+      if (relu) {
+        y0 = f32x4.pmax(zero, y0)
+        y1 = f32x4.pmax(zero, y1)
+        y2 = f32x4.pmax(zero, y2)
+        y3 = f32x4.pmax(zero, y3)
+      }
+      if (mask) {
+        p = mask + k
+        y0 = v128.and(y0, f32x4.lt(zero, v128.load(p)))
+        p += toStep
+        y1 = v128.and(y1, f32x4.lt(zero, v128.load(p)))
+        p += toStep
+        y2 = v128.and(y2, f32x4.lt(zero, v128.load(p)))
+        p += toStep
+        y3 = v128.and(y3, f32x4.lt(zero, v128.load(p)))
       }
       p = to + k
       v128.store(p, y0)
@@ -199,7 +226,8 @@ function combineOutput(
       p += toStep
       v128.store(p, y3)
     }
-    if (addend) addend += addendNext
+    if (addend) addend += toNext
+    if (mask) mask += toNext
     from += next
     to += toNext
   }

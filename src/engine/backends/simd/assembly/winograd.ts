@@ -5,6 +5,7 @@
 
 import { BLOCK, int16Multiply, int16Scratch, multiplyPanels, usesIntegers } from './int16-matmul'
 import { packColumns, placeOf } from './int16-pack'
+import { addTo } from './lanes'
 import { multiply, multiplyTransposed, packedSize } from './matmul'
 import { transformFilterGradient, transformFilters, transposeFilters } from './winograd-filters'
 import {
@@ -48,16 +49,18 @@ export function winogradFilterScratch(width: i32, channels: i32, outChannels: i3
 }
 
 /**
- * Computes y [batch, height, width, outChannels] = conv(x, weight [3, 3, channels, outChannels]) (+ addend, like y, or [outChannels] if it is a
- * bias). With `turned`, it computes the gradient of the input of a convolution with a border instead: x is dy, and weight [3, 3, outChannels,
+ * Computes y [batch, height, width, outChannels] = [relu] (conv(x, weight [3, 3, channels, outChannels]) [+ bias] [+ addend]), or 0 wherever a mask is
+ * not positive. With `turned`, it computes the gradient of the input of a convolution with a border instead: x is dy, and weight [3, 3, outChannels,
  * channels] is rotated by 180 degrees.
  */
 export function winogradConv(
   x: usize,
   weight: usize,
   turned: bool,
+  bias: usize,
   addend: usize,
-  isBias: bool,
+  relu: bool,
+  mask: usize,
   y: usize,
   batch: i32,
   height: i32,
@@ -83,7 +86,7 @@ export function winogradConv(
       transformInput(x, border, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
     multiplyPoints(tiles, filters, first === 0, products, many, channels, outChannels)
     for (let t = 0; t < many; t++)
-      transformOutput(products + ((<usize>(t * outChannels)) << 2), first + t, height, width, outChannels, addend, isBias, y)
+      transformOutput(products + ((<usize>(t * outChannels)) << 2), first + t, height, width, outChannels, bias, addend, relu, mask, y)
   }
 }
 
@@ -122,11 +125,12 @@ export function winogradInputGradient(
   }
 }
 
-/** Computes the gradient [3, 3, channels, outChannels] of the weights. */
+/** Computes the gradient [3, 3, channels, outChannels] of the weights, and that of the bias unless its address is 0. */
 export function winogradFilterGradient(
   x: usize,
   dy: usize,
   gradient: usize,
+  biasGradient: usize,
   batch: i32,
   height: i32,
   width: i32,
@@ -141,6 +145,9 @@ export function winogradFilterGradient(
   const dTiles = tiles + ((<usize>blockSize(channels)) << 2)
   const packed = dTiles + ((<usize>blockSize(outChannels)) << 2)
   const strip = packed + ((<usize>int16Scratch(outChannels, TILES)) << 2)
+  // The second row of A is all ones, so point (1, 1) of a transformed tile is the sum of its gradients.
+  const tileSums = dTiles + ((<usize>(7 * (TILES * outChannels + MATRIX_PADDING))) << 2)
+  if (biasGradient) memory.fill(biasGradient, 0, (<usize>outChannels) << 2)
   memory.fill(strip, 0, (<usize>stripSize(width, channels)) << 2)
 
   const count = batch * tilesOf(height, width)
@@ -150,6 +157,7 @@ export function winogradFilterGradient(
       transformInput(x, border, strip, first + t, height, width, channels, tiles + ((<usize>(t * channels)) << 2))
     for (let t = 0; t < many; t++)
       transformOutputGradient(dy, first + t, height, width, outChannels, dTiles + ((<usize>(t * outChannels)) << 2))
+    if (biasGradient) for (let t = 0; t < many; t++) addTo(biasGradient, tileSums + ((<usize>(t * outChannels)) << 2), outChannels)
     for (let i = 0; i < POINTS; i++) {
       const a = tiles + ((<usize>(i * (TILES * channels + MATRIX_PADDING))) << 2)
       const b = dTiles + ((<usize>(i * (TILES * outChannels + MATRIX_PADDING))) << 2)

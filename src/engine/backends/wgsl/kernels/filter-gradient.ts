@@ -1,4 +1,4 @@
-import { convFlops, type OperationOf } from '../../../plan/operations.ts'
+import { type ConvShape, convFlops, type OperationOf } from '../../../plan/operations.ts'
 import { divisorUpTo } from '../../parts.ts'
 import { arrayOf, component, type Kernel, lines, typeOf, widthFor } from '../kernel.ts'
 import type { FilterTile } from '../tiles.ts'
@@ -31,12 +31,15 @@ const LANES = PARTS * TEAMS
 /** Sums that threads exchange at a time, through 4 KiB. Safari and Firefox clear workgroup memory with a single thread, so more costs them time. */
 const EXCHANGED = 2
 
+/** Threads skip the rows of dy whose taps are outside the image. With this little padding, those of kernel row `pad` skip none, and can sum the bias. */
+export const sumsBias = ({ kernel, pad }: ConvShape): boolean => 2 * pad < kernel
+
 /**
  * Does the same for hardware. In a workgroup, several threads share the rows of each slice, which leaves fewer slices for the step's last dispatch
- * to add up. It also computes the gradient of a dense layer's bias.
+ * to add up. It also computes the gradient of a bias.
  */
 export function sharedFilterGradient(operation: OperationOf<'conv-filter-gradient'>, wanted: FilterTile, all: Slices): Kernel {
-  const { weight, bias } = operation
+  const { shape, weight, bias } = operation
   const { common, slices, outputLanes, sums, biasSums, placeOf, accumulate } = layOf(operation, wanted, PARTS)
   const { buffers, integers, threads, loops } = common
   const as = typeOf(outputLanes)
@@ -76,7 +79,7 @@ let i = group * ${TEAMS} + team;
 let part = lane / ${TEAMS};
 ${accumulate('part', PARTS)}
 ${exchange('sum', sums, (number) => `store_out(to + ${placeOf(number)}, total);`)}
-${exchange('bias', biasSums, (number) => `if (inBlock == 0) { store_out(g.biases + slice * g.biasStride + outBlock * ${biasSums} + ${number}, total); }`)}`,
+${exchange('bias', biasSums, (number) => `if (inBlock == 0 && ky == ${shape.pad}) { store_out(g.biases + slice * g.biasStride + outBlock * ${biasSums} + ${number}, total); }`)}`,
   }
 }
 
@@ -98,8 +101,7 @@ function layOf({ shape, x, dy, weight, bias }: OperationOf<'conv-filter-gradient
   const rowsPerSlice = Math.ceil(rows / Math.max(1, Math.min(Math.ceil(rows / parts), Math.floor(wanted.threads / tiles))))
   const slices = Math.ceil(rows / rowsPerSlice)
   const sums = kernel * block * groups
-  // Larger kernels skip rows of dy whose taps are outside the image, so they cannot sum the bias.
-  const biasSums = parts > 1 && bias && kernel === 1 && pad === 0 ? groups : 0
+  const biasSums = parts > 1 && bias && sumsBias(shape) ? groups : 0
   return {
     common: {
       name: 'conv filter gradient',

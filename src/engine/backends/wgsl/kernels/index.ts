@@ -1,6 +1,6 @@
 /* Which program of the GPU computes which operation. There may be two: one that runs everywhere, and a faster one for real GPUs. */
 
-import { type ConvShape, isPlain, type Operation, type OperationOf, readsBase, regionsOf } from '../../../plan/operations.ts'
+import { type ConvShape, isPlain, type Operation, type OperationOf, regionsOf, sourceOf } from '../../../plan/operations.ts'
 import { pairUp } from '../../../plan/pairs.ts'
 import type { Kernel } from '../kernel.ts'
 import { scaleLoss } from '../storage.ts'
@@ -13,7 +13,8 @@ import { conv, convInputGradient } from './conv.ts'
 import { copy } from './copy.ts'
 import { crossEntropy } from './cross-entropy.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
-import { convFilterGradient, sharedFilterGradient } from './filter-gradient.ts'
+import { convFilterGradient, sharedFilterGradient, sumsBias } from './filter-gradient.ts'
+import { fold, foldGradient, withRelu } from './fold.ts'
 import { groupNorm, groupNormGradient } from './group-norm.ts'
 import { images, resize, whiten } from './images.ts'
 import { layerNorm, layerNormGradient } from './layer-norm.ts'
@@ -47,6 +48,8 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   'group-norm-gradient': (operation, tiles) => groupNormGradient(operation, tiles.chunk),
   'batch-norm': (operation, tiles) => batchNorm(operation, tiles.chunk),
   'batch-norm-gradient': (operation, tiles) => batchNormGradient(operation, tiles.chunk),
+  fold: (operation) => [fold(operation)],
+  'fold-gradient': foldGradient,
   'layer-norm': (operation) => [layerNorm(operation)],
   'layer-norm-gradient': (operation, tiles) => layerNormGradient(operation, tiles.chunk),
   gelu: (operation) => [gelu(operation)],
@@ -89,8 +92,7 @@ const byWorkgroups: { [K in Operation['op']]?: (...given: Parameters<Maker<K>>) 
   'conv-filter-gradient'(operation, tiles, slices) {
     const { shape, dy, bias } = operation
     if (!isTiled(shape)) return null
-    // Only a 1x1 kernel reads every row, so others need a separate sum for the bias.
-    const apart = bias && (shape.kernel > 1 || shape.pad > 0)
+    const apart = bias && !sumsBias(shape)
     return [sharedFilterGradient(operation, tiles.filterGradient, slices), ...(apart ? rowSum(dy, bias, tiles.chunk) : [])]
   },
   'group-norm': (operation, tiles) => workgroups.groupNorm(operation, tiles),
@@ -104,7 +106,7 @@ const byWorkgroups: { [K in Operation['op']]?: (...given: Parameters<Maker<K>>) 
 /** Returns one dispatch for a pair of operations, or null if their shapes do not allow it. */
 function pairByWorkgroups(first: Operation, second: Operation, all: Operation[], tiles: Tiles, slices: Slices): Kernel[] | null {
   // A fused kernel reads the tensors of both from one buffer.
-  const fuses = tiles.fusesNormalization && !readsBase(first)
+  const fuses = tiles.fusesNormalization && sourceOf(first) === 'parameters'
   if (first.op === 'conv' && second.op === 'group-norm' && fuses) {
     const keepsX = all.slice(all.indexOf(second) + 1).some((later) => regionsOf(later).includes(first.y))
     return first.bias || first.addend ? null : workgroups.groupNorm(second, tiles, { conv: first, keepsX, slices })
@@ -131,23 +133,25 @@ export function kernelsOf(operations: Operation[], tiles: Tiles, lossScale = 1):
   const kernelsOfOne = (operation: Operation): Kernel[] => {
     const { op } = operation
     const shared = tiles.workgroups ? (byWorkgroups[op] as Maker<typeof op>)?.(operation as never, tiles, slices) : null
-    return shared ?? (makers[op] as Maker<typeof op>)(operation as never, tiles, slices)
+    return (shared ?? (makers[op] as Maker<typeof op>)(operation as never, tiles, slices)).map((kernel) => withRelu(kernel, operation))
   }
   const work = pairUp(operations).flatMap(([first, second]): Work[] => {
     const both = second && tiles.workgroups ? pairByWorkgroups(first, second, operations, tiles, slices) : null
     if (both) return both.map((kernel) => ({ kernel, operation: first }))
     return [first, second].flatMap((operation) => (operation ? kernelsOfOne(operation).map((kernel) => ({ kernel, operation })) : []))
   })
-  const all = [...work, ...slices.sum().map((kernel) => ({ kernel, operation: null }))]
-  return {
-    work: all.map(({ kernel, operation }) => ({ kernel: scaleLoss(withBase(kernel, operation), operation, lossScale), operation })),
-    slices,
-  }
+  // These read the finished gradient, so they come after its sum, where it has no loss scale any more.
+  const isLast = ({ operation }: Work) => operation?.op === 'fold-gradient'
+  const scaled = [...work.filter((one) => !isLast(one)), ...slices.sum().map((kernel) => ({ kernel, operation: null }))].map(
+    ({ kernel, operation }) => ({ kernel: scaleLoss(withSource(kernel, operation), operation, lossScale), operation }),
+  )
+  return { work: [...scaled, ...work.filter(isLast)], slices }
 }
 
-/** Gives the kernel of a frozen layer the base in place of the parameters. */
-function withBase(kernel: Kernel, operation: Operation | null): Kernel {
-  if (!operation || !readsBase(operation)) return kernel
-  const buffers = Object.entries(kernel.buffers).map(([name, own]) => [name, own.at === 'parameters' ? { ...own, at: 'base' } : own])
+/** Gives the kernel of a frozen or folded layer its vector in place of the parameters. */
+function withSource(kernel: Kernel, operation: Operation | null): Kernel {
+  if (!operation) return kernel
+  const at = sourceOf(operation)
+  const buffers = Object.entries(kernel.buffers).map(([name, own]) => [name, own.at === 'parameters' ? { ...own, at } : own])
   return { ...kernel, buffers: Object.fromEntries(buffers) }
 }

@@ -1,0 +1,76 @@
+/*
+ * Recipes are tuned for four workers on a ring. With more of them and nothing else changed, a run would have fewer steps, on a graph that mixes ever
+ * more slowly. These rules make it follow their number. docs/reference/recipes.md has the reasons, and docs/cifar10.md the trials.
+ */
+
+import { findAlgorithm, partnersOf } from '../../algorithms/index.ts'
+import { isImported } from '../../models/imported.ts'
+import { isChanging } from '../../topology/graphs.ts'
+import { knownGapOf } from '../../topology/spectral-gap.ts'
+import { writtenName } from '../chosen.ts'
+import { hasClients } from '../fields/clients.ts'
+import type { RunConfig } from '../fields/index.ts'
+import type { Layer, Stage, StageInput } from '../layers.ts'
+import type { Note } from '../resolve.ts'
+import { recipeIn } from './named.ts'
+
+const TUNED_WORKERS = 4
+/** A ring of eight is below this. */
+const MIN_GAP = 0.25
+const MIN_BATCH = 8
+
+/**
+ * Workers share five sixths of the global batch, and each adds its own sixth, in multiples of four. A global batch that stayed the same would
+ * leave each worker too few examples for its BatchNorm, and for the bytes that it sends in every step.
+ */
+function batchFor(workers: number, tuned: number): number {
+  const batch = (tuned * (workers + 5 * TUNED_WORKERS)) / (6 * workers)
+  return Math.min(tuned, Math.max(MIN_BATCH, 4 * Math.round(batch / 4)))
+}
+
+export const forWorkers: Stage = (input) => {
+  const { run, edition, suggested } = input
+  const [isNamed, hasMuon] = [recipeIn(input).followsWorkers, run.algorithm.id === 'gt-muon']
+  if (!(isNamed || (isImported(run) && hasMuon)) || run.workers <= TUNED_WORKERS || hasClients(run)) return []
+  const tuned = suggested()
+  const batchSize = batchFor(run.workers, tuned.batchSize)
+  const gossips = partnersOf(run) === 'neighbors' && allowsKautz(run)
+  const growth = (run.workers * batchSize) / (TUNED_WORKERS * tuned.batchSize)
+  const forMuon = {
+    // A tracker has the noise of the few small batches nearby. More momentum averages over the steps that gossip needs to bring the others.
+    'algorithm.beta': 0.9,
+    // The square-root scaling rule of adaptive optimizers.
+    learningRate: Number((tuned.learningRate * Math.sqrt(growth)).toPrecision(2)),
+  }
+  const values = { batchSize, ...(gossips && { topology: 'kautz' }), ...(hasMuon && forMuon) }
+  const layer: Layer = { origin: 'workers', above: isNamed ? undefined : 'algorithm', values: edition.followsWorkers ? values : {} }
+  return [{ ...layer, warnings: (final) => warningsOf(final, values, input) }]
+}
+
+/** Its links go one way, which some algorithms and partial participation cannot have, and robust aggregation needs equal weights. */
+function allowsKautz(run: RunConfig): boolean {
+  return run.participation === 1 && run.defence === 'none' && findAlgorithm(run.algorithm)?.topologies?.names.includes('kautz') !== false
+}
+
+/** For a run that has another graph or batch than the rules give it. */
+function warningsOf(run: RunConfig, better: { batchSize: number; topology?: string }, { nameOf = writtenName }: StageInput): Note[] {
+  const { workers, batchSize, epochs } = run
+  const causes = {
+    topology: partnersOf(run) === 'neighbors' && whySlow(run),
+    batchSize:
+      (epochs > 0 && batchSize >= 2 * better.batchSize && `with ${workers} workers, the run has only ${run.steps} steps`) ||
+      (2 * batchSize < better.batchSize && 'each worker’s gradient is very noisy'),
+  }
+  return (['topology', 'batchSize'] as const).flatMap((field) => {
+    const cure = `${nameOf(field)} ${better[field] ?? 'complete'}`
+    return causes[field]
+      ? { field, text: `${nameOf(field)} ${run[field]}: ${causes[field]}, so expect a lower accuracy. Take ${cure}.` }
+      : []
+  })
+}
+
+function whySlow(run: RunConfig): string | false {
+  if (isChanging(run.topology)) return run.algorithm.id === 'gt-muon' && 'a single neighbor in each round leaves the trackers noisy'
+  const gap = knownGapOf(run) ?? 1
+  return gap < MIN_GAP && `${run.workers} workers mix slowly on it (spectral gap ${gap.toPrecision(2)}) and drift apart`
+}
