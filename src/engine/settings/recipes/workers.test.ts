@@ -24,6 +24,12 @@ describe('a recipe follows the number of workers', () => {
     }
   })
 
+  it('and a short run keeps all of its steps', () => {
+    const short = { recipe: 'cifar10-vit', epochs: 0.4 }
+    const { steps, learningRate } = resolve(short).config
+    expect(resolve({ ...short, workers: 16 }).config).toMatchObject({ batchSize: 48, steps, learningRate })
+  })
+
   it('without refusing anything that version 7 allowed', () => {
     const others = [{ participation: 0.5 }, { dropRate: 0.1 }, { defence: 'median' }, { secureAggregation: true }, { clients: 100 }]
     for (const { id } of algorithms)

@@ -10,6 +10,7 @@ import { knownGapOf } from '../../topology/spectral-gap.ts'
 import { writtenName } from '../chosen.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
+import { stepsOf } from '../fields/training.ts'
 import type { Layer, Stage, StageInput } from '../layers.ts'
 import type { Note } from '../resolve.ts'
 import { recipeIn } from './named.ts'
@@ -18,13 +19,17 @@ const TUNED_WORKERS = 4
 /** A ring of eight is below this. */
 const MIN_GAP = 0.25
 const MIN_BATCH = 8
+/** A run with fewer steps has none to spare. */
+const FEW_STEPS = 200
 
 /**
- * Workers share five sixths of the global batch, and each adds its own sixth, in multiples of four. A global batch that stayed the same would
- * leave each worker too few examples for its BatchNorm, and for the bytes that it sends in every step.
+ * Workers share the global batch of four, in multiples of four examples. They send the same bytes in every step, so in a long run, each further
+ * worker adds a sixth of a batch to it.
  */
-function batchFor(workers: number, tuned: number): number {
-  const batch = (tuned * (workers + 5 * TUNED_WORKERS)) / (6 * workers)
+function batchFor(run: RunConfig, tuned: number): number {
+  const isShort = run.epochs > 0 && stepsOf({ ...run, workers: TUNED_WORKERS, batchSize: tuned }) < FEW_STEPS
+  const added = isShort ? 0 : (run.workers - TUNED_WORKERS) / 6
+  const batch = (tuned * (TUNED_WORKERS + added)) / run.workers
   return Math.min(tuned, Math.max(MIN_BATCH, 4 * Math.round(batch / 4)))
 }
 
@@ -33,7 +38,7 @@ export const forWorkers: Stage = (input) => {
   const [isNamed, hasMuon] = [recipeIn(input).followsWorkers, run.algorithm.id === 'gt-muon']
   if (!(isNamed || (isImported(run) && hasMuon)) || run.workers <= TUNED_WORKERS || hasClients(run)) return []
   const tuned = suggested()
-  const batchSize = batchFor(run.workers, tuned.batchSize)
+  const batchSize = batchFor(run, tuned.batchSize)
   const gossips = partnersOf(run) === 'neighbors' && allowsKautz(run)
   const growth = (run.workers * batchSize) / (TUNED_WORKERS * tuned.batchSize)
   const forMuon = {
