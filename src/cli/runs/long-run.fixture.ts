@@ -1,4 +1,4 @@
-import { expose } from 'comlink'
+import { expose, type Remote, releaseProxy } from 'comlink'
 import { evaluationEvent, finishedEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
 import type { ThreadListener } from '../../cluster/threads/serve-thread.ts'
 import { simulateInThreads } from '../../cluster/threads/threads.fixture.ts'
@@ -14,9 +14,9 @@ const choice = { name: 'simd', reason: 'a test', adapter: null, hardware: false,
 function startThread() {
   const { port1, port2 } = new MessageChannel()
   const ranks = Array.from({ length: config.workers }, (_, rank) => rank)
-  let listener: ThreadListener
+  let listener: Remote<ThreadListener>
   const functions = {
-    prepare(_: unknown, given: ThreadListener) {
+    prepare(_: unknown, given: typeof listener) {
       listener = given
       return { shards: [], selfTest: null }
     },
@@ -32,7 +32,12 @@ function startThread() {
     },
   }
   expose(functions, port2)
-  return { port: port1, end: () => port1.close() }
+  const end = () => {
+    // A real thread closes the listener's channel when it ends. Left open, that would keep this process alive.
+    listener[releaseProxy]()
+    port1.close()
+  }
+  return { port: port1, end }
 }
 
 await recordRun({ root, progress: { event: () => {}, done: () => {} }, signal: new AbortController().signal }, (recorder) =>

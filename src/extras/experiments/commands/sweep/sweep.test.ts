@@ -114,7 +114,7 @@ it('leaves out the waiting runs of an earlier, larger start', async () => {
 })
 
 it('fails a run that cannot fit into the memory, and trains the others', async () => {
-  const base = { dataset: 'shapes10', model: 'cnn-leaf', algorithm: 'gt-dsum', steps: 1, trainImages: 256, testImages: 2, batchSize: 1 }
+  const base = { dataset: 'shapes10', model: 'cnn-leaf', algorithm: 'gt-dsum', steps: 1, trainImages: 256, testImages: 10, batchSize: 1 }
   await writeFile(file, JSON.stringify({ base, axes: { workers: [128, 1] } }))
   await once(lab(file, '--out', path.join(folder, 'out'), '--threads', '1'), 'exit')
   const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
