@@ -74,7 +74,7 @@ describe('flags', () => {
     const task = '--dataset cifar10 --test-images 10000 --workers 16 --alpha 0.1 --backend simd --evaluate-every 0 --own-model-tests 100'
     const { config } = await readRecordFile('records/d-muon.json')
     expect(await parse('--recipe', 'slow-network', ...task.split(' '), '--defaults', '6')).toEqual(config)
-    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual({ ...config, trainerVersion: 7 })
+    expect(await parse('--recipe', 'slow-network', ...task.split(' '))).toEqual({ ...config, trainerVersion: 8 })
   })
 
   it('take a recipe for what they leave out', async () => {

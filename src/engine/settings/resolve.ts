@@ -29,7 +29,7 @@ import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
 import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
 import { forWorkers } from './recipes/workers.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
-import { CONFIG_VERSION, editionOf, fixedBy, isComplete } from './versions/versions.ts'
+import { CONFIG_VERSION, editionOf, fixedBy, freezesBatchNorm, isComplete } from './versions/versions.ts'
 
 export interface ResolveOptions {
   /** the version of the settings whose defaults apply; default: today's */
@@ -161,7 +161,7 @@ const stages: readonly Stage[] = [
       values: { ...(!file && (frontEnd === 'flags' || frontEnd === 'sweep') && scriptDefaults), ...edition.defaults(run, chosen) },
     },
     // Only where it makes a difference, so that other runs keep their identity, and open in earlier releases.
-    edition.foldsBatchNorm && run.freezeBatchNorm > 0 && !isComplete(chosen) && { origin: 'model', values: { trainerVersion: 8 } },
+    edition.foldsBatchNorm && freezesBatchNorm(run) && !isComplete(chosen) && { origin: 'model', values: { trainerVersion: 8 } },
   ],
 ]
 

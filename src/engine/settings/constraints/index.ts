@@ -14,7 +14,7 @@ import type { Merged } from '../layers.ts'
 import { recipeNames } from '../recipes/named.ts'
 import type { Note, ResolveOptions } from '../resolve.ts'
 import { standardValue } from '../versions/aliases.ts'
-import { type Edition, isComplete } from '../versions/versions.ts'
+import { type Edition, isComplete, ofVersionFields } from '../versions/versions.ts'
 import { ofCommunication } from './communication.ts'
 import { ofData } from './data.ts'
 import { ofProtection } from './protection.ts'
@@ -22,7 +22,7 @@ import type { Constraint, Judged, Verdict } from './row.ts'
 import { ofTraining } from './training.ts'
 
 /** A row sees the run without what the rows before it have dropped. Refusals see it without all of that. */
-const constraints: readonly Constraint[] = [...ofData, ...ofTraining, ...ofCommunication, ...ofProtection]
+const constraints: readonly Constraint[] = [...ofData, ...ofTraining, ...ofCommunication, ...ofProtection, ...ofVersionFields]
 
 export function judgedOf(
   { config, values }: Pick<Merged, 'config' | 'values'>,

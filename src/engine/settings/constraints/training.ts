@@ -109,7 +109,7 @@ export const ofTraining: Constraint[] = [
   ignored('calibrateEvaluations', (run) => run.calibrationImages === 0 && `${run.name('calibrationImages')} is 0`),
   inert(
     ['freezeBatchNorm', 'calibrationImages', 'calibrateEvaluations'],
-    (run) => run.model === 'own-layers' && !(layersOf(run) as Model).normalizes && 'these layers have no BatchNorm',
+    (run) => layersLackBatchNorm(run) && 'these layers have no BatchNorm',
   ),
   refused(
     'calibrationImages',
@@ -158,6 +158,8 @@ function layersOf(run: RunConfig): Model | string | null {
   // Layers that are being typed stay out of the cache of models.
   return orRefusal(() => (isImported(run) ? plainModelOf(run) : layersOfUser(partsOfModel(run).data, partsOfModel(run).extras)))
 }
+
+export const layersLackBatchNorm = (run: RunConfig): boolean => run.model === 'own-layers' && !(layersOf(run) as Model).normalizes
 
 /** Returns the message instead if the lab refuses. */
 function orRefusal<T>(make: () => T): T | string {

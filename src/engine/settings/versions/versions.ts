@@ -9,6 +9,7 @@ import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { pathOfName, type Values } from '../chosen.ts'
 import { type Constraint, ignored, inapplicable, tolerated, unlessImages } from '../constraints/row.ts'
+import { layersLackBatchNorm } from '../constraints/training.ts'
 import { isDrawnAnew } from '../fields/data.ts'
 import type { RunConfig, RunConfigInput } from '../fields/index.ts'
 import type { DataFacts } from '../layers.ts'
@@ -51,7 +52,9 @@ export const isVersion = (version: unknown): version is number =>
   Number.isInteger(version) && Number(version) >= 0 && Number(version) <= CONFIG_VERSION
 
 /** Whether `trainerVersion` can make a difference. */
-const dependsOnTrainer = (run: RunConfig) => hasTrainerVersions(run) || run.freezeBatchNorm > 0
+const dependsOnTrainer = (run: RunConfig) => hasTrainerVersions(run) || freezesBatchNorm(run)
+
+export const freezesBatchNorm = (run: RunConfig): boolean => run.freezeBatchNorm > 0 && !layersLackBatchNorm(run)
 
 /** Whether trainers 6 and 7 differ in this run. */
 export function hasTrainerVersions(run: RunConfig): boolean {
@@ -71,7 +74,7 @@ export function hasTrainerVersions(run: RunConfig): boolean {
 export const readsAsIn5 = (chosen: { pipelineVersion?: unknown }, version: unknown = CONFIG_VERSION): boolean =>
   Number(chosen.pipelineVersion ?? version) <= 5
 
-const ofVersionFields = [
+export const ofVersionFields = [
   tolerated('drawVersion', (run) => !isDrawnAnew(run) && 'all versions draw this run’s shards and clients alike'),
   tolerated('pipelineVersion', (run) => !userDataOf(run) && 'only your own data is prepared'),
   tolerated('trainerVersion', (run) => !dependsOnTrainer(run) && 'all versions train this run alike'),
@@ -122,17 +125,14 @@ export function editionOf({
     /** whether ResNet20 and the ViT on CIFAR have rates for single algorithms, and ResNet20 freezes BatchNorm with all of them */
     isTunedByAlgorithm: !isOld,
     followsWorkers: versionOfRecipes >= 8,
-    foldsBatchNorm: version >= 8 && frontEnd !== 'internal',
+    foldsBatchNorm: version >= 8,
     plainRecipes: isOld ? plainRecipesUpTo6 : {},
     /** whether text has a recipe, fewer bits turn compression on, and recipes follow what flags change in a file */
     followsChoices: !isOld,
     backboneHasRecipe: frontEnd === 'flags' || (!isOld && frontEnd !== 'internal'),
     /** whether another algorithm loses the hyperparameters that a table's recipe has */
     replacesAlgorithm: isOldProgram,
-    constraints: [
-      ...(isOld ? constraintsUpTo6.filter(({ verdict }) => !isOldProgram || verdict === 'inapplicable') : []),
-      ...ofVersionFields,
-    ],
+    constraints: isOld ? constraintsUpTo6.filter(({ verdict }) => !isOldProgram || verdict === 'inapplicable') : [],
     /** Programs kept settings without a use, a few of which change the last bits. A file keeps them until flags have had their turn. */
     keepsUnused: (row: Constraint) => isOldProgram || frontEnd === 'internal' || (frontEnd === 'file' && !constraintsUpTo6.includes(row)),
     /** In the library's version 5, each worker went through at least 80 images in an epoch. */
