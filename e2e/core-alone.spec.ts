@@ -57,6 +57,7 @@ test('without src/extras, page and command compile, and four tabs train ResNet20
     try {
       const tab = new Tab(page)
       await page.goto(server.url)
+      await page.waitForFunction(() => window.lab?.state().room.phase === 'open')
       await tab.start({ dataset: 'shapes10', steps: 2, trainImages: 80, testImages: 10, workers: 2 }, { simulated: true })
       await tab.waitForPhase('finished')
       await expect(page.locator('.recharts-surface').first()).toBeVisible()
