@@ -106,7 +106,7 @@ test('the form follows a fifth tab, warns of a poor graph, and the tabs train wh
   await expect(topology).toHaveValue(/ring/i)
   await openTabs(1, query, 0)
   await expect(topology).toHaveValue('Kautz graph')
-  await expect(field).toContainText('from the number of workers')
+  await expect(field).toContainText('for this many workers')
 
   await choose(page, 'Topology', /chain/i)
   await expect(page.locator('.settings-notes')).toContainText('5 workers mix slowly')

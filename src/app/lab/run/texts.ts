@@ -33,7 +33,7 @@ export const runTexts = {
     algorithm: 'from the algorithm',
     file: 'from the file',
     recipe: 'from the recipe',
-    workers: 'from the number of workers',
+    workers: 'for this many workers',
     user: 'your choice',
     implied: 'from another setting',
   } satisfies Record<Origin, string>,
