@@ -6,7 +6,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
-import type { RunSummary } from '../../src/cluster/index.ts'
+import type { SimulationResult } from '../../src/cluster/index.ts'
 import { readPastConfig } from '../../src/engine/index.ts'
 import { commandOf, csvOf, markdownTable, repetitionOf } from '../../src/library/index.ts'
 import { percent } from './main-models.mts'
@@ -28,7 +28,7 @@ export function workersTable(group: string): string {
   return markdownTable(['run', 'workers', 'batch', 'steps', 'accuracy', 'most sent by one'], rows, { isAligned: false })
 }
 
-function rowOf(group: string, name: string, summary: RunSummary) {
+function rowOf(group: string, name: string, summary: SimulationResult['summary']) {
   const config = readPastConfig(summary.config)
   return {
     group,
