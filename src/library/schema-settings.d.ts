@@ -283,6 +283,8 @@ export interface SchemaSettings {
   epochs?: number
   /** Examples in each mini-batch; 1 to 1,024 */
   batchSize?: number
+  /** Smaller batches for stragglers. equal: none. by-speed: a room with several computers measures them at the start, and stores the result here as a list with the batch of each worker, such as 64,64,16 */
+  batchSizes?: string
   /** Base learning rate; above 0, at most 100 */
   learningRate?: number
   /** Local optimizer: how each worker gets from a gradient to its next model. sgd: with the momentum of the algorithm, if it has one. Others take its place: SGD with a momentum of its own; Adam or AdamW, whose steps hardly depend on the size of the gradients; or Muon, which also makes the steps of matrices orthogonal, with AdamW (muon) or with SGD (muon-sgd) for the other weights */

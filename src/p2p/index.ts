@@ -2,7 +2,7 @@ export { connectionOf, connectionParameters, DEFAULT_ROOM, readRoomPlace } from 
 export { type DirectLink, DirectLinks, type SwitchboardHello, type SwitchboardLink } from './connection/direct-links.ts'
 export { ICE_EXPECTED, parseIceServer, renewIceServers } from './connection/ice.ts'
 export { type LabSettings, readSettings, SETTINGS_FILE } from './connection/lab-settings.ts'
-export { mendedLink, withoutTail } from './connection/mended-link.ts'
+export { LOOPBACK, mendedLink, withoutTail } from './connection/mended-link.ts'
 export {
   ANNOUNCE_EVERY_MS,
   announce,

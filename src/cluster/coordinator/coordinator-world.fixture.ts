@@ -72,8 +72,8 @@ export class Page {
     return this.orders.map((order) => order.type)
   }
 
-  ready(checksums = facts.checksums, browser = 'Chrome 156'): void {
-    this.coordinator.onWorker({ type: 'ready', run: this.run, browser, backend, ...facts, checksums })
+  ready(checksums = facts.checksums, browser = 'Chrome 156', stepMs?: number): void {
+    this.coordinator.onWorker({ type: 'ready', run: this.run, browser, backend, ...facts, checksums, stepMs })
   }
 
   train(steps: number): void {

@@ -9,6 +9,7 @@ import { MAX_TABS, type PeerId } from '../../p2p/index.ts'
 import { mergedCounts } from '../datasets/dataset-loader.ts'
 import type { RunStatus, WorkerReport } from './plan.ts'
 import { silentMembers } from './silent.ts'
+import { withSmallerBatches } from './stragglers.ts'
 import { type Assignment, type Candidate, inOrder, lineUp, withWorker, workerOf } from './workers.ts'
 
 /** A worker that shows no progress in preparing or pausing for this long is given up. More than eight workers may share a CPU, so they get more time. */
@@ -228,12 +229,14 @@ function whilePreparing(known: HostKnowledge, reports: WorkerReports): Decision 
   const { status, silenceOf, awaited } = known
   const failed = reports.find(({ report }) => report?.failure)
   if (failed) return { phase: 'failed', message: `${nameOf(status, failed.id)}: ${failed.report?.failure}` }
-  const unready = reports.filter(({ report }) => !report?.facts)
+  const unready = reports.filter(({ report }) => !report?.facts || report.since !== status.roster.number)
   if (unready.length === 0) {
     const [first] = reports.map(({ report }) => report?.facts ?? null)
     const facts = first && { ...first, shards: mergedCounts(reports.map(({ id }) => countsOf(known, id))) }
     const message = disagreement(status, reports) ?? missingClass(status.config, facts?.shards ?? [])
-    return message === null ? { phase: 'running', facts } : { phase: 'failed', message }
+    if (message !== null) return { phase: 'failed', message }
+    const stepMs = reports.map(({ report }) => report?.stepMs)
+    return withSmallerBatches(status, stepMs) ?? { phase: 'running', facts, computers: undefined }
   }
   const limitMs = silenceLimitMs(reports.length)
   const silent = unready.filter(({ id }) => silenceOf(id) >= limitMs).map(({ id }) => nameOf(status, id))

@@ -55,7 +55,8 @@ export class OwnWorker {
     const isOut = joins ? joins.since !== this.report?.since : !isMember
     if (this.status && (status?.run !== this.status.run || isOut || isOver)) this.stop()
     if (!status || !(isMember || joins)) return
-    if (joins ? !this.status : status.run !== this.report?.run && status.phase === 'preparing') this.begin(status, busy, joins?.since)
+    const isNew = status.run !== this.report?.run || status.roster.number !== this.report.since
+    if (joins ? !this.status : isNew && status.phase === 'preparing') this.begin(status, busy, joins?.since)
     else if (this.isStillAwaited(status)) this.beginAgain(status, busy, 'it lost the room for a moment, and is back.')
     if (!this.status) return
     this.status = status
@@ -122,7 +123,18 @@ export class OwnWorker {
     this.lastOrders = { until: null, roster: since, saving: false }
     const joins = joinsSince !== undefined
     const roster = joins ? { number: since, members: [self] } : status.roster
-    this.post({ type: 'prepare', run, config, roster, self, worker: workerOf(status, self), joins, restored: status.restored })
+    const measuring = status.computers && { measures: true }
+    this.post({
+      type: 'prepare',
+      run,
+      config,
+      roster,
+      self,
+      worker: workerOf(status, self),
+      joins,
+      restored: status.restored,
+      ...measuring,
+    })
   }
 
   stop(): void {
@@ -135,9 +147,9 @@ export class OwnWorker {
   take(news: Exclude<WorkerNews, { type: 'hello' | 'progress' | 'saved' }>, linked: boolean): void {
     switch (news.type) {
       case 'ready': {
-        const { browser, parameters, shards, shardSize, checksums } = news
+        const { browser, stepMs, parameters, shards, shardSize, checksums } = news
         this.facts = { parameters, shards, shardSize, checksums }
-        this.say({ browser })
+        this.say({ browser, stepMs })
         this.checkProgress(linked)
         break
       }

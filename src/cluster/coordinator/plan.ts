@@ -52,6 +52,8 @@ const runStatus = z
     restored: z.boolean(),
     /** The tab that has the weights with which the run begins, from which each tab makes that state itself. */
     weightsFrom: peerId.optional(),
+    /** The computer of each worker, while they measure their speed for `batchSizes`. */
+    computers: z.array(z.string().max(80)).max(MAX_TABS).optional(),
     /** All workers pause before this gradient step, counted from 0. */
     until: count.nullable(),
     /** During this pause, all tabs send the states of their workers to the host. */
@@ -111,6 +113,8 @@ const about = z.object({
   headless: z.boolean(),
   /** The same for all tabs of a browser. Null without one, and for older tabs. */
   browser: z.string().max(80).nullable().default(null),
+  /** The tab has opened the lab by a loopback address, as other browsers and headless workers of its computer may have. */
+  isLocal: z.boolean().optional(),
   /** Its user is doing something else while strangers are in the room: bringing this kind of data, or something that concerns only `itself`. */
   keepsTo: z.string().max(20).nullable().default(null),
 })
@@ -123,6 +127,8 @@ const report = z.object({
   facts: runFacts.nullable(),
   /** Name and version of the browser; empty until the worker is ready. */
   browser: z.string().max(60),
+  /** The time of a gradient step, if the worker was asked to measure it. */
+  stepMs: z.number().positive().optional(),
   /** The worker is waiting before this gradient step. */
   pausedAt: count.nullable(),
   /** The pause came too late: the worker is already in this step (counted from 0), and the others must do it too. */

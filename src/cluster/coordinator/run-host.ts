@@ -4,6 +4,7 @@ import { type Decision, firstStatus, type HostKnowledge, hasPaused, nextDecision
 import type { MetricsRelay } from './metrics-relay.ts'
 import { isActive, keepsOut, planOf, type RoomPlan, type RunStatus, readAbout, readAsk, readReport } from './plan.ts'
 import type { RoomFields } from './room-extras.ts'
+import { withMeasuring } from './stragglers.ts'
 import { type Candidate, workerOf } from './workers.ts'
 
 /**
@@ -74,7 +75,7 @@ export class RunHost {
     this.losses.clear()
     this.awaited = null
     this.heard.clear()
-    this.decide(hasWeights ? { ...status, restored: true, weightsFrom: askedBy } : status)
+    this.decide(hasWeights ? { ...status, restored: true, weightsFrom: askedBy } : withMeasuring(status, free))
     return null
   }
 

@@ -18,6 +18,8 @@ export type WorkerCommand =
       joins: boolean
       /** The run continues from saved workers. The state of this one arrives later, unless it joins. */
       restored: boolean
+      /** The answer says how long a gradient step takes. */
+      measures?: boolean
       datasetsUrl: string
       /** Port to the shared worker that links the tabs of this browser; null if there is none. */
       switchboard: MessagePort | null

@@ -1,7 +1,16 @@
 /* A tab without its screen: it connects the room, the room's runs and this tab's training worker with each other. Programs without a browser use it too. */
 
 import { type Examples, type MetricEvent, type RunConfig, userDataOf } from '../../engine/index.ts'
-import { addBytes, addPayload, type DirectLink, MAX_MESSAGE_BYTES, Room, type RoomLink, type RoomOptions } from '../../p2p/index.ts'
+import {
+  addBytes,
+  addPayload,
+  type DirectLink,
+  LOOPBACK,
+  MAX_MESSAGE_BYTES,
+  Room,
+  type RoomLink,
+  type RoomOptions,
+} from '../../p2p/index.ts'
 import { RunCoordinator } from '../coordinator/coordinator.ts'
 import type { RoomExtra } from '../coordinator/room-extras.ts'
 import type { WorkerCommand, WorkerEvent } from './protocol.ts'
@@ -48,6 +57,7 @@ export class Tab {
       options.storage,
       extras,
     )
+    if (datasetsUrl === '' || LOOPBACK.test(new URL(datasetsUrl).hostname)) this.coordinator.say({ isLocal: true })
     this.room.receive('frame', {
       allowedBytes: (from) => (this.coordinator.isWorker(from) ? MAX_MESSAGE_BYTES : 0),
       onArrival: (from, message) => post({ type: 'frame', from, message }, [message]),

@@ -10,6 +10,7 @@ import {
   LabError,
   type MetricEvent,
   messageOf,
+  sustainedStepMs,
   type WorkerState,
   workloadOf,
 } from '../../engine/index.ts'
@@ -289,6 +290,7 @@ export class TrainingWorker {
         place.receive = handler
       },
     }
+    const stepMs = command.measures ? await this.measure(command, shared.backend) : undefined
     const from = joins ? await this.states.find(run, worker) : command.restored ? await place.restored : null
     const options: Omit<RunWorkerOptions, 'load'> = {
       ...shared,
@@ -333,6 +335,7 @@ export class TrainingWorker {
     const own = await this.platform.takeCores(1)
     return {
       ...runWorker,
+      facts: { ...runWorker.facts, stepMs },
       run: async () => {
         const help = await this.findHelp(shared.backend, command.datasetsUrl)
         try {
@@ -347,6 +350,16 @@ export class TrainingWorker {
         return runWorker.dispose()
       },
     }
+  }
+
+  /** The time of a gradient step with all cores that this tab will train on. */
+  private async measure({ config, datasetsUrl }: JoinCommand, backend: Backend): Promise<number> {
+    const own = await this.platform.takeCores(1)
+    const help = await this.findHelp(backend, datasetsUrl)
+    return sustainedStepMs(backend, workloadOf(config)).finally(() => {
+      help.end()
+      own.giveBack()
+    })
   }
 
   /** Starts threads that compute parts of this tab's batches, on the cores that the tab may use besides its own. */

@@ -85,6 +85,8 @@ export interface TrainingFacts {
   /** Checksums of what each worker computes for itself and all must have alike. */
   checksums: { shards: number; weights: number }
   selfTest: SelfTest | null
+  /** The time of a gradient step, if it was measured. */
+  stepMs?: number
 }
 
 /** What trains in this process: one worker of a run, or all workers of a simulated one. */

@@ -69,6 +69,8 @@ export class BatchStream implements Batches {
     table: Float32Array,
     private readonly options: {
       batchSize: number
+      /** the batch of the run, if this worker has a smaller one. It decides how many steps an epoch has */
+      usualBatchSize?: number
       augment: boolean
       cropBy?: number
       cropFill?: 'black' | 'reflection'
@@ -86,17 +88,18 @@ export class BatchStream implements Batches {
     /** number of images in an epoch */
     size = shard.labels.length,
   ) {
-    const { batchSize, augment, seed, worker, context, round, oncePerPass } = options
+    const { batchSize, usualBatchSize = batchSize, augment, seed, worker, context, round, oncePerPass } = options
     const { length } = shard.labels
     const isClient = round !== undefined
-    if (batchSize > size && !isClient)
+    if (usualBatchSize > size && !isClient)
       throw new LabError(
         'batch',
-        `batchSize: got ${batchSize} but each worker holds ${size} ${recordsIn({ kind: context ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
+        `batchSize: got ${usualBatchSize} but each worker holds ${size} ${recordsIn({ kind: context ? 'text' : undefined })}; take a smaller batch, fewer workers or more trainImages`,
       )
-    this.batchesPerEpoch = isClient ? Math.ceil(size / batchSize) : Math.floor(size / batchSize)
+    const whole = isClient ? Math.ceil : Math.floor
+    this.batchesPerEpoch = whole(size / usualBatchSize)
     this.charactersPerLabel = context ? charactersIn(shard.images) / shard.images.length : 1
-    this.batchesPerPass = oncePerPass ? batchesPerPass(length, batchSize) : this.batchesPerEpoch
+    this.batchesPerPass = oncePerPass ? batchesPerPass(length, batchSize) : whole(size / batchSize)
     this.order = Uint32Array.from({ length: oncePerPass ? length : Math.ceil(size / length) * length }, (_, i) => i % length)
     this.imagesPerStep = batchSize
     const whose = isClient ? [worker, round] : [worker]

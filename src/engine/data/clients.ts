@@ -154,7 +154,14 @@ export class ClientBatches implements Batches {
   /** A client's images as they are, in batches of this size. */
   async *unchanged(client: number, batchSize: number): AsyncGenerator<Batch> {
     const shard = await this.shardOf(client)
-    const stream = new BatchStream(shard, this.table, { ...this.options, augment: false, batchSize, worker: client, round: 0 })
+    const stream = new BatchStream(shard, this.table, {
+      ...this.options,
+      augment: false,
+      batchSize,
+      usualBatchSize: batchSize,
+      worker: client,
+      round: 0,
+    })
     for (let i = 0; i < stream.batchesPerEpoch; i++) yield stream.take()
   }
 

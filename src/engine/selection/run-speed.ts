@@ -14,7 +14,7 @@ import { localStep } from '../optimizers/index.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
 import { BackendSelector, type SelectorOptions } from './selector.ts'
-import { labLoop, loopSettings } from './training-loop.ts'
+import { labLoop, loopSettings, stepMsOf } from './training-loop.ts'
 import { cpuStepMs, gpuStepMs, type Workload, workloadOf } from './workload.ts'
 
 export interface RunSpeed {
@@ -65,15 +65,13 @@ export async function measureRunSpeed(config: RunConfig, selecting?: SelectorOpt
   }
 }
 
-async function sustainedStepMs(backend: Backend, { model, batch }: Workload): Promise<number> {
+/** The mean time of a gradient step over some seconds. */
+export async function sustainedStepMs(backend: Backend, { model, batch }: Workload): Promise<number> {
   const examples = Math.min(batch, SUSTAINED.batch)
   const loop = await labLoop(backend, model, trialBatch(model, examples))
   try {
-    await loop.step()
-    const start = performance.now()
-    let steps = 0
-    for (; performance.now() - start < SUSTAINED.ms; steps++) await loop.step()
-    return ((performance.now() - start) / steps / examples) * batch
+    await stepMsOf([loop], 0)
+    return ((await stepMsOf([loop], SUSTAINED.ms)) / examples) * batch
   } finally {
     loop.dispose()
   }

@@ -27,7 +27,7 @@ import { dataRecipe, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
 import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
 import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
-import { forWorkers } from './recipes/workers.ts'
+import { forStragglers, forWorkers } from './recipes/workers.ts'
 import { isPrivacySwitch } from './versions/aliases.ts'
 import { CONFIG_VERSION, editionOf, fixedBy, freezesBatchNorm, isComplete } from './versions/versions.ts'
 
@@ -153,6 +153,7 @@ const stages: readonly Stage[] = [
   implied,
   modelRecipe,
   forWorkers,
+  forStragglers,
   ownTrainImages,
   namedEvaluations,
   ({ edition, run, chosen, frontEnd, file }) => [

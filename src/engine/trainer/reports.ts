@@ -27,7 +27,7 @@ export class Reports {
         type: 'step',
         rank: worker,
         step: step + 1,
-        epoch: taken / (batches.batchesPerPass ?? batches.batchesPerEpoch),
+        epoch: taken / ((dpSgdOf(config) && batches.batchesPerPass) || batches.batchesPerEpoch),
         // The loss is computed from the images that the noise is there to hide.
         loss: differentialPrivacyOf(config) ? Number.NaN : loss / batches.charactersPerLabel,
         learningRate: learningRateAt(config, step, batches.batchesPerEpoch),

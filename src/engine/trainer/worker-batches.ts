@@ -11,6 +11,7 @@ import { productsOf } from '../models/whitening.ts'
 import { taughtExamples } from '../protection/attacks.ts'
 import { withCanary } from '../protection/canary.ts'
 import { dpSgdOf, mayDifferInSize } from '../protection/privacy.ts'
+import { batchSizeOf } from '../settings/batch-sizes.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { plainModelOf } from '../settings/fields/model.ts'
 import { calibratedByEach } from '../settings/fields/training.ts'
@@ -53,6 +54,8 @@ export class WorkerBatches {
     this.batching = {
       ...config,
       worker,
+      batchSize: batchSizeOf(config, worker),
+      usualBatchSize: config.batchSize,
       augment: config.augment && !modalityOf(config).whyNot.pixelSettings,
       canFlip: config.mirroring !== 'none' && data.canFlip,
       context: positions > 1 ? positions : undefined,

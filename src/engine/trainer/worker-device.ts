@@ -9,6 +9,7 @@ import { hasGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { tensorsFor } from '../optimizers/index.ts'
 import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
+import { batchSizeOf } from '../settings/batch-sizes.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
 import { behaviorOf } from '../settings/versions/behavior.ts'
@@ -75,7 +76,7 @@ export class WorkerDevice {
   async open(from: WorkerPart, onProgress?: (fraction: number) => void): Promise<{ device: OnDevice; selfTest: SelfTest | null }> {
     const { config, definition, worker, data, strip, start, sharedStart, calibration, weightsOf } = this.options
     const whole = this.backend.runner(this.options.model)
-    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : config.batchSize, onProgress, config.testImages)
+    const selfTest = await whole.prepare(dpSgdOf(config) ? 1 : batchSizeOf(config, worker), onProgress, config.testImages)
     // A worker that begins again from a shared model keeps its personal tensors.
     const own = hasGroups(config)
       ? new OwnTensors(this.backend, whole, config, start, from.personal ?? (await this.own?.last()))

@@ -49,3 +49,6 @@ function mendedWord(encoded: string): string {
     .replace(/[\u2010\u2011]/g, '-')
   return mended === word ? encoded : encodeURIComponent(mended)
 }
+
+/** Host names by which a computer reaches only itself. */
+export const LOOPBACK = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/

@@ -44,7 +44,7 @@ export function TabRow({ participant, run, metrics, waiting, detailed }: RowProp
   const cores = useLab((state) => (isActive(run) ? state.coresInUse : null))
   const status = statusOf(participant, run, waiting)
   const refusal = rank === null || !run ? undefined : metrics.refusalOf(rank)
-  const rate = worker && run && !lost ? worker.imagesPerSecond(imagesPerStep(run.config)) : null
+  const rate = worker && run && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null
   // Simulated workers take turns, which is no waiting.
   const times = worker && !simulated && !lost ? stepTimes(worker, RECENT_STEPS) : null
   const pace = [rate && rateText(rate), times?.totalMs && swarmTexts.waits(times.parts.wait / times.totalMs)].filter(Boolean)

@@ -1,7 +1,15 @@
 import { Button, Group, Progress, Stack, TextInput } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon, SearchIcon } from 'lucide-react'
 import { useEffect, useMemo, useState } from 'react'
-import { datasetFormats, groupNames, isFormatName, isSameConfig, publishedFilesOf, settings } from '../../../engine/index.ts'
+import {
+  beforeMeasuring,
+  datasetFormats,
+  groupNames,
+  isFormatName,
+  isSameConfig,
+  publishedFilesOf,
+  settings,
+} from '../../../engine/index.ts'
 import {
   askedFields,
   type FieldSpec,
@@ -147,7 +155,7 @@ function ForLater() {
   const later = useMemo(() => {
     if (!isActive(run)) return false
     const { config } = checkRun(draft, simulated ? null : run.config.workers)
-    return !config || !isSameConfig(config, run.config) || simulated !== (run.simulation !== null)
+    return !config || !isSameConfig(beforeMeasuring(config), beforeMeasuring(run.config)) || simulated !== (run.simulation !== null)
   }, [run, draft, simulated])
   return (
     <p className="note" role="status">

@@ -37,7 +37,7 @@ export function TimeBars() {
     ? run.workers.flatMap(({ name }, rank) => {
         const worker = metrics.workers.get(rank)
         const times = worker && stepTimes(worker, WINDOW)
-        return times ? [{ rank, name, times, rate: worker.imagesPerSecond(imagesPerStep(run.config)) }] : []
+        return times ? [{ rank, name, times, rate: worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) }] : []
       })
     : []
   const longestMs = Math.max(...rows.map(({ times }) => times.totalMs))

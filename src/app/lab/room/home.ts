@@ -13,6 +13,7 @@ import {
   codeSyllables,
   DEFAULT_ROOM,
   isSomebodysHome,
+  LOOPBACK,
   type Presence,
 } from '../../../p2p/index.ts'
 import { isActive, type ShownRoom } from '../../base/state.ts'
@@ -20,7 +21,6 @@ import { browserStorage, type SmallStorage } from '../../base/storage.ts'
 import { isForAll } from '../lessons/place.ts'
 import { addToLog, hasExtraBegun, type LabState, screensOf, useLab } from '../store.ts'
 import { type UrlState, writeUrl } from '../url-state.ts'
-import { LOOPBACK } from './invitation.ts'
 import { keepEqual } from './room-view.ts'
 import { swarmTexts } from './texts.ts'
 

@@ -1,5 +1,4 @@
-/** Host names by which a computer reaches only itself. */
-export const LOOPBACK = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/
+import { LOOPBACK } from '../../../p2p/index.ts'
 
 /** The address at which other devices can open this page. */
 export interface Invitation {

@@ -1,5 +1,13 @@
 import { keepsOut, type RunCoordinator, type RunState, watchForWarnings } from '../../../cluster/index.ts'
-import { isSameConfig, type MetricEvent, modalityOf, type RefusedEvent, type RunConfig, textsOf } from '../../../engine/index.ts'
+import {
+  beforeMeasuring,
+  isSameConfig,
+  type MetricEvent,
+  modalityOf,
+  type RefusedEvent,
+  type RunConfig,
+  textsOf,
+} from '../../../engine/index.ts'
 import { draftFor, draftOf, resolvedDraft, without } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
 import { MetricsStore } from '../../record/metrics/metrics-store.ts'
@@ -119,7 +127,8 @@ function showInForm({ config, simulation }: ShownRun): string[] {
   const typed = checkRun(draft, simulated ? null : config.workers).config
   const isTyped = typed !== null && isSameConfig(typed, config)
   const workers = draftOf({ workers: simulated ? config.workers : draft.workers })
-  useLab.setState({ simulated, draft: isTyped ? draft : { ...without(draftFor(config), 'workers'), ...workers } })
+  const asked = simulated ? config : beforeMeasuring(config)
+  useLab.setState({ simulated, draft: isTyped ? draft : { ...without(draftFor(asked), 'workers'), ...workers } })
   return [
     ...new Set([
       ...settingsNotes,

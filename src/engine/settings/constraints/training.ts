@@ -10,6 +10,7 @@ import { layersOfUser, modelsWithBatchNorm } from '../../models/index.ts'
 import type { Group, Model } from '../../models/types.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
+import { listedBatchSizes } from '../batch-sizes.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { canLearn, hasTrainedStart, partsOfModel, plainModelOf } from '../fields/model.ts'
@@ -18,6 +19,11 @@ import { algorithmsWith, type Constraint, doubtful, ignored, inapplicable, inert
 
 const WITH_CLIENTS = 'with clients, which keep no model between their rounds'
 const NO_TRAINED_START = 'a trained model is there for own images only, with the model cnn, 32 x 32 pixels and no whitening'
+
+export const whyEqualBatches = (run: RunConfig) =>
+  hasClients(run)
+    ? 'a client’s batch must not depend on who plays it'
+    : differentialPrivacyOf(run) && 'differential privacy needs equal batches'
 
 export const ofTraining: Constraint[] = [
   refused('model', (run) => {
@@ -68,6 +74,13 @@ export const ofTraining: Constraint[] = [
   refused('frozen', (run) => wrongGroup('frozen', run)),
   refused('fineTuneSteps', (run) => run.fineTuneSteps > 0 && hasClients(run) && `allowed: 0 ${WITH_CLIENTS}`),
   ignored('fineTuneRate', (run) => run.fineTuneSteps === 0 && `${run.name('fineTuneSteps')} is 0`),
+
+  inapplicable('batchSizes', whyEqualBatches),
+  refused('batchSizes', (run) => {
+    const sizes = listedBatchSizes(run)
+    const isWrong = sizes.length > 0 && (sizes.length !== run.workers || Math.max(...sizes) > run.batchSize)
+    return isWrong && `allowed: equal, by-speed, or ${run.workers} numbers, one for each worker, and none above ${run.named('batchSize')}`
+  }),
 
   inert(['steps', 'epochs'], (run) => hasClients(run) && run.rounds > 0 && `${run.name('rounds')} says how long the run is`),
   inert('steps', (run) => run.epochs > 0 && `${run.name('epochs')} says how long the run is`),

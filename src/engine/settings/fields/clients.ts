@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { dealtImages } from '../../modalities/index.ts'
+import { batchSizeOf } from '../batch-sizes.ts'
 import { MAX_WORKERS } from './communication.ts'
 import type { Setting } from './setting.ts'
 
@@ -29,8 +30,10 @@ export const countedIn = (run: Pick<Clients, 'clients'>): StepOrRound => (hasCli
 export const roundsPerEpoch = ({ clients, clientsPerRound, localEpochs }: Clients): number => clients / (clientsPerRound * localEpochs)
 
 /** Number of images that a worker learns from in a step; with clients, in a round on average. */
-export const imagesPerStep = (run: Clients & { workers: number; batchSize: number; trainImages: number; heldOutImages: number }): number =>
-  hasClients(run) ? dealtImages(run) / roundsPerEpoch(run) / run.workers : run.batchSize
+export const imagesPerStep = (
+  run: Clients & { workers: number; batchSize: number; batchSizes: string; trainImages: number; heldOutImages: number },
+  worker: number,
+): number => (hasClients(run) ? dealtImages(run) / roundsPerEpoch(run) / run.workers : batchSizeOf(run, worker))
 
 export const clients = {
   clients: {

@@ -5,6 +5,7 @@ import { backendNames } from '../../backends/types.ts'
 import { viewCounts } from '../../data/stored-images.ts'
 import { dealtImages } from '../../modalities/index.ts'
 import { optimizerSchema } from '../../optimizers/index.ts'
+import { batchSizesSchema } from '../batch-sizes.ts'
 import { type Clients, hasClients, roundsPerEpoch } from './clients.ts'
 import type { Setting } from './setting.ts'
 
@@ -56,6 +57,13 @@ export const training = {
   batchSize: {
     schema: z.int().min(1).max(1_024).default(32),
     help: 'Examples in each mini-batch',
+  },
+  batchSizes: {
+    schema: batchSizesSchema,
+    help: 'Smaller batches for stragglers. equal: none. by-speed: a room with several computers measures them at the start, and stores the result here as a list with the batch of each worker, such as 64,64,16',
+    label: 'Batch of each worker',
+    suggestions: ['equal', 'by-speed'],
+    off: 'equal',
   },
   learningRate: {
     isBasic: true,

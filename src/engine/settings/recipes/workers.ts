@@ -8,6 +8,7 @@ import { isImported } from '../../models/imported.ts'
 import { isChanging } from '../../topology/graphs.ts'
 import { knownGapOf } from '../../topology/spectral-gap.ts'
 import { writtenName } from '../chosen.ts'
+import { whyEqualBatches } from '../constraints/training.ts'
 import { hasClients } from '../fields/clients.ts'
 import type { RunConfig } from '../fields/index.ts'
 import { stepsOf } from '../fields/training.ts'
@@ -51,6 +52,12 @@ export const forWorkers: Stage = (input) => {
   const layer: Layer = { origin: 'workers', above: isNamed ? undefined : 'algorithm', values: edition.followsWorkers ? values : {} }
   return [{ ...layer, warnings: (final) => warningsOf(final, values, input) }]
 }
+
+export const forStragglers: Stage = (input) => [
+  recipeIn(input).followsWorkers &&
+    input.edition.followsWorkers &&
+    !whyEqualBatches(input.run) && { origin: 'recipe', above: 'algorithm', values: { batchSizes: 'by-speed' } },
+]
 
 /** Its links go one way, which some algorithms and partial participation cannot have, and robust aggregation needs equal weights. */
 function allowsKautz(run: RunConfig): boolean {

@@ -5,6 +5,7 @@ import { MIN_ALPHA } from '../../data/partition.ts'
 import { hasUnevenShards, userDataOf } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
+import { listedBatchSizes } from '../batch-sizes.ts'
 import { differences, isSameConfig } from '../choices.ts'
 import { chosenOf, pathOfName, type Values, valuesWhere, writtenName } from '../chosen.ts'
 import { judgedOf } from '../constraints/index.ts'
@@ -27,7 +28,7 @@ export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
   const values = chosenOf(config)
   const isSet = (name: string) => values[pathOfName(name)] !== fieldsByName.get(name)?.initial
-  if (config.trainerVersion > 7 || config.topology === 'kautz') return 8
+  if (config.trainerVersion > 7 || config.topology === 'kautz' || config.batchSizes !== 'equal') return 8
   if (constraintsUpTo6.some(({ subjects, why }) => subjects.some(isSet) && why(judgedOf({ config, values })))) return 7
   if (
     (config.trainerVersion > 6 && hasTrainerVersions(config)) ||
@@ -142,6 +143,7 @@ export function identityOf(config: RunConfig, ofRows?: string): Values {
     // It has been converted to `steps`.
     epochs: 0,
     rounds: 0,
+    batchSizes: listedBatchSizes(config).join() || 0,
     // Clients give the same model however many workers play them.
     workers: hasClients(config) ? 0 : config.workers,
     optimizer: optimizer.id === 'sgd' ? 0 : optimizer,

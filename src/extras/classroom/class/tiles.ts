@@ -70,7 +70,7 @@ export function tilesOf(room: ShownRoom, shown: ShownRun | null, metrics: Metric
       status: linkStatus(participant) ?? statusOf(participant, run, waitingText(participant, run, metrics, workers)),
       device: tab?.backend ? deviceOf(tab.backend) : null,
       trains: run && rank !== null ? { step: worker?.step ?? 0, steps: run.config.steps, clients: run.config.clients } : null,
-      imagesPerSecond: worker && run?.phase === 'running' && !lost ? worker.imagesPerSecond(imagesPerStep(run.config)) : null,
+      imagesPerSecond: worker && run?.phase === 'running' && !lost ? worker.imagesPerSecond(imagesPerStep(run.config, worker.rank)) : null,
       result: run && worker && worker.evaluations.length > 0 ? resultOf(run, worker) : null,
       shard: rank === null ? null : (run?.shards?.[rank] ?? null),
       next: run && tab ? nextPlace(rank, nextRanks.get(id) ?? null, tab.sitsOut) : null,

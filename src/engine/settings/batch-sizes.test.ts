@@ -1,0 +1,35 @@
+import { expect, it } from 'vitest'
+import { BatchStream } from '../data/batches.ts'
+import { batchSizesBySpeed } from './batch-sizes.ts'
+import { resolve } from './resolve.ts'
+import { identityOf } from './versions/stored.ts'
+
+it.each([
+  [36, [1, 1, 1, 4], '36,36,36,9'],
+  [36, [1, 50], '36,9'],
+  [8, [1, 50], '8,4'],
+  [2, [1, 50], null],
+  [36, [0.1, 1, 1], null],
+])('a batch of %i with the times %j gives %s', (batchSize, times, expected) => {
+  const workers = times.map((stepMs, k) => ({ computer: `${k}`, stepMs }))
+  expect(batchSizesBySpeed(batchSize, workers)).toBe(expected)
+})
+
+it.each(['fast', '', '8,0', '8,1.5', '8', '8,8,8', '8,33'])('%j is refused for two workers with batches of 32', (batchSizes) => {
+  expect(() => resolve({ workers: 2, batchSizes })).toThrow(/batchSizes.*allowed: equal, by-speed/)
+})
+
+it('the main job measures speeds since version 8, and only a list makes it another run', () => {
+  const { config } = resolve({ recipe: 'cifar10-vit' })
+  expect([config.batchSizes, resolve({ recipe: 'cifar10-vit' }, { version: 7 }).config.batchSizes]).toEqual(['by-speed', 'equal'])
+  expect(identityOf(config)).not.toHaveProperty('batchSizes')
+  expect(identityOf({ ...config, batchSizes: '8, 8, 8, 4' })).toHaveProperty('batchSizes', '8,8,8,4')
+})
+
+it('a worker with a smaller batch keeps the run’s epochs, and goes through its whole shard', () => {
+  const labels = Uint8Array.from({ length: 32 }, (_, k) => k)
+  const options = { batchSize: 4, usualBatchSize: 16, augment: false, seed: 1, worker: 0 }
+  const stream = new BatchStream({ images: labels, labels }, new Float32Array(), options)
+  expect(stream.batchesPerEpoch).toBe(2)
+  expect(new Set(Array.from({ length: 8 }, () => [...stream.take().labels]).flat()).size).toBe(32)
+})
