@@ -9,6 +9,7 @@ async function tryToTakeOver(pupil: Tab): Promise<void> {
   await expect(page.getByRole('button', { name: /^Bring your own|^Write together|misbehave$/ })).toHaveCount(0)
   await expect(page.getByRole('button', { name: 'Back to the lesson' })).toBeVisible()
   const name = page.getByRole('textbox', { name: 'Name of this tab' })
+  await page.getByRole('button', { name: 'Details' }).click()
   await page.getByRole('button', { name: 'Name of this tab' }).click()
   await name.fill('tab 1')
   await name.press('Enter')

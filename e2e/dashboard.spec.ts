@@ -46,8 +46,14 @@ test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-1
     config: { dataset: 'cifar10', model: 'resnet20-bn', workers: 2, alpha: 0.1, compressUpdates: true },
   })
   await expect(tabs[0].page.getByRole('banner')).toContainText(/about .* left/)
+  const early = (await tabs[0].metrics()).filter((event) => 'step' in event && event.step <= 2 && event.rank === 0)
+  expect(early.map(({ type }) => type).join(' ')).toBe('evaluation step sketch step sketch evaluation')
+  await expect(page.getByRole('slider', { name: /^Test accuracy/ })).toBeVisible()
+  await expect(page.locator('.pull > svg .pull-direction')).toHaveCount(2)
+  await expect(page.getByText('This graph is complete')).toBeVisible()
+  await button(page, 'Details').click()
   await expect(page.getByRole('region', { name: 'Swarm' }).getByRole('listitem')).toHaveText(
-    [1, 2].map((n) => new RegExp(`Tab ${n}.*images/s · waits \\d+ %[a-z]+ \\d+ %.*CPU`)),
+    [1, 2].map((n) => new RegExp(`Tab ${n}.*images/s · waits \\d+ %.*[a-z]+ \\d+ %.*CPU`)),
   )
   expect(tabs.flatMap(({ problems }) => problems)).toEqual([])
   await context.close()
@@ -71,7 +77,7 @@ test('the door waits for a download, and when that fails, trains on the built-in
   await page.close()
 })
 
-test('the main settings and both plots are in sight; these share zoom and cursor, and fill the window', async ({ openTabs }) => {
+test('the main settings and the main view are in sight; plots share zoom and cursor, and fill the window', async ({ openTabs }) => {
   const [tab] = await openTabs(1, '?simulated=true&v=7')
   const { page } = tab
   await tab.start({ ...quickRun, workers: 4, steps: 40 }, { simulated: true })
@@ -79,11 +85,12 @@ test('the main settings and both plots are in sight; these share zoom and cursor
   for (const name of ['Data set', 'Model', 'Dirichlet α', 'Algorithm', 'Topology', 'Compression', 'Steps per worker', 'Learning rate'])
     await expect(page.locator('input').and(page.getByLabel(name, { exact: true }))).toBeInViewport({ ratio: 1 })
   const [accuracy, bytes] = [/^Test accuracy/, /^Bytes sent/].map((name) => page.getByRole('slider', { name }))
-  for (const plot of [accuracy, bytes]) await expect(plot).toBeInViewport({ ratio: 1 })
+  for (const name of ['Test accuracy', 'Accuracy against MB', 'Swarm', 'Where they pull'])
+    await expect(page.getByRole('region', { name, exact: true })).toBeInViewport({ ratio: 1 })
   await expect(page.locator('.conclusion')).not.toBeEmpty()
   const { x = 0, y = 0, width = 0, height = 0 } = (await accuracy.boundingBox()) ?? {}
-  expect(width).toBeGreaterThanOrEqual(600)
-  expect(height).toBeGreaterThanOrEqual(320)
+  expect(width).toBeGreaterThanOrEqual(480)
+  expect(height).toBeGreaterThanOrEqual(200)
 
   await page.mouse.move(x + (15.5 / 40) * width, y + 50)
   await page.mouse.down()

@@ -31,6 +31,7 @@ test('where all is well, “Why can’t we connect?” says how each tab is reac
   const [, second, third] = tabs
   const question = 'Why can’t we connect?'
   await second.page.bringToFront()
+  await second.page.getByRole('button', { name: 'Details' }).press('Enter')
   const why = second.page.getByRole('region', { name: 'Swarm' }).getByRole('button', { name: question })
   await why.focus()
   await second.page.keyboard.press('Enter')
@@ -75,6 +76,7 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
   const { page } = first
   await page.bringToFront()
   await expect(page.getByText('models 711.8 kB, momentum 711.8 kB, trackers 711.8 kB, headers ')).toBeVisible()
+  await page.getByRole('button', { name: 'Details' }).press('Enter')
   await page.getByText('Bytes between this tab and the others').press('Enter')
   for (const way of ['to', 'from']) {
     const cells = page.getByRole('row', { name: new RegExp(`^${way} Tab 2`) }).getByRole('cell')
@@ -83,7 +85,7 @@ test('tabs train together, every dashboard shows all workers, and tells the byte
   // A link in the drawing shows its bytes when it is focused with the keyboard.
   const link = /^You and Tab 2: .* sent, .* received$/
   await page.getByRole('img', { name: link }).focus()
-  await expect(page.getByRole('region', { name: 'Topology' }).getByText(link)).toBeVisible()
+  await expect(page.getByRole('region', { name: 'Swarm' }).getByText(link)).toBeVisible()
 
   // Images and predictions stay in their tab, so each tab only shows those of its own worker.
   const own = await Promise.all(

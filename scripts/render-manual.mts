@@ -28,7 +28,7 @@ const MOVED = {
 const placeOf = (file: string) => path.join('manual', file.replace(/README\.md$/, 'index.md').replace(/\.md$/, '.html'))
 
 /** Source code and raw results are only in the repository, so links to them become plain text. */
-const isPublished = (file: string) => /\.(md|png|svg|csv)$/.test(file) && !file.startsWith('src/')
+const isPublished = (file: string) => /\.(md|png|gif|svg|csv)$/.test(file) && !file.startsWith('src/')
 
 /** Returns all pages that the manual's index leads to, and their figures and tables, by their place in the build. */
 export function manualFiles(): Record<string, string | Uint8Array> {

@@ -35,6 +35,7 @@ const long = [
   'src/cluster/gpu/groups.browser.test.ts',
   'src/cluster/gpu/read-backs.browser.test.ts',
   'src/cluster/simulation/combinations.test.ts',
+  'src/cluster/results/disagreement.test.ts',
   'src/cluster/worker/faults.test.ts',
   'src/cluster/worker/many-workers.test.ts',
   'src/cluster/worker/large-model.test.ts',

@@ -39,6 +39,19 @@ export { countOfWeights, hashOfWeights, importedIn, modelOfRun, parentOf, traine
 export { base64Of, readSafetensors, safetensorsOf, writeSafetensors } from './model-files/safetensors.ts'
 export { meanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
 export {
+  type Disagreement,
+  disagreementOf,
+  disagreementsIn,
+  dot,
+  meanVector,
+  offsetsOf,
+  type SketchEvent,
+  type SketchedStep,
+  sketchedStepsIn,
+  unit,
+  type WorkerPull,
+} from './results/disagreement.ts'
+export {
   type MetricHeader,
   MetricsFileError,
   metricHeader,
@@ -62,6 +75,7 @@ export {
   serverBytesOf,
   testedOn,
   type WorkerEvaluation,
+  wilsonInterval,
 } from './results/result.ts'
 export { RunningSummary, type RunSummary, summarize } from './results/summary.ts'
 export { watchForWarnings } from './results/warnings.ts'

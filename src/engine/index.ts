@@ -3,6 +3,7 @@ export { ruleAlgorithm } from './algorithms/from-rule/algorithm.ts'
 export { type AlgorithmConfig, algorithms, findAlgorithm, optimizerOf, partnersOf, stepsPerRound } from './algorithms/index.ts'
 export { pullOf } from './algorithms/pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './algorithms/types.ts'
+export { directionOf, watchedStep } from './algorithms/watch.ts'
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
 export { hasHalves } from './backends/gpu.ts'
 export { loadEstimate, loadNeeds, openBackend, openCpu, openGpuBeside, openHelper, profileStep } from './backends/index.ts'
@@ -191,7 +192,15 @@ export { epochOf, SET_ASIDE } from './settings/recipes/epoch.ts'
 export { forSlowNetworks, namedRecipes, type RecipeName, recipeNames } from './settings/recipes/named.ts'
 export { DEFAULT_EPSILON, tableRecipe } from './settings/recipes/tables.ts'
 export { isKept, parseRunConfig, type Resolved, type ResolveOptions, resolve, textsOf, tryResolve } from './settings/resolve.ts'
-export { compressedAlgorithmOf, evaluationCount, exchangeGraph, isCompressed, nextEvaluation, roundUp } from './settings/rounds.ts'
+export {
+  compressedAlgorithmOf,
+  evaluationCount,
+  exchangeGraph,
+  isCompressed,
+  nextEvaluation,
+  quickSizesAt,
+  roundUp,
+} from './settings/rounds.ts'
 export { isPrivacySwitch, privacySwitches, standardName, standardValue, storedValue, switchedPrivacy } from './settings/versions/aliases.ts'
 export { behaviorOf, frontEndBehaviorOf } from './settings/versions/behavior.ts'
 export {
@@ -272,6 +281,7 @@ export { learningAtOnce, ownStepsPerRound, type Participation, participationAt }
 export { budgetOf, caveatsOf, hasPublicNoise } from './trainer/privacy-budget.ts'
 export { learningRateAt } from './trainer/schedule.ts'
 export { SharedDevice } from './trainer/shared-device.ts'
+export { whyNoSketches } from './trainer/sketcher.ts'
 export {
   type AsGiven,
   joinedWeights,

@@ -342,6 +342,8 @@ export interface SchemaSettings {
   mirroring?: 'random' | 'alternate' | 'none'
   /** Steps between evaluations, or rounds with clients; 0: only at the end; 0 to 1,000,000 */
   evaluateEvery?: number
+  /** Also evaluate at step 0 and densely at first. Every evaluation then tests the averaged model, and all but the last take only 200 to 2,000 examples */
+  quickEvaluations?: boolean
   /** On how many of the test examples each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all; 0 to 1,000,000 */
   ownModelTests?: number
   /** Test-time augmentation: how often the network sees each test image before it decides. 2: the image and its mirror image, which is about 1 point better; 6: both of them shifted by a pixel too. Each takes as long as one test */

@@ -120,12 +120,15 @@ export type RunEvent =
   | { type: 'preparing'; stage: string; fraction: number }
   | { type: 'step'; rank: number; step: number; loss: number; payloadBytes: number }
   | { type: 'evaluation'; rank: number; step: number; accuracy: number; averagedAccuracy: number | null; payloadBytes: number }
+  | { type: 'sketch'; rank: number; step: number; model: string; gradient: string; direction: string }
   | { type: 'view' | 'refused'; rank: number; step: number }
   | { type: 'finished'; rank: number; steps: number; parametersSha256: string }
 
 export interface Model {
   /** from `simulate` and `train`: what was left out, guessed or found doubtful, such as that secure aggregation was off */
   readonly notes?: readonly string[]
+  /** from `simulate`: the angles in degrees between the workers' gradients and between their directions, and their consensus distance, at the end */
+  readonly disagreement?: { step: number; gradientAngle: number | null; directionAngle: number | null; sketchedDistance: number }
   /** from a run: how good it is on the test set, as a classification or as a regression */
   readonly metrics?: {
     /** on how many it was tested */

@@ -116,7 +116,7 @@ export default function Front() {
       )}
       {!isEmbedded && (
         <Box component="p" className="dim" ta="center">
-          {words.term}{' '}
+          {words.term} <Slot name="frontLinks" />
           <a href={pageTexts.manual.href} target="_blank" rel="noopener">
             {pageTexts.manual.label}
           </a>

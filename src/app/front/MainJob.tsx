@@ -7,6 +7,7 @@ import { backbone } from '../../engine/index.ts'
 import { lengthsOf, plannedIn, type RunLength, withLength } from '../../library/index.ts'
 import { isActive } from '../base/state.ts'
 import { Choice } from '../base/widgets/Choice.tsx'
+import { RecordingButton } from '../dashboard/pull/RecordingButton.tsx'
 import { WorkerName } from '../dashboard/room/WorkerName.tsx'
 import { useActions } from '../lab/actions.ts'
 import { hasCifar } from '../lab/lessons/edition.ts'
@@ -64,10 +65,18 @@ export function MainJob() {
       '_blank',
       'noopener',
     )
+  const runRecorded = () => {
+    setRecipe('cifar10-resnet20')
+    setLength('full')
+    setIsWanted(true)
+  }
   const title = words.title(words.models[recipe], onCifar)
   return (
     <section className="main-job" aria-label={title}>
-      <h2>{title}</h2>
+      <Group gap="0 12px">
+        <h2>{title}</h2>
+        <RecordingButton label={words.recording} onRun={isTraining ? undefined : runRecorded} />
+      </Group>
       <Group gap={8}>
         <Choice label={words.model} options={words.models} value={recipe} onChange={setRecipe} />
         <Choice

@@ -10,6 +10,7 @@ import {
   shapes10,
 } from '../../engine/index.ts'
 import { bitmapUrl } from '../dashboard/shards/bitmap.ts'
+import { shownOf } from '../lab/run/planned-shards.ts'
 import { type Moment, raceConfig } from '../lab/run/race.ts'
 
 /** Pictures that are shown of each worker. */
@@ -49,22 +50,12 @@ async function deal(alpha: number): Promise<Dealt> {
   const partition = await partitionOf(shapes10, raceConfig(alpha, true))
   const own = await Promise.all(
     partition.counts.map(async (counts, worker) => {
-      const shown = shownOf(counts)
+      const shown = shownOf(counts, SHOWN)
       const images = await loadShardSample(shapes10, partition, worker, (label) => shown[label])
       return images.flatMap((some, label) => some.map((image) => ({ url: bitmapUrl(image, imageShape), label })))
     }),
   )
   return { own, counts: partition.counts }
-}
-
-/** How many pictures of each class stand for a worker's shard: each goes to the class that is still the most underrepresented. */
-export function shownOf(counts: readonly number[]): number[] {
-  const shown = counts.map(() => 0)
-  for (let i = 0; i < SHOWN; i++) {
-    const owed = counts.map((count, label) => count / (shown[label] + 1))
-    shown[owed.indexOf(Math.max(...owed))]++
-  }
-  return shown
 }
 
 /** The test pictures that all workers of a race show each other's models, whatever α is. */

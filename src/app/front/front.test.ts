@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { simulate } from '../../cluster/index.ts'
 import { chooseBackend, openBackend, partitionOf, shapes10 } from '../../engine/index.ts'
+import { shownOf } from '../lab/run/planned-shards.ts'
 import { ALPHAS, type Moment, type Race, raceConfig } from '../lab/run/race.ts'
-import { askedPictures, shownOf, voiceOf } from './dealt.ts'
+import { askedPictures, voiceOf } from './dealt.ts'
 import recorded from './recorded-races.json'
 
 const races: readonly ({ alpha: number } & Race)[] = recorded
@@ -56,7 +57,7 @@ describe('what a worker says', () => {
 })
 
 it('four pictures stand for a shard as fairly as possible', () => {
-  expect(shownOf([100, 100, 100, 100, 0])).toEqual([1, 1, 1, 1, 0])
-  expect(shownOf([300, 90, 0])).toEqual([3, 1, 0])
-  expect(shownOf([5, 0, 0])).toEqual([4, 0, 0])
+  expect(shownOf([100, 100, 100, 100, 0], 4)).toEqual([1, 1, 1, 1, 0])
+  expect(shownOf([300, 90, 0], 4)).toEqual([3, 1, 0])
+  expect(shownOf([5, 0, 0], 4)).toEqual([4, 0, 0])
 })

@@ -27,6 +27,7 @@ export const front = {
 export const mainJobTexts = {
   models: { 'cifar10-resnet20': 'ResNet20', 'cifar10-vit': 'ViT', 'cifar10-lora': 'LoRA' },
   model: 'Model',
+  recording: 'Watch a recording',
   title: (model: string, hasCifar: boolean) => `${model} on ${hasCifar ? 'CIFAR-10' : 'the built-in images'} in your tabs`,
   lengths: { short: 'Short', full: 'Full' },
   train: (tabs: number, workers: number) => (tabs > 1 ? `Train in ${tabs} tabs` : `Train ${workers} workers here`),

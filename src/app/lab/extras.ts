@@ -73,6 +73,7 @@ export interface Places {
   belowHeader: object
   headerButtons: object
   frontButtons: object
+  frontLinks: object
   firstDoors: object
   lastDoors: object
   dialogs: object

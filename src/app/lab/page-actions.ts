@@ -4,7 +4,7 @@
  */
 
 import type { StoreApi } from 'zustand'
-import type { AlgorithmConfig } from '../../engine/index.ts'
+import { type AlgorithmConfig, beforeMeasuring } from '../../engine/index.ts'
 import { changed, type Draft, draftFor, without } from '../../library/index.ts'
 import { isOneArea } from '../base/phone.ts'
 import type { ViewName } from '../base/state.ts'
@@ -44,7 +44,7 @@ export const changeMethod = (changedFrom: AlgorithmConfig): void => set({ change
 /** Puts the settings of an earlier run into the form. */
 export function takeSettings({ config, simulated }: Pick<KeptRun, 'config' | 'simulated'>): void {
   // In a room, the number of workers is the number of tabs.
-  set({ draft: simulated ? draftFor(config) : without(draftFor(config), 'workers'), simulated, settingsNotes: [] })
+  set({ draft: simulated ? draftFor(config) : without(draftFor(beforeMeasuring(config)), 'workers'), simulated, settingsNotes: [] })
 }
 
 /** Tells the user what has just been done, with a button that takes it back. */

@@ -121,14 +121,15 @@ function duringRun({ config, workers, simulation }: ShownRun, metrics: MetricsSt
   if (task === 'regression')
     return `With ${formatBytes(result.sentBytes)} sent by each worker, R² is ${formatPercent((result.regression?.r2 ?? result.accuracy).mean)} on average. ${distanceText(result)}.`
   const { mean, worst, averaged } = result.accuracy
-  const chance = chanceAmong(mean, ownTests(config))
+  const chance = chanceAmong(mean, result.tested?.fewest ?? ownTests(config))
   if (averaged !== null && result.averagedStep === result.step && averaged - mean > Math.max(0.05, chance))
     return `The averaged model gets ${formatPercent(averaged)} right, the workers’ own models only ${formatPercent(mean)}. They have drifted apart, and averaging combines what each has learned.`
   if (config.partition === 'dirichlet' && mean - worst > Math.max(0.08, chance))
     return `The worst worker is ${formatPercent(mean - worst)} below the mean. “${shardTexts.namedTitle}” shows which classes it misses.`
   if (partners === 'nobody')
     return `Without sending a byte, the workers reach ${formatPercent(mean)} test accuracy on average. ${distanceText(result)}.`
-  return `With ${formatBytes(result.sentBytes)} sent by each worker, test accuracy is ${formatPercent(mean)}. ${distanceText(result)}.`
+  const latest = result.averagedStep === result.step ? (averaged ?? mean) : mean
+  return `With ${formatBytes(result.sentBytes)} sent by each worker, test accuracy is ${formatPercent(latest)}. ${distanceText(result)}.`
 }
 
 /** At 3.5 bits the lab's models write syllables, at 3 about every third word exists, and further down most do. */

@@ -114,6 +114,12 @@ export function edgesOf(
   }
 }
 
+/** Whether each worker that is still there hears from all others, as on a ring of three. */
+export function isComplete(graph: NonNullable<ExchangeGraph>, workers: Participant[]): boolean {
+  const { length } = workers.filter(({ lost }) => !lost)
+  return length > 1 && everyLink(graph, length).every((neighbors) => neighbors.length === length - 1)
+}
+
 /** A worker counts as waiting after this time without news. Before that, the news may only be late. */
 const WAITING_AFTER_MS = 2_500
 

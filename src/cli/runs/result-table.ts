@@ -69,6 +69,7 @@ export function resultTable(summary: RunSummary): string {
       : []),
     ...metricLines(summary),
     `${ofWorkers(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${megabytes(sentBytes.payload)} payload${kindText(sentBytes)}, ${megabytes(sentBytes.framing)} framing, ${megabytes(sentBytes.control)} control`,
+    ...angleLines(summary),
     ...clientLines(summary),
     ...longestWait(summary),
     ...(summary.relativeCommunicationCost === null ? [] : [`relative communication cost ${percent(summary.relativeCommunicationCost)}`]),
@@ -140,4 +141,10 @@ function longestWait({ simulated, workers }: RunSummary): string[] {
 function kindText({ payload, byKind }: RunSummary['sentBytes']): string {
   const sent = payloadKinds.filter((kind) => byKind[kind] > 0)
   return sent.length > 0 ? ` (${sent.map((kind) => `${kind} ${Math.round((100 * byKind[kind]) / payload)} %`).join(', ')})` : ''
+}
+
+function angleLines({ disagreement }: Pick<RunSummary, 'disagreement'>): string[] {
+  if (!disagreement) return []
+  const [before, after] = [disagreement.gradientAngle, disagreement.directionAngle].map((angle) => angle?.toFixed(0) ?? '-')
+  return [`angle between workers: ${before} degrees for their gradients, ${after} for their directions`]
 }

@@ -110,32 +110,35 @@ const rounded = (value: unknown): unknown =>
   )
 
 /**
- * Largest numbers of events kept for tabs that join later, for any length of run and number of workers. Together they take at most 2 MB, or 0.6 MB
+ * Largest numbers of events kept for tabs that join later, for any length of run and number of workers. Together they take at most 2 MB, or 0.9 MB
  * when sent. That is enough for charts with over 600 steps of each worker if there are three, and 50 if there are 40.
  */
 const MAX_STEPS = 2_000
 const MAX_EVALUATIONS = 1_000
+const MAX_SKETCHES = 120
 const MAX_OTHERS = 500
 
 /** All measurements of a run since it began. More and more steps are left out as the run grows. */
 export class RunHistory {
   private readonly steps = new Sample(MAX_STEPS)
   private readonly evaluations = new Sample(MAX_EVALUATIONS)
+  private readonly sketches = new Sample(MAX_SKETCHES)
   private others: MetricEvent[] = []
 
   add(event: MetricEvent): void {
     if (event.type === 'step') this.steps.add(event)
     else if (event.type === 'evaluation') this.evaluations.add(event)
+    else if (event.type === 'sketch') this.sketches.add(event)
     else if (this.others.length < MAX_OTHERS) this.others.push(event)
   }
 
   /** Events of the same type and worker are in order. */
   events(): MetricEvent[] {
-    return [...this.steps.events(), ...this.evaluations.events(), ...this.others]
+    return [...this.steps.events(), ...this.evaluations.events(), ...this.sketches.events(), ...this.others]
   }
 }
 
-type StepOf = Extract<MetricEvent, { type: 'step' | 'evaluation' }>
+type StepOf = Extract<MetricEvent, { type: 'step' | 'evaluation' | 'sketch' }>
 
 /**
  * Events of some steps at about equal distances. Each of these steps has the events of all workers, because a mean over changing workers would jump.

@@ -7,6 +7,7 @@ import {
   hasClients,
   learningAtOnce,
   partnersOf,
+  quickSizesAt,
   type RunConfig,
   type RunSpeed,
   readLayout,
@@ -35,7 +36,11 @@ function imagesEvaluated(config: RunConfig): number {
   const layout = readLayout(config.table)
   // A worker tests on the fifth of its own rows that it has set aside.
   const all = heldOutImages || (layout ? layout.rows / 5 / workers : config.testImages)
-  return testViews * (averagedEvaluations(config) * all + evaluationCount(config) * workers * Math.min(all, ownModelTests || all))
+  const own = Math.min(all, ownModelTests || all)
+  const quick = quickSizesAt(config, config.steps / 4)
+  const each = quick && Math.min(all, quick.averaged) + workers * Math.min(own, quick.own)
+  const count = evaluationCount(config)
+  return testViews * (each ? (count - 1) * each + all + workers * own : averagedEvaluations(config) * all + count * workers * own)
 }
 
 /** In gossip, evaluations get a tenth of the bytes. One sends a model to everybody, and a round about two, as far as they are not compressed. */

@@ -179,3 +179,11 @@ export function averagedCurve(
  */
 export const sentByClients = (curve: readonly Evaluation[], bytes: number, steps: number): Evaluation[] =>
   curve.map((point) => ({ ...point, sentBytes: (bytes * point.step) / steps }))
+
+/** The 95 % Wilson score interval of an accuracy. It covers the choice of test examples, not the seed of training. */
+export function wilsonInterval(right: number, count: number): [number, number] {
+  const z = 1.959964
+  const half = z * Math.sqrt((right * (count - right)) / count + (z * z) / 4)
+  const [low, high] = [-half, half].map((side) => (right + (z * z) / 2 + side) / (count + z * z))
+  return [Math.max(0, low), Math.min(1, high)]
+}

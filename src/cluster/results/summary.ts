@@ -20,6 +20,7 @@ import {
   type WaitedFor,
 } from '../../engine/index.ts'
 import { addBytes, addPayload, type ByteCount, zeroPayload } from '../../p2p/index.ts'
+import { type Disagreement, disagreementsIn } from './disagreement.ts'
 import { type RunResult, runResult, type Scores, serverBytesOf } from './result.ts'
 import { warningsOf } from './warnings.ts'
 
@@ -71,6 +72,8 @@ export interface RunSummary {
   personalizedAccuracy?: RunResult['personalizedAccuracy']
   tested?: RunResult['tested']
   consensusDistance: number | null
+  /** From the last sketches; absent in runs without any. */
+  disagreement?: Disagreement & { step: number }
   /** Accuracy on their own images that a tenth, half and nine tenths of the clients do not exceed. Null without clients, absent in older files. */
   clientAccuracy?: RunResult['clientAccuracy']
   /** Bytes that all clients together would have sent to a server, as float32, and as much came back; null without clients, absent in older files. */
@@ -168,6 +171,7 @@ export function summarize(
   const finished = ofRank.flatMap((own) => own.findLast((event) => event.type === 'finished') ?? [])
   const budget = budgetOf(config, simulated || wasSimulated, events)
   const isGossipOnly = partnersOf(config) === 'neighbors' && events.some(({ type }) => type === 'view')
+  const disagreement = disagreementsIn(ofRank.flatMap((own) => own.findLast(({ type }) => type === 'sketch') ?? [])).at(-1)
   const furthest = Math.max(0, ...workers.map((worker) => worker.steps))
   return {
     schema: 'tabswarm/summary/1',
@@ -186,6 +190,7 @@ export function summarize(
     ...(result?.personalizedAccuracy && { personalizedAccuracy: result.personalizedAccuracy }),
     ...(result?.tested && { tested: result.tested }),
     consensusDistance: result?.consensusDistance ?? null,
+    ...(disagreement && { disagreement }),
     ...(hasClients(config) && { clientAccuracy: result?.clientAccuracy ?? null, clientBytes: serverBytesOf(finished) }),
     refused: refusals(events),
     sentBytes,

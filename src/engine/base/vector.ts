@@ -40,6 +40,8 @@ export interface Vector {
   reaching(threshold: number, most: number): Promise<Entries | null>
   /** Present if the backend has kernels for the quantizer: resolves with the codes of all values (base/codes.ts). */
   codes?(bits: FewerBits): Promise<Uint8Array>
+  /** Present if the backend has a kernel for base/sketch.ts: writes the sketch to another vector, from `start` on. */
+  sketchInto?(out: Vector, start: number, seed: number): void
   /** Replaces all values. Throws when the length differs. */
   write(values: Float32Array): void
   dispose(): void

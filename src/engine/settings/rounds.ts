@@ -8,7 +8,7 @@ import type { RunConfig } from './fields/index.ts'
 import { behaviorOf } from './versions/behavior.ts'
 
 type Rounds = Pick<RunConfig, 'algorithm'>
-type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio'>> &
+type Evaluations = Partial<Pick<RunConfig, 'privacy' | 'speedRatio' | 'quickEvaluations'>> &
   Rounds &
   Pick<RunConfig, 'steps' | 'evaluateEvery' | 'evaluateBetweenRounds'>
 
@@ -30,6 +30,21 @@ function evaluationGrid(config: Evaluations): number {
   return config.evaluateBetweenRounds && config.evaluateEvery >= length ? length : 1
 }
 
+export const isQuick = ({ quickEvaluations = false, evaluateEvery }: Evaluations): boolean => quickEvaluations && evaluateEvery > 0
+
+/** The evaluations that `quickEvaluations` adds before the first regular one, each at the end of a round. */
+function earlyEvaluations(config: Evaluations): number[] {
+  const steps = new Set(isQuick(config) ? [0, 2, 6, 12, 24, 48, 96].map((step) => roundUp(config, step)) : [])
+  return [...steps].filter((step) => 1.5 * step <= Math.min(config.evaluateEvery, config.steps))
+}
+
+/** On how many examples the averaged and each own model are tested at most, and each worker calibrates. Null for a full evaluation, such as the last. */
+export function quickSizesAt(config: RunConfig, step: number): { averaged: number; own: number; calibrated: number } | null {
+  if (!isQuick(config) || step >= config.steps) return null
+  const averaged = 200 * Math.min(10, Math.ceil((1 + step * config.batchSize * config.workers) / 5_000))
+  return { averaged, own: Math.max(50, Math.floor(averaged / config.workers)), calibrated: Math.ceil(48 / config.workers) }
+}
+
 /**
  * The number of steps at the first evaluation after this many steps; null if only the one at the end of the run is left. With `evaluateEvery` 25 and
  * rounds of 4 steps, these are 28, 52, 76, 100, 128, ...
@@ -39,7 +54,7 @@ export function nextEvaluation(config: Evaluations, after: number): number | nul
   if (evaluateEvery === 0) return null
   const grid = evaluationGrid(config)
   const due = (Math.floor((after - (after % grid)) / evaluateEvery) + 1) * evaluateEvery
-  const next = Math.ceil(due / grid) * grid
+  const next = earlyEvaluations(config).find((step) => step > after) ?? Math.ceil(due / grid) * grid
   return next < steps ? next : null
 }
 
@@ -48,7 +63,7 @@ export function evaluationCount(config: Evaluations): number {
   const { evaluateEvery, steps } = config
   if (evaluateEvery === 0) return 1
   const grid = evaluationGrid(config)
-  return Math.floor(((Math.ceil(steps / grid) - 1) * grid) / evaluateEvery) + 1
+  return Math.floor(((Math.ceil(steps / grid) - 1) * grid) / evaluateEvery) + 1 + earlyEvaluations(config).length
 }
 
 type Compressing = Rounds & Partial<Pick<RunConfig, 'compressUpdates'>>

@@ -56,15 +56,29 @@ type OwnResult = Awaited<ReturnType<Evaluator['testOwn']>>
 
 export class Evaluator {
   private readonly parts: EvaluatorParts
-  private readonly drift: Drift
   private readonly classifies: boolean
 
-  constructor(parts: EvaluatorParts) {
+  constructor(
+    parts: EvaluatorParts,
+    private readonly drift = new Drift(parts.evaluated),
+  ) {
     const { model } = parts.runner
     // Of text, no single predictions are reported.
     this.parts = model.positions > 1 ? { ...parts, strip: [] } : parts
     this.classifies = classifies(model)
-    this.drift = new Drift(parts.evaluated)
+  }
+
+  /** The same on a part of the test examples, which begins with those of the strip. */
+  withFewer({ averaged, own }: { averaged: number; own: number }): Evaluator {
+    const { test, strip, local, mostAlone = own } = this.parts
+    const positions = [...new Set([...strip, ...test.labels.subarray(0, averaged).keys()])].slice(0, averaged)
+    const fewer = {
+      test: examplesAt(test, positions),
+      local: local?.test ? { ...local, test: examplesAt(local.test, positions) } : local,
+      strip: [...strip.keys()],
+      mostAlone: Math.min(own, mostAlone),
+    }
+    return new Evaluator({ ...this.parts, ...fewer }, this.drift)
   }
 
   /** The models at the last evaluation of the averaged model. */

@@ -128,6 +128,13 @@ export const evaluationEvent = z.object({
 })
 export type EvaluationEvent = z.output<typeof evaluationEvent>
 
+/** 128 little-endian float32 values in base64 */
+const sketch = z.string().regex(/^[A-Za-z0-9+/]{683}=$/)
+
+/** Count sketches, now and then: of the model before this step's round, and of the mean gradient and direction of the last ten steps. */
+const sketchEvent = z.object({ type: z.literal('sketch'), rank: count, step: count, model: sketch, gradient: sketch, direction: sketch })
+export type SketchEvent = z.output<typeof sketchEvent>
+
 /** The roster changed during the run, or a worker continues on another device. */
 const viewEvent = z.object({ type: z.literal('view'), rank: count, step: count, view: count, members: count, message: text })
 export type ViewEvent = z.output<typeof viewEvent>
@@ -178,10 +185,10 @@ const finishedEvent = z.object({
 export type FinishedEvent = z.output<typeof finishedEvent>
 
 /** A line of metrics.jsonl. Types, the dashboard's tables and the columns of its CSV are derived from these fields. */
-export const metricEvent = z.discriminatedUnion('type', [stepEvent, evaluationEvent, viewEvent, refusedEvent, finishedEvent])
+export const metricEvent = z.discriminatedUnion('type', [stepEvent, evaluationEvent, viewEvent, refusedEvent, finishedEvent, sketchEvent])
 export type MetricEvent = z.output<typeof metricEvent>
 
-const order = { step: 0, evaluation: 1, view: 2, refused: 3, finished: 4 }
+const order = { step: 0, sketch: 1, evaluation: 2, view: 3, refused: 4, finished: 5 }
 
 /** Sorts events in place: by step, then type, then rank. */
 export function inOrder(events: MetricEvent[]): MetricEvent[] {

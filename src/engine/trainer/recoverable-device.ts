@@ -80,7 +80,8 @@ export class RecoverableDevice {
   }
 
   dispose(): void {
-    const { memory, runner } = this.device
+    const { memory, runner, sketcher } = this.device
+    sketcher?.dispose()
     memory.dispose()
     this.gradient.dispose()
     runner.dispose()

@@ -8,13 +8,14 @@ import type { SettlingContext } from '../algorithms/types.ts'
 import { LabError } from '../base/errors.ts'
 import { LARGE_MODEL_SIZE } from '../base/memory.ts'
 import type { RandomSource } from '../base/random.ts'
+import type { Vector } from '../base/vector.ts'
 import { yieldToMessages } from '../base/yield.ts'
 import type { Batches } from '../data/batches.ts'
 import { whyDiverged } from '../protection/attacks.ts'
 import { differentialPrivacyOf } from '../protection/privacy.ts'
 import { countedIn } from '../settings/fields/clients.ts'
 import type { RunConfig } from '../settings/fields/index.ts'
-import { nextEvaluation } from '../settings/rounds.ts'
+import { isQuick, nextEvaluation, quickSizesAt } from '../settings/rounds.ts'
 import { ClientRounds, type PlayedClients } from './client-rounds.ts'
 import { type Communicator, type DryRounds, RosterChanged, type RoundArray, type SentBytes } from './communicator.ts'
 import type { JointEvaluation } from './evaluation.ts'
@@ -135,6 +136,7 @@ export class Trainer {
       }
       const done = await this.surviving(async () => {
         await this.state.beforeStep(this.step, this.contexts.endMix)
+        if (this.step === 0 && isQuick(config)) await this.evaluate(null)
         await this.trainStep()
         if (nextEvaluation(config, this.step - 1) === this.step)
           await this.evaluate(config.evaluateAveraged === 'always' ? null : this.tally.sent())
@@ -227,7 +229,7 @@ export class Trainer {
     const start = performance.now()
     const betweenRounds = this.step % stepsPerRound(this.parts.config) === 0
     while (!this.stopped && this.parts.communicator.settled && betweenRounds && this.limit !== null && this.step >= this.limit) {
-      if (!(await this.surviving(() => this.losses.report()))) continue
+      if (!(await this.surviving(() => this.reportAll()))) continue
       const woken = new Promise<void>((resolve) => {
         this.wake = resolve
       })
@@ -247,7 +249,7 @@ export class Trainer {
     let loss: Promise<number> | null | undefined = context.rests ? null : undefined
     try {
       if (this.clients) ({ loss } = await this.clients.play(step))
-      else await device.now.algorithm.step(context)
+      else await (device.now.sketcher ?? device.now.algorithm).step(context)
       await this.state.afterStep(context)
     } catch (error) {
       // The worker has updated its model, and only the exchange is missing. So the step counts, and all continue from the same one. Clients play again.
@@ -261,6 +263,12 @@ export class Trainer {
     )
     this.step++
     await losses.report(losses.isKnown ? 0 : device.now.runner.stepsAhead)
+  }
+
+  private async reportAll(): Promise<true> {
+    await this.losses.report()
+    await this.device.now.sketcher?.flush()
+    return true
   }
 
   /** Begins to copy the model to the host. The returned function waits for the copy and keeps it, or throws if the model has diverged. */
@@ -279,13 +287,19 @@ export class Trainer {
   private async evaluate(sent: SentBytes | null): Promise<JointEvaluation> {
     const { algorithm, evaluator } = this.device.now
     const { config, communicator } = this.parts
-    await this.losses.report()
+    await this.reportAll()
     await this.contexts.endMix()
     const start = performance.now()
     await this.beginCopy(this.step)()
     const batches = this.step >= config.steps ? this.parts.fineTuningBatches?.() : undefined
     const fineTune = batches && fineTuning(this.device.now, config, batches, () => this.stopped)
-    const evaluation = await evaluator.evaluate(algorithm, communicator, sent, this.state.calibrationAt(this.step), fineTune)
+    const quick = quickSizesAt(config, this.step)
+    const calibration = this.state.calibrationAt(this.step)
+    const calibrate = calibration && ((at: Vector) => calibration(at, false, quick?.calibrated))
+    // Checking the trackers' sum would double the bytes of a quick evaluation.
+    const evaluation = await (quick
+      ? evaluator.withFewer(quick).evaluate({ ...algorithm, correction: undefined }, communicator, null, calibrate)
+      : evaluator.evaluate(algorithm, communicator, sent, calibrate, fineTune))
     if (!this.state.freezesAlike || !isFrozenAt(config, this.step - 1)) evaluation.scores.stateError = null
     this.reports.evaluation(this.step, evaluation)
     this.tally.otherMs += performance.now() - start

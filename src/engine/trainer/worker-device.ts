@@ -5,6 +5,7 @@ import { Memory } from '../base/memory.ts'
 import type { Vector } from '../base/vector.ts'
 import { compressorsOf } from '../compression/index.ts'
 import { sampleOfClients } from '../data/clients.ts'
+import { examplesAt } from '../data/shard.ts'
 import { hasGroups } from '../models/groups.ts'
 import type { Model } from '../models/types.ts'
 import { tensorsFor } from '../optimizers/index.ts'
@@ -17,8 +18,10 @@ import { isChanging } from '../topology/graphs.ts'
 import { type CalibrationParts, calibrate } from './calibration.ts'
 import { STEPS_IN_TURN } from './client-turn.ts'
 import { Evaluator } from './evaluation.ts'
+import type { SketchEvent } from './events.ts'
 import { keepsOwnState } from './model-state.ts'
 import { OwnTensors } from './own-tensors.ts'
+import { Sketcher, whyNoSketches } from './sketcher.ts'
 import type { WorkerData } from './worker-data.ts'
 import type { OnDevice, Snapshot, WorkerState } from './worker-state.ts'
 
@@ -47,6 +50,7 @@ export interface WorkerDeviceOptions extends RunModel {
   config: RunConfig
   definition: AlgorithmDefinition
   worker: number
+  onEvent(event: SketchEvent): void
   data: Pick<WorkerData, 'test' | 'testIsOwn' | 'table' | 'classes' | 'canFlip' | 'clients' | 'local'>
   /** Present if the run calibrates BatchNorm. */
   calibration?: Pick<CalibrationParts, 'examples' | 'average'>
@@ -122,14 +126,22 @@ export class WorkerDevice {
     const { backend } = this
     const calibrateAt =
       calibration &&
-      (async (at: Vector, isAlone = false) => {
+      (async (at: Vector, isAlone = false, most = Number.POSITIVE_INFINITY) => {
+        const { length } = calibration.examples.labels
+        const count = Math.min(most, length)
+        // They are sorted by class.
+        const examples = examplesAt(
+          calibration.examples,
+          Array.from({ length: count }, (_, k) => Math.floor(((k + 0.5) * length) / count)),
+        )
         await calibrate(
-          { ...calibration, ...(isAlone && { average: async () => {} }), backend, runner: whole, table: data.table },
+          { ...calibration, examples, ...(isAlone && { average: async () => {} }), backend, runner: whole, table: data.table },
           own?.join(at) ?? at,
         )
         own?.shareState()
       })
-    return { selfTest, device: { runner, memory, algorithm, evaluator, own, calibrate: calibrateAt, usable: backend.usable } }
+    const sketcher = algorithm.model.sketchInto && !whyNoSketches(config) ? new Sketcher(this.options, algorithm, backend) : undefined
+    return { selfTest, device: { runner, memory, sketcher, algorithm, evaluator, own, calibrate: calibrateAt, usable: backend.usable } }
   }
 
   /** Continues the worker on another device after a loss, with the last copy of its model. */

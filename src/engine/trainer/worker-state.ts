@@ -6,6 +6,7 @@ import type { BatchPosition } from '../data/batches.ts'
 import type { EvaluatedModels } from './drift.ts'
 import type { Evaluator } from './evaluation.ts'
 import type { OwnTensors, PersonalState } from './own-tensors.ts'
+import type { Sketcher } from './sketcher.ts'
 import type { Totals } from './tally.ts'
 
 /** The part of a worker that lives on its backend's device. */
@@ -15,10 +16,12 @@ export interface OnDevice {
   memory: Memory
   algorithm: Algorithm
   evaluator: Evaluator
+  /** takes the algorithm's steps, if the run has sketches */
+  sketcher?: Sketcher
   /** Present with parameter groups. `runner` then has only the shared tensors. */
   own?: OwnTensors
   /** Measures BatchNorm's statistics for a model again, by default with all other workers (calibration.ts). Absent if the run does not. */
-  calibrate?(at: Vector, isAlone?: boolean): Promise<void>
+  calibrate?(at: Vector, isAlone?: boolean, maxExamples?: number): Promise<void>
   /** as in `Backend` */
   usable(): boolean
 }

@@ -3,10 +3,20 @@ import type { PageExtra } from '../../app/lab/extras.ts'
 
 export const measurePage: PageExtra = {
   parts: {
+    frontLinks: {
+      Content: () => (
+        <>
+          <a href="quadratic.html" target="_blank" rel="noopener">
+            Playground
+          </a>
+          {' · '}
+        </>
+      ),
+    },
     lessonMenu: {
       Content: () => (
         <Menu.Item component="a" href="quadratic.html" target="_blank">
-          Compression in 2D
+          Playground
         </Menu.Item>
       ),
     },

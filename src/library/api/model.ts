@@ -35,7 +35,8 @@ export function outcomeOf(
   config: RunConfig,
   last: EvaluationEvent | undefined,
   notes: readonly string[],
-): Pick<Model, 'notes' | 'metrics'> {
+  disagreement?: Model['disagreement'],
+): Pick<Model, 'notes' | 'metrics' | 'disagreement'> {
   const { classification, regression, tested } = runResult(last ? [last] : []) ?? {}
   const { classNames } = imagesOf(config)
   const missed = classNotes(classification, config)
@@ -52,7 +53,7 @@ export function outcomeOf(
       recall: Object.fromEntries(classNames.map((name, label) => [name, classification.recall[label]])),
     }),
   }
-  return { notes: [...notes, ...ofPersonal, ...missed], metrics }
+  return { notes: [...notes, ...ofPersonal, ...missed], metrics, ...(disagreement && { disagreement }) }
 }
 
 export const modelFrom = (trained: TrainedModel, environment: Environment): Model => ({

@@ -67,7 +67,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
     })
     try {
       const weights = await unlessAborted(averaged, signal)
-      const { privacy, warnings = [] } = running.now('finished')
+      const { privacy, disagreement, warnings = [] } = running.now('finished')
       warnAbout(warnings)
       const trained = { ...modelOfRun(config, weights, privacy, provenance), given }
       return {
@@ -76,6 +76,7 @@ export function simulateIn(environment: Environment, settings?: Settings, { data
           config,
           running.events().findLast((one) => one.type === 'evaluation'),
           [...notes, ...warnings],
+          disagreement,
         ),
       }
     } finally {

@@ -1,6 +1,6 @@
 /* Tables that people open elsewhere: all events of a run, or what every worker has reached. */
 
-import { evaluationsByStep, type MetricHeader, type WorkerEvaluation } from '../../cluster/index.ts'
+import { disagreementsIn, evaluationsByStep, type MetricHeader, type WorkerEvaluation } from '../../cluster/index.ts'
 import {
   hasClients,
   type MetricEvent,
@@ -57,11 +57,12 @@ const first = [
   'distanceToMean',
   'distanceFromStart',
 ]
-/** Fields with several values, which `flatten` spreads over columns of their own. */
-const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars']
+/** Fields with several values, which `flatten` spreads over columns of their own or leaves out. */
+const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars', 'model', 'gradient', 'direction']
 const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
 const last = ['decodeMs', 'mixMs', 'personalizedAccuracy', 'copiesError', 'stateError', 'examples', 'averagedExamples']
-const columns = [...new Set([...first, ...fields])].filter((name) => ![...structured, ...last].includes(name)).concat(last)
+const ofSketches = ['gradientAngle', 'directionAngle', 'sketchedDistance']
+const columns = [...new Set([...first, ...fields])].filter((name) => ![...structured, ...last].includes(name)).concat(last, ofSketches)
 
 /**
  * CSV for programs: the first line is a comment with the header, then comes the table. Programs may count on this since the first release, so
@@ -71,7 +72,11 @@ export const toCsv = (header: MetricHeader, events: MetricEvent[]): string => `#
 
 /** The names of the columns, then a row per event. */
 export function eventTable(events: MetricEvent[]): Table {
-  return [columns, ...events.map(flatten).map((row) => columns.map((column) => row[column]))]
+  const sketched = new Map(disagreementsIn(events).map((figures) => [figures.step, figures]))
+  const rows = events.map(
+    (event): Record<string, unknown> => (event.type === 'sketch' ? { ...event, ...sketched.get(event.step) } : flatten(event)),
+  )
+  return [columns, ...rows.map((row) => columns.map((column) => row[column]))]
 }
 
 function flatten(event: MetricEvent): Record<string, unknown> {
@@ -93,6 +98,7 @@ function flatten(event: MetricEvent): Record<string, unknown> {
       }
     }
     case 'evaluation':
+    case 'sketch':
     case 'view':
     case 'refused':
       return event

@@ -2,6 +2,7 @@
 
 import crc32c from 'crc-32/crc32c.js'
 import { PbfWriter } from 'pbf'
+import { disagreementsIn } from '../../cluster/index.ts'
 import type { MetricEvent } from '../../engine/index.ts'
 
 /** TensorBoard reads the files with `tfevents` in their names, and calls a run after its folder. */
@@ -34,8 +35,16 @@ export async function* eventRecords(
   yield recordOf(startSeconds, 0, (event) => event.writeStringField(3, 'brain.Event:2'))
   // All workers report the same of the averaged model.
   const averagedAt = new Set<number>()
+  const sketches: MetricEvent[] = []
+  const sketchedAt = new Map<number, number>()
+  let seconds = 0
   for await (const event of events) {
+    if (event.type === 'sketch') {
+      sketches.push(event)
+      sketchedAt.set(event.step, seconds)
+    }
     if (event.type !== 'step' && event.type !== 'evaluation') continue
+    seconds = event.seconds
     const whose = `worker_${event.rank}`
     const scalars =
       event.type === 'step'
@@ -54,6 +63,10 @@ export async function* eventRecords(
       )
     }
     yield recordOf(startSeconds + event.seconds, event.step, (to) => to.writeMessage(5, writeSummary, scalars))
+  }
+  for (const { step, gradientAngle, directionAngle, sketchedDistance } of disagreementsIn(sketches)) {
+    const scalars = tagged('all', { gradient_angle: gradientAngle, direction_angle: directionAngle, sketched_distance: sketchedDistance })
+    yield recordOf(startSeconds + (sketchedAt.get(step) ?? 0), step, (to) => to.writeMessage(5, writeSummary, scalars))
   }
 }
 

@@ -27,11 +27,11 @@ import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../../record/metrics/smoothing.ts'
 import { type NamedRun, namedRuns } from '../../record/past-runs/earlier-runs.ts'
 import { RunSample } from '../../record/past-runs/RunSample.tsx'
-import { Cluster } from '../room/Cluster.tsx'
-import { Topology } from '../room/Topology.tsx'
+import { PULL_TITLE, PullCard } from '../pull/PullCard.tsx'
 import { WorkerName } from '../room/WorkerName.tsx'
 import { OwnPart } from '../shards/OwnPart.tsx'
 import { Shards } from '../shards/Shards.tsx'
+import { Swarm } from '../swarm/Swarm.tsx'
 import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import { Numbers } from './Numbers.tsx'
 import './charts.css'
@@ -39,7 +39,7 @@ import { Group, Stack } from '@mantine/core'
 import { useMemo } from 'react'
 
 /**
- * The charts and the latest numbers, over a common x axis. Accuracy and bytes come first, or what a lesson speaks of.
+ * The charts and the latest numbers, over a common x axis. Accuracy and its price come first, or what a lesson speaks of, above the swarm.
  * Each earlier run adds one line to the lines of the current run.
  * @param only the names of the only charts to show, where there is little room
  */
@@ -75,20 +75,22 @@ export function Charts({ only }: { only?: readonly string[] }) {
     )
   return (
     <Stack className="charts" gap={10}>
-      <Conclusion />
-      <div className="chart-grid main-charts">{drawn.slice(0, 2)}</div>
-      <EarlierRuns runs={earlier} />
-      <ChartBar workers={workers} />
-      <Part name={swarmTexts.title}>
-        <Cluster />
-      </Part>
-      <OwnPart />
-      <div className="shards-and-topology">
-        <Shards />
-        <Part name={swarmTexts.topology}>
-          <Topology />
-        </Part>
+      <div className="main-view">
+        <Conclusion />
+        <div className="chart-grid">{drawn.slice(0, 2)}</div>
+        <EarlierRuns runs={earlier} />
+        <div className="chart-grid">
+          <Part name={swarmTexts.title}>
+            <Swarm />
+          </Part>
+          <Part name={PULL_TITLE}>
+            <PullCard />
+          </Part>
+        </div>
       </div>
+      <ChartBar workers={workers} />
+      <OwnPart />
+      <Shards />
       <Slot name="belowCharts" />
       <div className="chart-grid">
         {drawn.slice(2)}
@@ -102,7 +104,7 @@ function SmoothingControl() {
   const smoothing = useLab((state) => state.smoothing)
   return (
     <select
-      className="smoothing"
+      className="small-select"
       aria-label={chartTexts.smoothing.label}
       title={chartTexts.smoothing.help}
       value={smoothing}

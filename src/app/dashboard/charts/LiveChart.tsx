@@ -9,14 +9,17 @@ import { type LabState, useLab } from '../../lab/store.ts'
 import { type Chart, drawnAs, workerLines } from '../../record/charts/chart.ts'
 import { LineChartCard } from '../../record/charts/drawing/LineChartCard.tsx'
 import type { ChartLine, EarlierLine } from '../../record/charts/drawing/props.ts'
+import { xOfStep } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { workersOf } from '../../record/cluster-view.ts'
+import { departuresOf } from '../../record/departures.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { curveOf, type NamedRun } from '../../record/past-runs/earlier-runs.ts'
 
 const revisions = {
   steps: ({ stepCount }: MetricsStore) => stepCount,
   evaluations: ({ evaluationCount }: MetricsStore) => evaluationCount,
+  sketches: ({ sketchCount, evaluationCount }: MetricsStore) => sketchCount + evaluationCount,
 }
 
 const none: NamedRun[] = []
@@ -44,22 +47,29 @@ export const LiveChart = memo(function LiveChart({ chart, workers, earlier = non
     () => earlier.map((run): EarlierLine => ({ ...run, points: curveOf(run, chart, axis, smoothing) })),
     [earlier, chart, axis, smoothing],
   )
-  const config = useLab(({ run }) => run?.config)
+  const run = useLab((state) => state.run)
+  const config = run?.config
+  const xEnd = run?.phase === 'stopped' || run?.phase === 'failed' || (axis !== 'steps' && axis !== 'epochs') ? undefined : config?.[axis]
+  const incidents = useMemo(
+    () => (run ? departuresOf(run, metrics) : []).map(({ step, text }) => ({ x: xOfStep(metrics, axis, step), text })),
+    [run, metrics, axis],
+  )
   const references = useMemo(() => config && chart.referencesFor?.(config), [chart, config])
   const empty = useLab((state) => whyEmpty(chart, state))
-  const before = useLab(({ run }) => run === null)
   const stale = useStaleSeconds() !== null
   return (
     <LineChartCard
       {...chart}
       unit={unit}
       rows={rows}
+      xEnd={xEnd}
+      incidents={incidents}
       references={references}
       lines={lines}
       earlier={compared}
       xUnit={xUnit}
       counted={counted}
-      empty={before && intro ? `${intro} ${empty}` : empty}
+      empty={!run && intro ? `${intro} ${empty}` : empty}
       stale={stale}
     />
   )

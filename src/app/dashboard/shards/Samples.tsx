@@ -41,7 +41,7 @@ const SETTLED_MS = 200
  * Some images of each worker's shard. Those of a common data set follow from the settings, so every page can fetch them. People's own pictures are
  * only on the pages that train with them.
  */
-export function useSamples({ config, run }: Deal, wanted: boolean): SamplesOfDeal {
+export function useSamples({ config, run }: Deal, wanted: boolean, total?: number): SamplesOfDeal {
   const [samples, setSamples] = useState(none)
   const isOwn = userDataOf(config ?? {}) !== undefined
   const key = JSON.stringify(wanted && !isOwn ? config : null)
@@ -50,7 +50,7 @@ export function useSamples({ config, run }: Deal, wanted: boolean): SamplesOfDea
     if (!partition) return setSamples(none)
     let isCurrent = true
     const fetchSamples = () =>
-      sampledShards(partition).then(
+      sampledShards(partition, total).then(
         (images) => isCurrent && setSamples(linksTo(images, shownImagesOf(partition).imageShape)),
         // The table says what is missing, and does without images.
         () => isCurrent && setSamples(none),
@@ -61,7 +61,7 @@ export function useSamples({ config, run }: Deal, wanted: boolean): SamplesOfDea
       isCurrent = false
       clearTimeout(timer)
     }
-  }, [key])
+  }, [key, total])
   const own = useOwnSamples(run?.id, isOwn && wanted ? config : null)
   return isOwn ? own : samples
 }

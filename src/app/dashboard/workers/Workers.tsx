@@ -8,8 +8,8 @@ import { Card } from '../../base/widgets/Card.tsx'
 import { HeadedTable } from '../../base/widgets/HeadedTable.tsx'
 import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
+import { angles } from '../../record/charts/angles.ts'
 import { consensus } from '../../record/charts/consensus.ts'
-import { drift } from '../../record/charts/drift.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
 import { isAgreement } from '../../record/metrics/latest.ts'
@@ -33,7 +33,7 @@ export default function Workers() {
       <Results />
       <TimeBars />
       <Waits />
-      {!many && <LiveChart chart={drift} workers={lines} />}
+      {!many && <LiveChart chart={angles} workers={lines} />}
       {!many && <Invariants />}
     </div>
   )
@@ -88,6 +88,7 @@ function Invariants() {
   const evaluations = metrics.ranked().find(({ evaluations }) => evaluations.lastWith('consensusDistance') >= 0)?.evaluations
   const last = evaluations?.row(evaluations.lastWith('consensusDistance'))
   const { consensusDistance: distance, trackerError } = last ?? { consensusDistance: Number.NaN, trackerError: Number.NaN }
+  const isDue = run?.config.quickEvaluations && findAlgorithm(run.config.algorithm)?.tracksSums && last?.step !== run.config.steps
   return (
     <Card
       title={words.invariants}
@@ -107,8 +108,8 @@ function Invariants() {
           />
           <Invariant
             name={words.trackerError}
-            value={Number.isNaN(trackerError) ? words.noTrackers : trackerError.toExponential(1)}
-            meaning={Number.isNaN(trackerError) ? words.noTrackersMeans : words.trackerMeans}
+            value={isDue ? words.atTheEnd : Number.isNaN(trackerError) ? words.noTrackers : trackerError.toExponential(1)}
+            meaning={Number.isNaN(trackerError) && !isDue ? words.noTrackersMeans : words.trackerMeans}
             broken={trackerError > TRACKERS_ROUND}
           />
           <Weights run={run} step={last.step} />

@@ -59,6 +59,7 @@ export const workerTexts = {
   weightsHold: (workers: number) => (workers === 1 ? 'one worker, weight 1' : `sum to 1 over ${workers} workers`),
   weightsMean:
     'The weights that a worker gives and the weights that it gets each sum to 1, so gossip does not change the mean of the models.',
+  atTheEnd: 'measured at the end',
   noTrackers: 'no trackers',
   noTrackersMeans: 'This algorithm does not track gradients; GT-DSUM, DSGT, K‑GT and momentum tracking do.',
 } as const

@@ -6,14 +6,12 @@ export const swarmTexts = {
   rank: (rank: number) => `rank ${rank}`,
   watching: 'watching',
   busy: 'busy',
-  topology: 'Topology',
   title: 'Swarm',
-  cardHelp: {
-    topology:
-      'Who exchanges with whom: neighbors when gossiping, everyone when the algorithm averages over all workers. The spectral gap, under “Latest numbers”, says how fast information spreads: with 1 it reaches everyone in one round, near 0 it takes many rounds. If the links change, it is the mean over the rounds, and 1 means that everyone agrees after a few of them.',
-    swarm:
-      'The workers in the run, and every tab in this room. Each shows the classes of which it has most, what it computes with, and for its last 20 steps its speed and the share of the time that it waited for others. The host is the first tab that joined, unless it has made another tab host; it manages the room’s runs.',
-  },
+  help: 'The workers, and who exchanges with whom. Each has some of its images, a bar for each class, and how well its model names the chosen class. That figure comes from few test images, so it jumps. Point at a link to see its bytes. “Details” lists every tab with its speed and backend.',
+  chosenClass: 'Class to follow',
+  legend: (name: string, isTested: boolean) =>
+    `Bars are a worker’s classes, with “${name}” in red.${isTested ? ` Bold numbers are its accuracy on “${name}”, in percent.` : ''}`,
+  completeHint: 'This graph is complete, so one round of gossip reaches everybody.',
   topologyOf: (label: string, workers: number) => `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
   /** the graph of a global average */
   averagedOver: { complete: 'average of all', star: 'average through the first worker', ring: 'average around a ring' } as Record<
@@ -22,13 +20,11 @@ export const swarmTexts = {
   >,
   noExchange: 'no communication',
   noExchangeHint: 'Each worker learns only from its own shard.',
-  linkHint: 'Links light up when data is sent. Point at one to see how many bytes.',
   changingHint: 'Each round uses only some of these links.',
   roundHint: (round: number) => `Round ${formatCount(round)}. The faint links are used in other rounds.`,
   aloneSimulatedHint: 'There is only one worker. Choose more to give it neighbors.',
   aloneHint: 'There is only one worker. Open another tab to give it a neighbor.',
   nextRun: 'next run',
-  nextRunHint: 'The topology that the next run will use.',
   cores: (count: number) => `${count} ${count === 1 ? 'CPU core' : 'CPU cores'}`,
   simulationNote: (cores: string | null) =>
     `All workers are simulated in this tab${cores ? `, on ${cores}` : ''}. Nothing leaves the tab; bytes are counted as if they were sent.`,

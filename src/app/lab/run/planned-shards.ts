@@ -98,15 +98,26 @@ export const MAX_SAMPLES = 3
 /** How many images are shown where a worker has this share of the largest number in the table: the more it has, the more. */
 export const samplesFor = (share: number) => (share > 0 ? Math.max(1, Math.round(MAX_SAMPLES * share)) : 0)
 
-/** Those images of each worker's shard that are shown, as `images[rank][class]`. */
-export async function sampledShards(choice: PlannedPartition): Promise<Uint8Array[][][]> {
+/** How many images of each class stand for a worker's shard: each goes to the class that is still the most underrepresented. */
+export function shownOf(counts: readonly number[], total: number): number[] {
+  const shown = counts.map(() => 0)
+  for (let i = 0; i < total; i++) {
+    const owed = counts.map((count, label) => count / (shown[label] + 1))
+    shown[owed.indexOf(Math.max(...owed))]++
+  }
+  return shown
+}
+
+/** Those images of each worker's shard that are shown, as `images[rank][class]`. @param total of each worker; by default, some of every class */
+export async function sampledShards(choice: PlannedPartition, total?: number): Promise<Uint8Array[][][]> {
   const dataset = await openDataset(choice.dataset)
   const partition = await partitionOf(dataset, choice)
   const { imageShape } = dataset.manifest
   const largest = Math.max(1, ...partition.counts.flat())
   return Promise.all(
     partition.counts.map(async (counts, rank) => {
-      const images = await loadShardSample(dataset, partition, rank, (label) => samplesFor(counts[label] / largest))
+      const shown = total ? shownOf(counts, total) : counts.map((count) => samplesFor(count / largest))
+      const images = await loadShardSample(dataset, partition, rank, (label) => shown[label])
       return images.map((some) => some.map((image) => shifted(image, imageShape, choice.shift, { rank, workers: choice.workers })))
     }),
   )

@@ -9,7 +9,7 @@ export const accuracy: Chart = {
   name: 'accuracy',
   of: 'classification',
   title: 'Test accuracy',
-  help: 'Share of test examples that a model gets right. Each worker tests its own model; the averaged model is the mean of all of them. It is tested less often if that would add more than 10 % to the data sent.',
+  help: 'Share of test examples that a model gets right. Each worker tests its own model; the averaged model is the mean of all of them. The band is its 95 % confidence interval, which is wide where few examples were tested.',
   format: (value) => `${value.toFixed(1)} %`,
   formatTick: (value) => `${value} %`,
   fromZero: true,

@@ -38,7 +38,7 @@ export interface Chart extends Pick<ChartProps, 'title' | 'unit' | 'help' | 'for
   /** the x axis whatever the user chooses */
   axis?: XAxis
   /** what makes it worth drawing again */
-  follows: 'steps' | 'evaluations'
+  follows: 'steps' | 'evaluations' | 'sketches'
   /** its lines can be smoothed */
   noisy?: boolean
   /** why this run has nothing to show here, or not yet; null: for the same reason as the other charts */
@@ -65,7 +65,15 @@ const { lines } = chartTexts
 export const mean: ChartLine = { key: 'mean', name: lines.mean, rank: null, color: 'var(--mean)', width: 2 }
 const worst: ChartLine = { key: 'worst', name: lines.worst, rank: null, color: 'var(--mean)', width: 1.5, dash: '1.5 3' }
 // Without dashes, which belong to earlier runs. Several of those are blue, too.
-const averaged: ChartLine = { key: 'averaged', name: lines.averaged, rank: null, color: 'var(--accent)', width: 3, sparse: true }
+const averaged: ChartLine = {
+  key: 'averaged',
+  name: lines.averaged,
+  rank: null,
+  color: 'var(--accent)',
+  width: 3,
+  sparse: true,
+  hasInterval: true,
+}
 
 /** The lines over all workers in charts of test results. A single worker has none. */
 export const overall = (workers: readonly ChartLine[]): ChartLine[] => (workers.length > 1 ? [worst, mean, averaged] : [])

@@ -5,7 +5,7 @@ import { chartsFor, namedChartsFor } from './index.ts'
 
 it('has no chart of single workers for runs with clients, whose workers only play them', () => {
   const namesOf = (...kind: Parameters<typeof chartsFor>) => chartsFor(...kind).map(({ name }) => name)
-  expect(namesOf('classification')).toEqual(['accuracy', 'bytes', 'loss', 'consensus', 'price'])
+  expect(namesOf('classification')).toEqual(['accuracy', 'price', 'loss', 'consensus', 'angles', 'bytes'])
   expect(namesOf('classification', true)).toEqual(['accuracy', 'clients', 'loss'])
   expect(namesOf('language-modeling', true)).toEqual(['testBits', 'clients', 'trainingBits'])
   expect([axisFor('megabytes', 'step'), axisFor('megabytes', 'round'), axisFor('seconds', 'round')]).toEqual([
@@ -19,11 +19,5 @@ it('lists every chart of this folder', () => {
   const files = import.meta.glob<Record<string, Partial<Chart>>>(['./*.ts', '!./*.test.ts'], { eager: true })
   const written = Object.values(files).flatMap((file) => Object.values(file).filter((value) => value?.rows && value.follows))
   const listed = (Object.keys(scores) as Task[]).flatMap((task) => [...namedChartsFor(task), ...chartsFor(task, true)])
-  expect(
-    written
-      .filter((chart) => !listed.includes(chart as Chart))
-      .map(({ name }) => name)
-      .sort(),
-    'those that are only in the view Workers',
-  ).toEqual(['drift'])
+  expect(written.filter((chart) => !listed.includes(chart as Chart))).toEqual([])
 })

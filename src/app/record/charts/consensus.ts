@@ -2,7 +2,7 @@ import { partnersOf } from '../../../engine/index.ts'
 import { formatNumber, formatPlace } from '../../base/format.ts'
 import { isAgreement } from '../metrics/latest.ts'
 import type { Chart } from './chart.ts'
-import { sharedRows } from './rows.ts'
+import { type ChartRow, sharedRows, sketchRows } from './rows.ts'
 
 /** How far the models are from each other. */
 export const consensus: Chart = {
@@ -10,19 +10,26 @@ export const consensus: Chart = {
   aboutWorkers: true,
   title: 'Consensus distance',
   unit: 'log axis',
-  help: 'How far the workers’ models are from their mean. Different data pull them apart; gossip brings them back together. Measured whenever the averaged model is evaluated.',
+  help: 'How far the workers’ models are from their mean. Different data pull them apart; gossip brings them back together. It is exact at evaluations, which usually follow a round, and estimated from sketches before rounds.',
   format: formatNumber,
   formatTick: (value) => ((value > 0 && value < 1e-3) || value >= 1e4 ? value.toExponential() : formatPlace(value)),
   log: true,
-  follows: 'evaluations',
+  follows: 'sketches',
   rows: (metrics, axis) => {
     // 0 where the models differ only by rounding. If they always do, there is nothing to draw.
-    const rows = sharedRows(metrics, axis, 'consensusDistance', 'distance').map((row) =>
-      isAgreement(row.distance) ? { ...row, distance: 0 } : row,
-    )
-    return rows.some(({ distance }) => distance > 0) ? rows : rows.map((row) => ({ ...row, distance: undefined }))
+    const byStep = new Map<number, ChartRow>()
+    for (const { x, step, sketchedDistance = 0 } of sketchRows(metrics, axis))
+      if (!isAgreement(sketchedDistance)) byStep.set(step, { x, step, sketchedDistance })
+    const evaluated = sharedRows(metrics, axis, 'consensusDistance', 'distance').filter(({ step }) => step > 0)
+    const differ = byStep.size > 0 || evaluated.some(({ distance }) => !isAgreement(distance))
+    for (const { x, step, distance } of evaluated)
+      byStep.set(step, { ...byStep.get(step), x, step, distance: differ ? (isAgreement(distance) ? 0 : distance) : undefined })
+    return [...byStep.values()].sort((a, b) => a.step - b.step)
   },
-  lines: () => [{ key: 'distance', name: 'distance to the mean model', rank: null, color: 'var(--accent)', width: 2 }],
+  lines: () => [
+    { key: 'sketchedDistance', name: 'before a round', rank: null, color: 'var(--dim)', width: 1.25, sparse: true },
+    { key: 'distance', name: 'at evaluations', rank: null, color: 'var(--accent)', width: 2.5, sparse: true },
+  ],
   summary: 'distance',
   whyEmpty: ({ workers, config }, metrics) => {
     if (workers.length === 1) return 'A single worker has no one to differ from'

@@ -1,5 +1,6 @@
 import type { Task } from '../../../engine/index.ts'
 import { accuracy, averagedAccuracy, personalizedAccuracy, rSquared, testBits } from './accuracy.ts'
+import { angles } from './angles.ts'
 import { bytes } from './bytes.ts'
 import type { Chart } from './chart.ts'
 import { clients } from './clients.ts'
@@ -7,21 +8,22 @@ import { consensus } from './consensus.ts'
 import { loss, squaredError, trainingBits } from './loss.ts'
 import { price, priceInBits, priceInRSquared } from './price.ts'
 
-/** The charts of the dashboard, in their order. Reports, exports and comparisons have the same. What explains single workers is in `workers`. */
+/** The charts of the dashboard, in their order. Reports, exports and comparisons have the same. */
 const charts: readonly Chart[] = [
   accuracy,
   personalizedAccuracy,
   rSquared,
   testBits,
-  bytes,
+  price,
+  priceInRSquared,
+  priceInBits,
   clients,
   loss,
   squaredError,
   trainingBits,
   consensus,
-  price,
-  priceInRSquared,
-  priceInBits,
+  angles,
+  bytes,
 ]
 
 /** The charts of a task, of runs with many clients, and of those with personalization. */

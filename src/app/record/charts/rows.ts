@@ -1,6 +1,7 @@
+import { wilsonInterval } from '../../../cluster/index.ts'
 import { meanOf } from '../../../engine/index.ts'
 import { largestTriangles } from '../metrics/downsample.ts'
-import { evaluatedSteps } from '../metrics/latest.ts'
+import { evaluatedSteps, sketchedStepsOf } from '../metrics/latest.ts'
 import type { EvaluationColumn, MetricsStore, StepColumn, WorkerMetrics } from '../metrics/metrics-store.ts'
 import { type Smoothing, smoothedAt, smoothingWindows } from '../metrics/smoothing.ts'
 
@@ -26,7 +27,7 @@ export const workerKey = (rank: number) => `w${rank}`
 /** Key of the measured value in the row of a smoothed one. */
 export const rawKey = (key: string) => `raw ${key}`
 
-/** Keys of the worst and the best run in the row of their mean. */
+/** Keys of the worst and the best run in the row of their mean, or of the ends of a confidence interval. */
 export const lowKey = (key: string) => `low ${key}`
 export const highKey = (key: string) => `high ${key}`
 
@@ -36,26 +37,31 @@ interface StepValue {
   factor?: number
 }
 
+/** Where a step lies on an axis. One that this page has not kept lies where the last one before it does. */
+export function xOfStep(metrics: MetricsStore, axis: XAxis, step: number): number {
+  if (axis === 'steps') return step
+  const means = metrics.stepMeans()
+  let row = Math.min(step, means.length) - 1
+  while (row >= 0 && means.count(row) === 0) row--
+  if (row < 0) return 0
+  return axis === 'megabytes' ? means.mean(row, 'bytes') / 1e6 : means.mean(row, axis === 'epochs' ? 'epoch' : 'seconds')
+}
+
+/** How far the workers disagree, by their sketches. */
+export const sketchRows = (metrics: MetricsStore, axis: XAxis): ChartRow[] =>
+  sketchedStepsOf(metrics).map(({ step, gradientAngle, directionAngle, sketchedDistance }) => ({
+    x: xOfStep(metrics, axis, step),
+    step,
+    gradientAngle: gradientAngle ?? undefined,
+    directionAngle: directionAngle ?? undefined,
+    sketchedDistance,
+  }))
+
 /** What each worker reports at each step, and the mean over the workers as `mean`. Smoothed rows also contain the measured values. */
 export function stepRows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothing, { columns, factor = 1 }: StepValue): ChartRow[] {
   const means = metrics.stepMeans()
   const filled: number[] = []
   for (let row = 0; row < means.length; row++) if (means.count(row) > 0) filled.push(row)
-  const xOf = (row: number) => {
-    switch (axis) {
-      case 'steps':
-        return row + 1
-      case 'epochs':
-        return means.mean(row, 'epoch')
-      case 'megabytes':
-        return means.mean(row, 'bytes') / 1e6
-      case 'seconds':
-        return means.mean(row, 'seconds')
-      default:
-        axis satisfies never
-        return Number.NaN
-    }
-  }
   const workers = metrics.ranked()
   const valueAt = ({ steps }: WorkerMetrics, row: number) => factor * columns.reduce((sum, column) => sum + steps.at(row, column), 0)
   const chosen = largestTriangles(
@@ -65,7 +71,7 @@ export function stepRows(metrics: MetricsStore, axis: XAxis, smoothing: Smoothin
   )
   const rows = chosen.map((index) => {
     const row = filled[index]
-    return rowOf(xOf(row), row + 1, workers, (worker) => {
+    return rowOf(xOfStep(metrics, axis, row + 1), row + 1, workers, (worker) => {
       const workerRow = worker.steps.find('step', row + 1)
       return workerRow < 0 ? undefined : valueAt(worker, workerRow)
     })
@@ -115,6 +121,9 @@ export function resultRows(metrics: MetricsStore, axis: XAxis, smoothing: Smooth
   const rowAt = (step: number): ChartRow => {
     const row = evaluationRow(metrics, axis, own, step, factor)
     const common = averaged && shared(metrics, step, averaged)
+    const examples = averaged === 'averagedAccuracy' && shared(metrics, step, 'averagedExamples')
+    if (examples && common !== undefined)
+      [row[lowKey('averaged')], row[highKey('averaged')]] = wilsonInterval(common * examples, examples).map((end) => end * factor)
     return { ...row, worst: worst(lines.flatMap((key) => row[key] ?? [])), averaged: common === undefined ? undefined : common * factor }
   }
   const rows = drawnSteps(metrics, own).map(rowAt)
@@ -129,7 +138,7 @@ export function resultRows(metrics: MetricsStore, axis: XAxis, smoothing: Smooth
 }
 
 /** What each worker reports at each evaluation. Where it was not measured, there is no value. */
-export const evaluationRows = (metrics: MetricsStore, axis: XAxis, column: EvaluationColumn): ChartRow[] =>
+const evaluationRows = (metrics: MetricsStore, axis: XAxis, column: EvaluationColumn): ChartRow[] =>
   drawnSteps(metrics, column).map((step) => evaluationRow(metrics, axis, column, step))
 
 /** A number that all workers report alike, as `key`. Evaluations that have not measured it are left out. */

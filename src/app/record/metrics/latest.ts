@@ -1,4 +1,4 @@
-import { type RunResult, runResult } from '../../../cluster/index.ts'
+import { type RunResult, runResult, type SketchedStep, sketchedStepsIn } from '../../../cluster/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
 /** The result of a run so far; null before the first evaluation. */
@@ -45,4 +45,13 @@ export function latestByClass(metrics: MetricsStore): LatestByClass | null {
     workers: last.map(({ rank, classAccuracy }) => ({ rank, accuracies: classAccuracy })),
     averaged: last[0].averagedClassAccuracy,
   }
+}
+
+/** The steps with sketches, without the last ones while some of their sketches may still come. */
+export function sketchedStepsOf(metrics: MetricsStore): SketchedStep[] {
+  const steps = sketchedStepsIn(metrics.ranked().flatMap(({ sketches }) => sketches))
+  return steps.slice(
+    0,
+    1 + steps.findLastIndex(({ workers }, i) => workers.length >= (steps[i - 1]?.workers.length ?? metrics.workers.size)),
+  )
 }

@@ -1,3 +1,4 @@
+import type { SketchEvent } from '../../../cluster/index.ts'
 import {
   type EvaluationEvent,
   evaluationEvent,
@@ -36,6 +37,8 @@ const nullable = Object.entries({ ...stepEvent.shape, ...evaluationEvent.shape }
 const MAX_RANK = 1_023
 const MAX_STEP = 1_000_000
 const MAX_NOTES = 10_000
+/** of each worker. A run that is made longer has more than 150 */
+const MAX_SKETCHES = 1_000
 
 /**
  * A page stores at most this many steps of a run, counted over all workers: about 40 MB. Beyond that, it keeps only every second, fourth and so on of
@@ -46,7 +49,7 @@ export const MAX_STEPS = 200_000
 const NEWEST = MAX_STEPS / 4
 
 /** Kinds of events in `arrivals`. */
-const [STEP, EVALUATION, NOTE, FINISHED] = [0, 1, 2, 3]
+const [STEP, EVALUATION, NOTE, FINISHED, SKETCH] = [0, 1, 2, 3, 4]
 
 /** Accuracy on the test images of each class. */
 export type ClassAccuracies = Pick<EvaluationEvent, 'classAccuracy' | 'averagedClassAccuracy' | 'classSupport'>
@@ -55,6 +58,7 @@ export type ClassAccuracies = Pick<EvaluationEvent, 'classAccuracy' | 'averagedC
 export class WorkerMetrics {
   /** one entry per evaluation */
   byClass: ClassAccuracies[] = []
+  sketches: SketchEvent[] = []
   finished: FinishedEvent | null = null
   /** `performance.now()` when its last step arrived */
   heardAtMs = Number.NEGATIVE_INFINITY
@@ -119,6 +123,7 @@ export class MetricsStore {
   /** Number of steps received. What shows only steps needs no redraw while this stays the same. */
   stepCount = 0
   evaluationCount = 0
+  sketchCount = 0
   /** the order in which events arrived, without the events themselves */
   private arrivals = new ColumnTable<'kind' | 'rank' | 'row'>(['kind', 'rank', 'row'])
   /** means over the workers that have reported a step; the row index is step - 1 */
@@ -139,6 +144,9 @@ export class MetricsStore {
         break
       case 'evaluation':
         this.addEvaluation(event)
+        break
+      case 'sketch':
+        this.addSketch(event)
         break
       case 'view':
       case 'refused':
@@ -214,6 +222,7 @@ export class MetricsStore {
     return this.ranked().flatMap((worker) => [
       ...(worker.steps.length > 0 ? [worker.stepEventAt(worker.steps.length - 1)] : []),
       ...(worker.evaluations.length > 0 ? [worker.evaluationEventAt(worker.evaluations.length - 1)] : []),
+      ...worker.sketches.slice(-1),
       ...(worker.finished ? [worker.finished] : []),
     ])
   }
@@ -224,21 +233,24 @@ export class MetricsStore {
    */
   first(indices: Uint32Array): MetricsStore {
     const part = new MetricsStore()
-    const [steps, evaluations] = [new Map<number, number>(), new Map<number, number>()]
+    const [steps, evaluations, sketches] = [0, 1, 2].map(() => new Map<number, number>())
     const finished: FinishedEvent[] = []
     part.arrivals = this.arrivals.picked(indices)
     const [kinds, ranks, rows] = (['kind', 'rank', 'row'] as const).map((name) => part.arrivals.column(name))
     for (let i = 0; i < indices.length; i++) {
       if (kinds[i] === STEP) steps.set(ranks[i], rows[i] + 1)
       else if (kinds[i] === EVALUATION) evaluations.set(ranks[i], rows[i] + 1)
+      else if (kinds[i] === SKETCH) sketches.set(ranks[i], rows[i] + 1)
       else if (kinds[i] === NOTE) rows[i] = part.notes.push(this.notes[rows[i]]) - 1
       else finished.push(this.eventAt(indices[i]) as FinishedEvent)
     }
-    for (const rank of new Set([...steps.keys(), ...evaluations.keys(), ...finished.map((event) => event.rank)])) {
+    for (const rank of new Set([...steps.keys(), ...evaluations.keys(), ...sketches.keys(), ...finished.map((event) => event.rank)])) {
       const whole = this.worker(rank)
       const worker = new WorkerMetrics(rank, whole.steps.first(steps.get(rank) ?? 0), whole.evaluations.first(evaluations.get(rank) ?? 0))
       worker.byClass = whole.byClass.slice(0, worker.evaluations.length)
       worker.finished = finished.find((event) => event.rank === rank) ?? null
+      worker.sketches = whole.sketches.slice(0, sketches.get(rank) ?? 0)
+      part.sketchCount += worker.sketches.length
       part.workers.set(rank, worker)
       part.stepCount += worker.steps.length
       part.evaluationCount += worker.evaluations.length
@@ -333,6 +345,13 @@ export class MetricsStore {
     this.evaluationCount++
   }
 
+  private addSketch(event: SketchEvent): void {
+    const { sketches } = this.worker(event.rank)
+    if (!isStep(event.step) || event.step <= (sketches.at(-1)?.step ?? 0) || sketches.length >= MAX_SKETCHES) return
+    this.arrivals.push({ kind: SKETCH, rank: event.rank, row: sketches.push(event) - 1 })
+    this.sketchCount++
+  }
+
   private addFinished(event: FinishedEvent): void {
     const worker = this.worker(event.rank)
     if (worker.finished) return
@@ -361,6 +380,7 @@ export class MetricsStore {
     const worker = this.worker(rank)
     if (kind === STEP) return worker.stepEventAt(row)
     if (kind === EVALUATION) return worker.evaluationEventAt(row)
+    if (kind === SKETCH) return worker.sketches[row]
     return kind === NOTE ? this.notes[row] : (worker.finished as FinishedEvent)
   }
 

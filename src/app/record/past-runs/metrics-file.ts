@@ -31,11 +31,11 @@ export async function packMetrics(header: MetricHeader, metrics: MetricsStore): 
   return new Uint8Array(await packed)
 }
 
-/** Reads what `packMetrics` has written, but of the steps only each worker's last. They are nearly all of a file, and a table of results needs no more. */
+/** Reads what `packMetrics` has written, but of the steps and sketches only each worker's last. They are nearly all of a file, and a table of results needs no more. */
 export async function unpackResults(packed: Uint8Array<ArrayBuffer>): Promise<MetricsStore> {
   const text = await new Response(new Blob([packed]).stream().pipeThrough(new DecompressionStream('gzip'))).text()
   const lines = text.trimEnd().split('\n')
-  const ranks = lines.map((line) => /^\{"type":"step","rank":(\d+),/.exec(line)?.[1])
+  const ranks = lines.map((line) => /^\{"type":"((?:step|sketch)","rank":\d+),/.exec(line)?.[1])
   const lastSteps = new Map(ranks.map((rank, i) => [rank, i]))
   const metrics = new MetricsStore()
   for (const [i, rank] of ranks.entries())

@@ -139,6 +139,21 @@ export function vectorContract({ name: target }: Target): void {
         { seed: 1, numRuns: 60, endOnFailure: true },
       ))
 
+    it.for([1, 127, 130, 70_001])('sketch %i values as plain vectors do', async (size, { skip }) => {
+      const random = randomStream(size)
+      const values = Float32Array.from({ length: size }, () => random.integer(19) - 9)
+      const [found, expected] = await Promise.all(
+        [backend, { vectors: plainVectors }].map(async (of) => {
+          const [v, out] = [of.vectors(size).zeros(), of.vectors(300).zeros()]
+          skip(!v.sketchInto, 'this backend has no sketches')
+          v.write(values)
+          for (const seed of [5, -2_000_000_001]) v.sketchInto?.(out, 128, seed)
+          return out.read().finally(() => [v, out].map((one) => one.dispose()))
+        }),
+      )
+      expect(found).toEqual(expected)
+    })
+
     it('hand out samples and what reaches a threshold as plain vectors do', () => {
       const cases = fc.record({
         // There are only a few different values, so that some are equal and some are zero.

@@ -1,6 +1,7 @@
 /* Vectors in ordinary arrays, and what other backends do with values that they have on the host. */
 
 import { eachValue, type Message } from '../../base/message.ts'
+import { sketchOf } from '../../base/sketch.ts'
 import type { Entries, Vector, VectorSpace } from '../../base/vector.ts'
 
 /**
@@ -82,6 +83,11 @@ class PlainVector implements Vector {
 
   async sample(start: number, stride: number, count: number): Promise<Float32Array> {
     return sampleOf(await this.read(), start, stride, count)
+  }
+
+  sketchInto(out: Vector, start: number, seed: number): void {
+    const { values } = out as PlainVector
+    values.set(sketchOf(this.values, seed), start)
   }
 
   async reaching(threshold: number, most: number): Promise<Entries | null> {

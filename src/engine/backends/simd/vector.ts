@@ -92,6 +92,10 @@ export class SimdVector implements Vector {
     return sampleOf(this.values(), start, stride, count)
   }
 
+  sketchInto(out: Vector, start: number, seed: number): void {
+    this.heap.kernels.sketch((out as SimdVector).address + 4 * start, this.address, this.size, seed)
+  }
+
   async reaching(threshold: number, most: number): Promise<Entries | null> {
     const { heap, address, size } = this
     const buffer = heap.allocate(2 * most)

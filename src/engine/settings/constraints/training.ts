@@ -83,6 +83,7 @@ export const ofTraining: Constraint[] = [
   }),
 
   inert(['steps', 'epochs'], (run) => hasClients(run) && run.rounds > 0 && `${run.name('rounds')} says how long the run is`),
+  inert('quickEvaluations', (run) => run.evaluateEvery === 0 && `${run.named('evaluateEvery')} evaluates only at the end`),
   inert('steps', (run) => run.epochs > 0 && `${run.name('epochs')} says how long the run is`),
   refused('epochs', (run) => stepsOf(run) > MAX_STEPS && `these are ${stepsOf(run)} steps, and at most ${MAX_STEPS} are allowed`),
   inapplicable(

@@ -163,6 +163,10 @@ export const training = {
     help: 'Steps between evaluations, or rounds with clients; 0: only at the end',
     unit: 'steps',
   },
+  quickEvaluations: {
+    schema: z.boolean().default(false),
+    help: 'Also evaluate at step 0 and densely at first. Every evaluation then tests the averaged model, and all but the last take only 200 to 2,000 examples',
+  },
   ownModelTests: {
     schema: z.int().min(0).max(1_000_000).default(0),
     help: 'On how many of the test examples each worker tests its own model; 0: on all. Fewer save time with many workers. The averaged model is always tested on all',

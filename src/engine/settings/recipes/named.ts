@@ -122,7 +122,15 @@ export const namedChoices: Stage = (input) => {
 /** This comes after the stages that decide how long the run is. */
 export const namedEvaluations: Stage = (input) => {
   const { evaluations } = recipeIn(input)
-  return [evaluations !== undefined && { origin: 'recipe', values: { evaluateEvery: Math.ceil(stepsOf(input.run) / evaluations) } }]
+  if (evaluations === undefined) return []
+  // Whoever says when to evaluate gets exactly that.
+  const isQuick = input.edition.evaluatesQuickly && !('evaluateEvery' in input.chosen || 'evaluateAveraged' in input.chosen)
+  return [
+    {
+      origin: 'recipe',
+      values: { evaluateEvery: Math.ceil(stepsOf(input.run) / evaluations), ...(isQuick && { quickEvaluations: true }) },
+    },
+  ]
 }
 
 export const namedTuning: Stage = (input) => {

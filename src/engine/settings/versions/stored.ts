@@ -28,7 +28,7 @@ export function versionOfNew(config: RunConfig): number {
   const { algorithm, defence, defendAgainst, drawVersion } = config
   const values = chosenOf(config)
   const isSet = (name: string) => values[pathOfName(name)] !== fieldsByName.get(name)?.initial
-  if (config.trainerVersion > 7 || config.topology === 'kautz' || config.batchSizes !== 'equal') return 8
+  if (config.trainerVersion > 7 || config.topology === 'kautz' || config.batchSizes !== 'equal' || config.quickEvaluations) return 8
   if (constraintsUpTo6.some(({ subjects, why }) => subjects.some(isSet) && why(judgedOf({ config, values })))) return 7
   if (
     (config.trainerVersion > 6 && hasTrainerVersions(config)) ||

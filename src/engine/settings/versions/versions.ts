@@ -125,6 +125,7 @@ export function editionOf({
     /** whether ResNet20 and the ViT on CIFAR have rates for single algorithms, and ResNet20 freezes BatchNorm with all of them */
     isTunedByAlgorithm: !isOld,
     followsWorkers: versionOfRecipes >= 8,
+    evaluatesQuickly: versionOfRecipes >= 8,
     foldsBatchNorm: version >= 8,
     plainRecipes: isOld ? plainRecipesUpTo6 : {},
     /** whether text has a recipe, fewer bits turn compression on, and recipes follow what flags change in a file */

@@ -7,6 +7,7 @@ import { aligned } from '../../../cli/runs/result-table.ts'
 import { progressLine } from '../../../cli/system/progress.ts'
 import { readModel } from '../../../cli/system/read-files.ts'
 import { dataHere } from '../../../cli/threads/data-place.ts'
+import { wilsonInterval } from '../../../cluster/index.ts'
 import {
   ConfigError,
   type Examples,
@@ -182,12 +183,4 @@ function textOf({
       ? ['--json has the confusion matrix.']
       : ['confusion matrix: true classes in rows, predicted ones in columns', ...matrix]),
   ].join('\n')
-}
-
-/** The 95 % Wilson score interval of an accuracy. It covers the choice of test examples, not the seed of training. */
-function wilsonInterval(right: number, count: number): [number, number] {
-  const z = 1.959964
-  const half = z * Math.sqrt((right * (count - right)) / count + (z * z) / 4)
-  const [low, high] = [-half, half].map((side) => (right + (z * z) / 2 + side) / (count + z * z))
-  return [Math.max(0, low), Math.min(1, high)]
 }

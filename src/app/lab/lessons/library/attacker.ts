@@ -37,7 +37,7 @@ export const attacker: LessonInput = {
         'Worker 7 trains as before, but sends NaN: “not a number”. A single NaN turns a whole average into NaN, so within four steps it would spread from neighbor to neighbor and destroy every model.',
         'So each worker checks what it receives: is every number finite, and is the vector about as long as usual? If not, the worker ignores the message and names the sender.',
       ],
-      watch: 'the swarm list, which names worker 7, and the accuracy of the others.',
+      watch: 'the swarm, below which worker 7 is named, and the accuracy of the others.',
       seen: '80 to 90 %, a few points less than without an attack, because what worker 7 knows is missing. Its neighbors, workers 0 and 6, reject its messages at every step. If it sends 1,000 times as much instead, the results are exactly the same, because the same messages are ignored.',
       trials: [
         { label: 'Worker 7 sends NaN', config: { attack: 'nan' } },

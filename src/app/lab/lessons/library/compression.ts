@@ -75,7 +75,7 @@ export const compression: LessonInput = {
         'The GMC paper has an experiment that is small enough to draw: two workers, two parameters, and one entry sent per step. You can follow every step of DMSGD, GMC and DGC.',
         'Send one entry (k = 1) and see where each method ends. Then try k = 2, which is no compression.',
       ],
-      links: [{ label: 'Open “Compression in 2D” (new tab)', page: 'quadratic.html' }],
+      links: [{ label: 'Open “Compression in 2D” (new tab)', page: 'quadratic.html?preset=plane' }],
       trials: [
         {
           label: 'Back here: compress by a factor of 400',

@@ -12,10 +12,13 @@ const changes: Partial<LessonInput['steps'][number]>[] = [
     seen: 'The workers come within 3 points of the averaged model. Without the tracker, they are 3 to 11 points behind it. The averaged model itself ends at 83 to 95 %, sometimes ahead of D-SUM and sometimes behind. The consensus distance ends a little lower, at about 0.1.',
     trials: [{ label: 'Add the tracker: GT-DSUM', config: eachStep }],
   },
-  { trials: [{ label: 'GT-DSUM again', config: eachStep }] },
+  {
+    seen: 'With the lesson’s seed, the directions come within about 70°. Those of D-SUM stay at about 100°.',
+    trials: [{ label: 'GT-DSUM again', config: eachStep }],
+  },
   {
     text: [
-      'GT-DSUM sends three vectors where D-SUM sends one: the model, the momentum and the tracker. They are listed below the charts. For the same bytes, D-SUM can communicate three times as often.',
+      'GT-DSUM sends three vectors where D-SUM sends one: the model, the momentum and the tracker. For the same bytes, D-SUM can communicate three times as often.',
     ],
     seen: 'For the same 5.9 MB per worker, the averaged model reaches 90 to 96 % with D-SUM and K = 2, and 83 to 95 % with GT-DSUM. Neither method always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
     trials: [{ label: 'D-SUM, three times as often', config: { algorithm: { id: 'd-sum', localSteps: 2 } } }],
@@ -43,7 +46,7 @@ export const firstTrackingLessons = [
       {
         seen: 'The models stay closer together: the consensus distance ends at 0.07 to 0.08. But the averaged model is no better, at 31 to 36 %. The last step of this lesson does better.',
       },
-      trackingOnCifar.steps[2],
+      { seen: 'With the lesson’s seed, the directions come within about 80°. Those of D-SUM stay at about 95°.' },
       {
         seen: 'For the same 9.6 MB per worker, the averaged model reaches 30 to 41 % with D-SUM and K = 2, and 31 to 36 % with GT-DSUM. D-SUM had the better workers with all five seeds.',
       },

@@ -33,7 +33,7 @@ export const gradientTracking: LessonInput = {
       text: [
         'The workers form a ring, have very different shards (α = 0.1), and take local steps between rounds. With D-SUM, each worker’s gradient points toward the optimum of its own shard.',
       ],
-      watch: 'the consensus distance, and how far the thin lines are below the thick blue one.',
+      watch: '“Where they pull”: the arrows fan out. Also the consensus distance, and how far the thin lines are below the thick blue one.',
       seen: 'With five different seeds, the averaged model ends at 87 to 93 %, and the workers at 79 to 86 % on average. The consensus distance ends at about 0.13.',
       axis: 'steps',
     },
@@ -42,7 +42,7 @@ export const gradientTracking: LessonInput = {
       diagram: 'tracking',
       charts: ['consensus'],
       text: [
-        'GT-DSUM gives each worker a correction c_i, and steps along g_i + c_i. In each round, c_i ← c_i − v̄_i + Σ_j W_ij v̄_j, where v̄ is the mean corrected gradient since the last round. So c_i learns how the neighbors’ gradients differ from the worker’s own.',
+        'GT-DSUM gives each worker a correction c_i, and steps along g_i + c_i. In each round, neighbors average their corrected gradients, and each adds to c_i what that has changed. So c_i learns how the neighbors’ gradients differ from the worker’s own.',
         'The corrections always add up to zero, so they favor no one: the mean of the models moves as it would without them.',
       ],
       watch:
@@ -53,19 +53,20 @@ export const gradientTracking: LessonInput = {
     {
       title: 'The tracker on screen',
       text: [
-        'The Workers view, which is now open, shows the tracker error at each evaluation: how far the mean of the trackers is from the mean of the last gradients. The method’s proof relies on the two being equal.',
+        'Each worker has two arrows: the dashed one is its own gradient, and the bold one the direction that it takes. Tracking cannot make the gradients agree, but it turns the directions toward their mean.',
         'Start the same run again, or look at the previous one if it is still on screen.',
       ],
-      watch: 'the tracker error. It should not change while the models learn.',
-      seen: 'About 1e-7 during the whole run, which is just rounding. No matter how different the pictures are, no worker’s step changes the mean.',
-      view: 'workers',
+      watch: 'the bold arrows, and the angle between them: the blue line in the first chart, against the lettered line of D-SUM.',
+      seen: 'With the lesson’s seed, the gradients stay about 105° apart, while the directions come within about 45°. Those of D-SUM stay at about 100°.',
+      charts: ['angles', 'accuracy'],
+      links: [{ label: 'Try it in the playground (new tab)', page: 'quadratic.html?show=tracking' }],
       trials: [{ label: 'GT-DSUM again', config: gtDsum }],
     },
     {
       title: 'What it costs',
-      charts: ['price'],
+      charts: ['price', 'bytes'],
       text: [
-        'GT-DSUM sends two vectors where D-SUM sends one: the model and the tracker. They are listed below the charts. For the same bytes, D-SUM can communicate twice as often.',
+        'GT-DSUM sends two vectors where D-SUM sends one: the model and the tracker. For the same bytes, D-SUM can communicate twice as often.',
       ],
       watch: 'the chart of accuracy against MB. Which method is the better deal here?',
       seen: 'For the same 4 MB per worker, the averaged model reaches 88 to 95 % with D-SUM and K = 3, and 81 to 93 % with GT-DSUM. Neither algorithm always has the better workers. In the long run, full tracking removes the bias of uneven shards; in such a short run, communicating more often helps as much.',
@@ -74,6 +75,7 @@ export const gradientTracking: LessonInput = {
     },
     {
       title: 'Tracking in a small dose',
+      charts: ['averaged', 'accuracy'],
       text: [
         'QGT-DSUM needs no tracker from its neighbors. It measures how gossip has moved its model, adds that movement to its momentum (quasi-global momentum), and a twentieth of it to a correction that slowly decays. With the same K, it sends exactly as much as the previous run.',
       ],
@@ -97,7 +99,7 @@ export const trackingOnCifar = {
       seen: 'The models stay closer together: the consensus distance ends at 0.03 to 0.04. But the averaged model is no better, at 27 to 36 %. The last step of this lesson does better.',
     },
     {
-      seen: 'Below 1e-7 during the whole run, which is just rounding. No matter how different the pictures are, no worker’s step changes the mean.',
+      seen: 'With the lesson’s seed, the gradients stay about 97° apart, while the directions come within about 60° for most of the run. Those of D-SUM stay at about 95°.',
     },
     {
       seen: 'For the same 6.4 MB per worker, the averaged model reaches 33 to 40 % with D-SUM and K = 3, and 27 to 36 % with GT-DSUM. D-SUM had the better workers with all five seeds.',

@@ -28,7 +28,8 @@ export const misbehavingTabs: LessonInput = {
         'In this lesson, the workers are real browser tabs, connected to each other. Open three more and keep them open. Put them in windows side by side if you can, because browsers throttle hidden tabs.',
         'Then press Start here. All four tabs get their shards and the same starting model.',
       ],
-      watch: 'the swarm list: who is computing, and who is waiting for whom. Together, the tabs are only as fast as the slowest one.',
+      watch:
+        'the swarm’s “Details”: who is computing, and who is waiting for whom. Together, the tabs are only as fast as the slowest one.',
       seen: 'With four undisturbed tabs, the averaged model reaches 98 % after 200 steps, and the workers 95 to 99 %.',
       tabs: true,
       axis: 'steps',
@@ -36,10 +37,10 @@ export const misbehavingTabs: LessonInput = {
     {
       title: 'A straggler',
       text: [
-        'In one of the tabs, open “Inject faults into this tab” below the swarm list, and make each gradient take 200 ms longer. Then start again with all four tabs.',
+        'In one of the tabs, open “Inject faults into this tab” in the swarm’s “Details”, and make each gradient take 200 ms longer. Then start again with all four tabs.',
         'Gossip is synchronous here: a worker only continues after hearing from its neighbors. The slow tab’s neighbors wait for it, their other neighbors wait for them, and soon the whole ring moves at the same pace.',
       ],
-      watch: 'the speeds in the swarm list, who is waiting for whom, and the accuracy against seconds.',
+      watch: 'the speeds in the swarm’s “Details”, who is waiting for whom, and the accuracy against seconds.',
       seen: '200 steps of 200 ms take 40 s, and no tab can be faster than that. On two busy cores, the run took 51 s instead of 27, and every tab, not just the slow one, dropped from about 175 to 70 images per second. If each tab has its own processor, the difference is larger. Against steps, the curves are the same, and the final models are exactly equal.',
       tabs: true,
       axis: 'seconds',

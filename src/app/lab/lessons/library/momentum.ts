@@ -37,12 +37,15 @@ export const momentum: LessonInput = {
     },
     {
       title: 'Add momentum',
+      charts: ['accuracy', 'angles'],
       text: [
         'Heavy ball momentum remembers earlier gradients: m ← β m + g, x ← x − η m. With β = 0.9, a gradient keeps acting for about ten steps, so steps in a steady direction grow up to ten times as large.',
       ],
-      watch: 'the accuracy, compared with the lettered line of plain SGD.',
+      watch:
+        'the accuracy, compared with the lettered line of plain SGD. Under “Where they pull”, a bold arrow no longer lies on its dashed one: it remembers earlier gradients.',
       seen: '76 to 89 % instead of 39 to 55 %, for the same number of steps and bytes.',
       trials: [{ label: 'Add momentum: β = 0.9', config: dSum(0.9, 0) }],
+      links: [{ label: 'Momentum on skewed shards (new tab)', page: 'quadratic.html?show=momentum' }],
     },
     {
       title: 'Look ahead: Nesterov',

@@ -33,7 +33,7 @@ export const skewAndCure: LessonInput = {
       ],
       watch: 'the thick blue line: how many new pictures the average of all models names right.',
       seen: '94 to 97 % in five tries with different seeds. All workers know about the same.',
-      charts: ['averaged', 'bytes'],
+      charts: ['averaged', 'price'],
       axis: 'steps',
     },
     {
@@ -41,9 +41,10 @@ export const skewAndCure: LessonInput = {
       text: [
         'The same pictures are dealt again, so that each worker has mostly two or three classes. This is called label skew, a kind of non-IID data. Each worker now pulls the model toward its own classes. Guess first: what will that cost?',
       ],
-      watch: 'the thick blue line against line A of the first run. The table below the charts shows which classes each worker can name.',
+      watch:
+        'the thick blue line against line A of the first run. In the swarm, each worker has only a few tall bars. Its dashed arrow shows where these classes pull it.',
       seen: '85 to 92 %, which is 4 to 9 points less than before. The workers’ own models are further behind, at 77 to 91 %.',
-      charts: ['averaged', 'bytes'],
+      charts: ['averaged', 'price'],
       axis: 'steps',
       config: { alpha: 0.1 },
     },
@@ -53,9 +54,9 @@ export const skewAndCure: LessonInput = {
         'The pictures stay uneven, and nobody sends more. But each worker now remembers which way its neighbors moved it, and keeps going that way. This is called quasi-global momentum. With a little gradient tracking, which corrects the pull of its own pictures, it is the algorithm QG-GUTm.',
       ],
       watch:
-        'all three runs in one chart: even (A), uneven (B) and cured (thick, blue). In the table below, find a class that a worker names without having a picture of it.',
+        'all three runs in one chart: even (A), uneven (B) and cured (thick, blue). In the swarm, choose a class that a worker names without having a picture of it.',
       seen: '94 to 99 %: as good as with even pictures, for the same 9 MB per worker. Even the worst worker is within a point of that.',
-      charts: ['averaged', 'bytes'],
+      charts: ['averaged', 'price'],
       axis: 'steps',
       config: { alpha: 0.1, algorithm: { id: 'qg-gutm' } },
     },

@@ -21,7 +21,8 @@ export function ChartLines({ rows, lines, frame }: Props) {
   return (
     <g className="chart-lines" fill="none" strokeLinejoin="round">
       {lines.map(
-        ({ key, color, ofSeeds }) => ofSeeds && <path key={key} d={linePath(bandOf(key))} fill={color} fillOpacity={BAND_OPACITY} />,
+        ({ key, color, ofSeeds, hasInterval }) =>
+          (ofSeeds || hasInterval) && <path key={key} d={linePath(bandOf(key))} fill={color} fillOpacity={BAND_OPACITY} />,
       )}
       {raw.map(({ key, color }) => (
         <path key={key} d={linePath(rows.map((row) => frame.point(row.x, row[rawKey(key)])))} stroke={color} strokeOpacity={RAW_OPACITY} />

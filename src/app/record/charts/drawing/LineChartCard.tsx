@@ -37,6 +37,8 @@ export const LineChartCard = memo(function LineChartCard({
   formatTick = format,
   log,
   logX,
+  xEnd,
+  incidents,
   references,
   fromZero,
   empty,
@@ -50,7 +52,9 @@ export const LineChartCard = memo(function LineChartCard({
   const [fillsWindow, setFillsWindow] = useState(false)
   const plot = drawn && (
     <Suspense fallback={<div className="plot" />}>
-      <Plot {...{ title, xUnit, counted, rows, lines, earlier, format, formatTick, log, logX, references, fromZero, zoom }} />
+      <Plot
+        {...{ title, xUnit, counted, rows, lines, earlier, format, formatTick, log, logX, xEnd, incidents, references, fromZero, zoom }}
+      />
     </Suspense>
   )
   const zoomOut = zoom && (

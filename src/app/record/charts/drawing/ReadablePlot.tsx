@@ -17,7 +17,7 @@ const MIN_DRAG = 8
 /** The labels of an axis have four digits, which could not tell the ends of a smaller share apart. */
 const MIN_ZOOM = 0.005
 
-type Props = FrameOf & Pick<ChartProps, 'title' | 'xUnit' | 'counted' | 'format'> & { formatTick: ChartProps['format'] }
+type Props = FrameOf & Pick<ChartProps, 'title' | 'xUnit' | 'counted' | 'format' | 'incidents'> & { formatTick: ChartProps['format'] }
 
 /** A chart as large as its card, with the exact values at the pointer, or at a position chosen with the arrow keys. Dragging zooms. */
 export function ReadablePlot(props: Props) {

@@ -6,7 +6,7 @@ import type { Zoom } from './shared-axis.ts'
 
 export type ChartPoint = readonly [x: number, y: number]
 
-export type FrameOf = Pick<ChartProps, 'rows' | 'lines' | 'log' | 'logX' | 'references' | 'fromZero'> & {
+export type FrameOf = Pick<ChartProps, 'rows' | 'lines' | 'log' | 'logX' | 'xEnd' | 'references' | 'fromZero'> & {
   earlier: readonly EarlierLine[]
   zoom?: Zoom
 }
@@ -35,7 +35,7 @@ export interface ChartFrame {
 const ZERO_FOOT = 1 / 7
 
 export function frameOf(
-  { rows, lines, earlier, log = false, logX = false, references = [], fromZero, zoom }: FrameOf,
+  { rows, lines, earlier, log = false, logX = false, xEnd = 0, references = [], fromZero, zoom }: FrameOf,
   { width, height }: { width: number; height: number },
 ): ChartFrame {
   const { hasZero, ...values } = extent(rows, lines, [...earlier, { points: references }], log, zoom)
@@ -44,7 +44,7 @@ export function frameOf(
     ticks,
   } = niceTicks(values, { log, count: fromZero ? 5 : 4, fromZero, isZoomed: zoom && values.max > values.min })
   const foot = hasZero ? low * (low / high) ** (ZERO_FOOT / (1 - ZERO_FOOT)) : low
-  const x = zoom ? zoomedAxis(zoom, logX) : xAxisOf([rows, references, ...earlier.map(({ points }) => points)], logX)
+  const x = zoom ? zoomedAxis(zoom, logX) : xAxisOf([rows, references, [{ x: xEnd }], ...earlier.map(({ points }) => points)], logX)
   const [start, end] = x.domain
   // What has sent nothing lies at the left end of a log axis.
   const placeOf = (place: number) => (x.log ? width * placeOn(x.domain, true, place || start) : (width * (place - start)) / (end - start))
@@ -103,8 +103,8 @@ function extent(
     if (value < min) min = value
     if (value > max) max = value
   }
-  for (const { key, ofSeeds } of lines) {
-    const keys = ofSeeds ? [lowKey(key), highKey(key)] : [key, rawKey(key)]
+  for (const { key } of lines) {
+    const keys = [key, rawKey(key), lowKey(key), highKey(key)]
     for (const row of within(
       rows.filter((row) => row[key] !== undefined),
       zoom,

@@ -18,6 +18,8 @@ export interface ChartLine {
   sparse?: boolean
   /** the mean of several runs, in front of a band from the worst to the best; other lines may have values at other steps */
   ofSeeds?: boolean
+  /** its rows may have a confidence interval, which is drawn as a band */
+  hasInterval?: boolean
 }
 
 /** The curve of an earlier run. Its points have their own steps and positions along the x axis. */
@@ -52,6 +54,10 @@ export interface ChartProps {
   formatTick?: (value: number) => string
   log?: boolean
   logX?: boolean
+  /** the x axis reaches at least this far */
+  xEnd?: number
+  /** what has happened at places on the x axis, ascending */
+  incidents?: readonly { x: number; text: string }[]
   references?: readonly ReferencePoint[]
   /** the y axis begins at zero */
   fromZero?: boolean

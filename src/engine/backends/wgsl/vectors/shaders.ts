@@ -4,6 +4,7 @@
  */
 
 import { GROUP } from '../../../base/codes.ts'
+import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import { LLOYD_ITERATIONS } from '../../../compression/quantizer.ts'
 import { lines, WORKGROUP } from '../kernel.ts'
 
@@ -49,6 +50,10 @@ const keyOf = (bits: string) => `select(${bits} & 0x7fffffffu, 0u, (${bits} & 0x
 const normIfFinite = `if (totals[0].w != 0u || totals[0].x >= ${INFINITY}) { return; }
 let norm = sqrt(bitcast<f32>(totals[0].x));`
 const tileOf = (value: (k: number) => string) => `vec4f(${Array.from({ length: TILE }, (_, k) => value(k)).join(', ')})`
+/** Declares a variable with `mixBits` of a value. */
+const mixed = (h: string, value: string) =>
+  `var ${h} = ${value}; ${h} = (${h} ^ (${h} >> 16u)) * 0x85ebca6bu; ${h} = (${h} ^ (${h} >> 13u)) * 0xc2b2ae35u; ${h} ^= ${h} >> 16u;`
+const QUADS = SKETCH_SIZE / 4
 
 export const vectorShaders = {
   scale: shader({ v: 'vec4f' }, 'v[i] = g.a * v[i];'),
@@ -63,6 +68,27 @@ export const vectorShaders = {
   ),
   zeroUploaded: shader({ v: 'f32', uploads: 'u32' }, 'v[uploads[g.words + i]] = 0.0;'),
   sample: shader({ out: 'f32', v: 'f32' }, 'out[i] = v[(g.start + i * g.stride) % g.size];'),
+
+  /** Writes `g.count` sketches (base/sketch.ts), each of some of the rows. `g.shift` is the seed. */
+  sketchRows: shader(
+    { out: 'vec4f', v: 'vec4f' },
+    `var sum = vec4f();
+for (var row = i / ${QUADS}u; row * ${SKETCH_SIZE}u < g.size; row += g.count) {
+  ${mixed('ofRow', 'g.shift + row')}
+  let quad = row * ${QUADS}u + (i - ofRow) % ${QUADS}u;
+  if (4u * quad >= g.size) { continue; }
+  ${mixed('signs', 'ofRow + quad')}
+  let four = select(v[quad], -v[quad], (vec4u(signs) & vec4u(1, 2, 4, 8)) != vec4u());
+  sum += select(four, vec4f(), 4u * quad + vec4u(0, 1, 2, 3) >= vec4u(g.size));
+}
+out[i] = sum;`,
+  ),
+  addSketches: shader(
+    { out: 'f32', parts: 'f32' },
+    `var sum = 0.0;
+for (var k = 0u; k < g.count; k++) { sum += parts[k * ${SKETCH_SIZE}u + i]; }
+out[g.start + i] = sum;`,
+  ),
 
   /** Writes, for a part of each segment (offset, size): the sum of squares, the sum of magnitudes, the largest one, and 1 if a value is not finite. */
   statistics: shader(

@@ -2,6 +2,7 @@
 
 import { codesStart, GROUP, isCoded, largestCode } from '../../../base/codes.ts'
 import { type Coded, decode, type FewerBits, type Message, positionsIn } from '../../../base/message.ts'
+import { SKETCH_SIZE } from '../../../base/sketch.ts'
 import type { Entries, Vector } from '../../../base/vector.ts'
 import { MAX_UPLOADED, type VectorKernels } from './kernels.ts'
 import { BufferMath } from './math.ts'
@@ -88,6 +89,14 @@ export class GpuVector implements Vector {
     const out = this.kernels.scratch('result', count)
     this.kernels.run('sample', [out, this.buffer], count, { start, stride, size: this.size })
     return new Float32Array(await this.kernels.commands.read({ buffer: out }, count * 4))
+  }
+
+  sketchInto(out: Vector, start: number, seed: number): void {
+    const { kernels, size } = this
+    const count = Math.ceil(Math.sqrt(size / SKETCH_SIZE))
+    const parts = kernels.scratch('sketches', count * SKETCH_SIZE)
+    kernels.run('sketchRows', [parts, this.buffer], (count * SKETCH_SIZE) / 4, { size, count, shift: seed })
+    kernels.run('addSketches', [(out as GpuVector).buffer, parts], SKETCH_SIZE, { start, count })
   }
 
   reaching(threshold: number, most: number): Promise<Entries | null> {

@@ -62,7 +62,7 @@ function useAddress(): [ExperimentText, (texts: ExperimentText) => void, ConfigI
   const [{ texts: typed, problems }, setAddress] = useState(() => parseAddress(new URLSearchParams(location.search)))
   useEffect(() => {
     // Safari allows only a hundred changes in half a minute, and a slider makes more.
-    const timer = setTimeout(() => history.replaceState(null, '', `${location.pathname}${writeAddress(typed)}`), 200)
+    const timer = setTimeout(() => history.replaceState(null, '', `${location.pathname}${writeAddress(typed) || '?preset=plane'}`), 200)
     return () => clearTimeout(timer)
   }, [typed])
   const setTyped = (texts: ExperimentText) =>

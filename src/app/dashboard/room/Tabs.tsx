@@ -1,11 +1,9 @@
-import { Group } from '@mantine/core'
 import type { SimulationState } from '../../../cluster/index.ts'
-import { isAttacker, isOnGpu } from '../../../engine/index.ts'
+import { isOnGpu } from '../../../engine/index.ts'
 import { findingOf } from '../../base/reach.ts'
 import { isSteered, type ShownRun } from '../../base/state.ts'
-import { headerTexts, stageText } from '../../base/texts/header.ts'
+import { stageText } from '../../base/texts/header.ts'
 import { pageTexts } from '../../base/texts/page.ts'
-import { Card } from '../../base/widgets/Card.tsx'
 import { useActions } from '../../lab/actions.ts'
 import { pastRunTexts } from '../../lab/past-runs/texts.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
@@ -14,9 +12,8 @@ import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
 import { useLab } from '../../lab/store.ts'
 import { type Participant, participants, waitingFor } from '../../record/cluster-view.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
-import { AddWorker } from './AddWorker.tsx'
 import { BackendLine } from './BackendLine.tsx'
-import { LockButton } from './LockButton.tsx'
+import { LinkTable } from './LinkTable.tsx'
 import { reachTexts } from './reach-words.ts'
 import { TabRow } from './TabRow.tsx'
 import { WhyButton } from './WhyButton.tsx'
@@ -24,76 +21,60 @@ import './cluster.css'
 import { NativeSelect, Progress, Stack, UnstyledButton } from '@mantine/core'
 import { memo, useEffect, useId, useRef, useState } from 'react'
 
-/** More simulated workers than these are only listed on request. */
-const MAX_SIMULATED_TILES = 8
-
-/** The strip below the main charts: a tile for each worker or tab, and the ways to add more. */
-export function Cluster() {
-  const room = useLab((state) => state.room)
-  const run = useLab((state) => state.run)
+/** Why the room is not open, if it is not. */
+export function RoomProblem() {
   const message = useLab(({ room, reach }) => {
     const finding = findingOf(reach.device)
     const { says, do: todo } = reachTexts.findings[finding]
     return finding === 'local-network-denied' || finding === 'keeps-apart' ? `${says} ${todo}` : room.message
   })
-  const { metrics } = useLiveMetrics()
-  // Whether a worker is waiting depends on the time.
-  useLab((state) => state.nowMs)
-  const planned = useLab(simulatedWorkers)
-  const steered = isSteered(room)
-  const all = participants(room, run, planned).filter(({ simulated }) => run || !simulated)
-  const workers = all.filter(({ rank }) => rank !== null)
-  const [expanded, setExpanded] = useState(false)
-  const standsOut = (rank: number) => run && (isAttacker(run.config, rank) || metrics.refusalOf(rank))
-  const shown = all.filter(
-    ({ simulated, rank }) =>
-      expanded ||
-      (simulated ? workers.length <= MAX_SIMULATED_TILES : !run?.simulation || room.tabs.length > 1) ||
-      (rank !== null && standsOut(rank)),
-  )
+  if (!message) return null
   return (
-    <Card
-      title={swarmTexts.title}
-      help={swarmTexts.cardHelp.swarm}
-      unit={`${headerTexts.tabCount(room.tabs.length)} · ${headerTexts.inRoom(room.name)}`}
-      className="swarm-strip"
-      legend={
-        <Group gap={14}>
-          {!message && <WhyButton />}
-          <UnstyledButton className="more" aria-expanded={expanded} onClick={() => setExpanded(!expanded)}>
-            {swarmTexts.details}
-          </UnstyledButton>
-          <LockButton />
-        </Group>
-      }
-    >
-      {message && (
-        <p className="problem" role="alert">
-          {message} <WhyButton plain />
-        </p>
-      )}
-      {run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />}
+    <p className="problem" role="alert">
+      {message} <WhyButton plain />
+    </p>
+  )
+}
+
+const MAX_UNASKED = 4
+
+/** The details of the swarm. Unasked, it lists only what the drawing cannot show: tabs that do not train, and workers whose messages are refused. */
+export function Tabs({ isDetailed }: { isDetailed: boolean }) {
+  const room = useLab((state) => state.room)
+  const run = useLab((state) => state.run)
+  const hasFaults = useLab(({ faults }) => faults.slowMs > 0 || faults.lossRate > 0)
+  const { metrics } = useLiveMetrics()
+  const all = participants(room, run, useLab(simulatedWorkers)).filter(({ simulated }) => run || !simulated)
+  const workers = all.filter(({ rank }) => rank !== null)
+  const unusual = all.filter(({ rank }) => (rank === null ? room.tabs.length > 1 : metrics.refusalOf(rank))).slice(0, MAX_UNASKED)
+  return (
+    <>
+      {isDetailed && run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />}
       <ul className="swarm-tiles">
-        {shown.map((participant) => (
+        {(isDetailed ? all : unusual).map((participant) => (
           <TabRow
             key={participant.id}
             participant={participant}
             run={run}
             metrics={metrics}
-            detailed={expanded}
+            detailed={isDetailed}
             waiting={waitingText(participant, run, metrics, workers)}
           />
         ))}
       </ul>
-      <Group justify="space-between" align="baseline" gap="0 12px">
-        <AddWorker />
-        {!run?.simulation && !steered && <FaultInjection />}
-      </Group>
-    </Card>
+      {isDetailed && <LinkTable />}
+      {(isDetailed || hasFaults) && !run?.simulation && !isSteered(room) && <FaultInjection />}
+      {isDetailed && <WhyButton />}
+    </>
   )
 }
 
-function waitingText({ rank, lost }: Participant, run: ShownRun | null, metrics: MetricsStore, workers: Participant[]): string | null {
+export function waitingText(
+  { rank, lost }: Participant,
+  run: ShownRun | null,
+  metrics: MetricsStore,
+  workers: Participant[],
+): string | null {
   if (!run || rank === null || lost) return null
   const other = waitingFor(rank, run, metrics, workers)
   return other && pageTexts.waitingFor(other.name)

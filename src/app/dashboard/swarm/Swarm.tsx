@@ -1,0 +1,120 @@
+/* The workers of the run on screen, or of the next one: who has which classes, who talks to whom, and who can name the chosen class. */
+
+import './swarm.css'
+import { Group, UnstyledButton } from '@mantine/core'
+import { useState } from 'react'
+import { exchangeGraph, hasClients, isAttacker, isOnGpu, partnersOf, type RunConfig, sum, taskOf } from '../../../engine/index.ts'
+import { plannedIn } from '../../../library/index.ts'
+import { classNamesOf } from '../../base/datasets.ts'
+import { optionLabel } from '../../base/texts/labels.ts'
+import { Card } from '../../base/widgets/Card.tsx'
+import { swarmTexts } from '../../lab/room/texts.ts'
+import { nextDraft, simulatedWorkers } from '../../lab/run/check-run.ts'
+import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
+import { statusOf } from '../../lab/status.ts'
+import { useLab } from '../../lab/store.ts'
+import { isNextRunDifferent, workersOf } from '../../record/cluster-view.ts'
+import { departuresOf } from '../../record/departures.ts'
+import { AddWorker } from '../room/AddWorker.tsx'
+import { LockButton } from '../room/LockButton.tsx'
+import { RoomProblem, Tabs, waitingText } from '../room/Tabs.tsx'
+import { useSamples } from '../shards/Samples.tsx'
+import { useDeal } from '../shards/use-deal.ts'
+import { Graph } from './Graph.tsx'
+import { Tile, tileFor } from './Tile.tsx'
+
+export function Swarm() {
+  const room = useLab((state) => state.room)
+  const next = plannedIn(useLab(nextDraft))
+  const planned = useLab(simulatedWorkers)
+  const deal = useDeal()
+  const run = isNextRunDifferent(room, deal.run, next, planned) ? null : deal.run
+  const config = run?.config ?? next
+  const workers = workersOf(room, run, planned)
+  const { metrics } = useLiveMetrics()
+  // Whether a worker is waiting depends on the time.
+  useLab((state) => state.nowMs)
+  const shards = (taskOf(config) === 'classification' && !hasClients(config) && deal.shards) || []
+  const classes = shards.length > 0 ? classNamesOf(config, shards[0].length) : []
+  const [chosen, setChosen] = useState('')
+  const label = classes.includes(chosen) ? classes.indexOf(chosen) : mostUneven(shards)
+  const size = tileFor(workers.length)
+  const samples = useSamples(deal, classes.length > 0 && size.images > 0, size.images)
+  const [isDetailed, setIsDetailed] = useState(false)
+  const tiles = workers.map((worker, rank) => {
+    const { text, tone } = statusOf(worker, run, waitingText(worker, run, metrics, workers))
+    const backend = worker.tab?.backend ?? run?.simulation?.backend
+    const tested = run && metrics.workers.get(rank)?.byClass.at(-1)
+    const usual = isAttacker(config, rank) ? swarmTexts.attacks : backend && (isOnGpu(backend.name) ? 'GPU' : 'CPU')
+    return (
+      <Tile
+        key={worker.id}
+        {...{ rank, size, label }}
+        name={worker.name}
+        isSelf={worker.tab?.self}
+        isLost={worker.lost}
+        status={tone || worker.coming ? text : usual}
+        counts={shards[rank]}
+        images={samples[rank]}
+        className={classes[label]}
+        accuracy={tested?.classSupport?.[label] === 0 ? undefined : tested?.classAccuracy[label]}
+      />
+    )
+  })
+  const departure = run && departuresOf(run, metrics).at(-1)
+  const legend = classes.length > 0 && swarmTexts.legend(classes[label], run !== null && metrics.evaluationCount > 0)
+  return (
+    <Card
+      title={swarmTexts.title}
+      help={swarmTexts.help}
+      unit={[exchangeLabel(config), !run && swarmTexts.nextRun].filter(Boolean).join(' · ')}
+      className="swarm"
+      legend={
+        <Group gap={12}>
+          {classes.length > 0 && (
+            <select
+              className="small-select"
+              aria-label={swarmTexts.chosenClass}
+              value={classes[label]}
+              onChange={(event) => setChosen(event.currentTarget.value)}
+            >
+              {classes.map((name) => (
+                <option key={name} value={name}>
+                  {name}
+                </option>
+              ))}
+            </select>
+          )}
+          <UnstyledButton className="more" aria-expanded={isDetailed} onClick={() => setIsDetailed(!isDetailed)}>
+            {swarmTexts.details}
+          </UnstyledButton>
+          <LockButton />
+        </Group>
+      }
+    >
+      <RoomProblem />
+      <Graph
+        {...{ config, run, workers, tiles, size }}
+        label={exchangeLabel(config)}
+        caption={departure ? `${departure.text}.` : legend || ''}
+      />
+      <AddWorker />
+      <Tabs isDetailed={isDetailed} />
+    </Card>
+  )
+}
+
+/** The class of which a single worker has the largest share, so that the others can learn it only by gossip. */
+function mostUneven(shards: number[][]): number {
+  const shares = (shards[0] ?? [])
+    .map((_, label) => shards.map((own) => own[label]))
+    .map((counts) => Math.max(...counts) / sum(counts) || 0)
+  return shares.lastIndexOf(Math.max(...shares))
+}
+
+function exchangeLabel(config: RunConfig): string {
+  const graph = exchangeGraph(config)
+  if (graph === null) return swarmTexts.noExchange
+  if (partnersOf(config) === 'neighbors' || typeof graph !== 'string') return optionLabel(config.topology)
+  return swarmTexts.averagedOver[graph] ?? optionLabel(graph)
+}

@@ -1,0 +1,93 @@
+/* Reports sketches of a worker's model, gradient and direction. They show how far the workers disagree, although no model travels for them. */
+
+import type { Algorithm, StepContext } from '../algorithms/types.ts'
+import { directionOf, type Mark, marks, watchedStep } from '../algorithms/watch.ts'
+import type { Backend } from '../backends/types.ts'
+import { randomStream } from '../base/random.ts'
+import { SKETCH_SIZE } from '../base/sketch.ts'
+import type { Vector } from '../base/vector.ts'
+import { userDataOf } from '../modalities/index.ts'
+import { hasClients } from '../settings/fields/clients.ts'
+import type { RunConfig } from '../settings/fields/index.ts'
+import { roundUp } from '../settings/rounds.ts'
+import type { SketchEvent } from './events.ts'
+
+/** Gradient and direction are means over this many steps, since one mini-batch is mostly noise. */
+const WINDOW = 10
+const REPORTS = { ofAllWorkers: 600, min: 20, max: 150, valuesForEach: 200_000 }
+
+export function whyNoSketches(run: RunConfig): string | null {
+  if (run.privacy.id !== 'none') return 'Protected runs send no sketches, since these would reveal what the protection hides.'
+  if (userDataOf(run)) return 'Runs on your own data send no sketches, since every tab of the room would see them.'
+  if (hasClients(run)) return 'Clients keep no model between rounds, so they have no sketches.'
+  return run.workers === 1 ? 'A single worker has nobody to disagree with.' : null
+}
+
+/** The steps after which sketches are reported: the first two, and then ends of rounds that lie ever further apart. */
+export function sketchedSteps(run: RunConfig, parameters: number): number[] {
+  const affordable = Math.min(REPORTS.max, REPORTS.ofAllWorkers / run.workers, (parameters * run.steps) / REPORTS.valuesForEach)
+  const count = Math.max(REPORTS.min, Math.floor(affordable))
+  const later = Array.from({ length: count }, (_, k) => roundUp(run, (run.steps * (k + 1) * (k + 1)) / (count * count)))
+  return [...new Set([1, 2, ...later].map((step) => Math.min(step, run.steps)))].sort((a, b) => a - b)
+}
+
+export class Sketcher {
+  private readonly due: number[]
+  private readonly seed: number
+  /** Each has all sketches of a step. One is filled while the other waits for a read-back. */
+  private readonly sheets: Vector[]
+  private unread: (() => Promise<void>) | null = null
+  private reading: Promise<void> = Promise.resolve()
+  private recent: { gradient: Float32Array; direction: Float32Array }[] = []
+
+  constructor(
+    private readonly parts: { config: RunConfig; worker: number; onEvent(event: SketchEvent): void },
+    private readonly algorithm: Algorithm,
+    backend: Pick<Backend, 'vectors'>,
+  ) {
+    this.due = sketchedSteps(parts.config, algorithm.model.size)
+    this.seed = randomStream(parts.config.seed, 'sketches').bits()
+    const space = backend.vectors(marks.length * SKETCH_SIZE)
+    this.sheets = [space.zeros(), space.zeros()]
+  }
+
+  /** Takes the algorithm's step. Its sketches are read with the next loss, so that a GPU needs no read-back for them. */
+  async step(plain: StepContext): Promise<void> {
+    const context = { ...plain, gradient: (at: Vector) => plain.gradient(at).finally(() => void this.flush()) }
+    const step = context.step + 1
+    if (!this.due.some((due) => due >= step && due < step + WINDOW)) return this.algorithm.step(context)
+    const [sheet] = this.sheets.reverse()
+    await watchedStep(this.algorithm, context, (mark, vector) => vector.sketchInto?.(sheet, marks.indexOf(mark) * SKETCH_SIZE, this.seed))
+    // If the device is lost, the trainer hears of it from the loss.
+    this.unread = () =>
+      sheet.read().then(
+        (values) => this.take(step, values, context.learningRate),
+        () => {},
+      )
+  }
+
+  /** Resolves when the sketches of all steps so far are reported. */
+  flush(): Promise<void> {
+    this.reading = this.unread?.() ?? this.reading
+    this.unread = null
+    return this.reading
+  }
+
+  dispose(): void {
+    this.unread = null
+    for (const sheet of this.sheets) sheet.dispose()
+  }
+
+  private take(step: number, values: Float32Array, learningRate: number): void {
+    const entries = marks.map((mark, k) => [mark, values.subarray(k * SKETCH_SIZE, (k + 1) * SKETCH_SIZE)])
+    const sketches: Record<Mark, Float32Array> = Object.fromEntries(entries)
+    this.recent = [...this.recent, { gradient: sketches.gradient, direction: directionOf(sketches, learningRate) }].slice(-WINDOW)
+    if (!this.due.includes(step)) return
+    const [gradient, direction] = (['gradient', 'direction'] as const).map((name) =>
+      encoded(sketches.end.map((_, k) => this.recent.reduce((sum, one) => sum + one[name][k], 0) / this.recent.length)),
+    )
+    this.parts.onEvent({ type: 'sketch', rank: this.parts.worker, step, model: encoded(sketches.beforeRounds), gradient, direction })
+  }
+}
+
+const encoded = (sketch: Float32Array): string => btoa(String.fromCharCode(...new Uint8Array(sketch.slice().buffer)))
