@@ -97,7 +97,7 @@ async function openComposer(page: Page): Promise<void> {
 }
 
 async function openQuadratic(page: Page): Promise<void> {
-  await page.goto('/quadratic.html')
+  await page.goto('/quadratic.html?preset=plane')
   await page.getByText('Computing …').first().waitFor({ state: 'hidden' })
 }
 

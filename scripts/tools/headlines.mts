@@ -10,7 +10,7 @@ import type { SweepSummary } from '../../src/extras/experiments/sweep/sweep-summ
 import { markdownTable } from '../../src/library/index.ts'
 import { gmcCurves, gmcRows, gmcTable, gmcTrials } from './gmc-table.mts'
 import { algorithmTable, bytesFigure, megabytes, percent, rowsOf } from './main-models.mts'
-import { workersTable } from './workers.mts'
+import { workersFigure, workersTable } from './workers.mts'
 
 interface Run {
   steps: number
@@ -89,13 +89,14 @@ function withTables(page: string, tables: string[]): string {
 export const resultFiles = (): Record<string, string> => ({
   'README.md': withTables('README.md', [headlines()]),
   'docs/cifar10.md': withTables('docs/cifar10.md', [
-    ...['full', 'rules', 'short'].map(workersTable),
+    ...['full', 'rules', 'short', 'slow'].map(workersTable),
     algorithmTable('resnet20-bn'),
     algorithmTable('resnet20-bn', 'iid'),
     algorithmTable('vit'),
   ]),
   'docs/results.md': withTables('docs/results.md', [gmcTable(), gmcTrials()]),
   'docs/figures/main-models.svg': bytesFigure(),
+  'docs/figures/workers.svg': workersFigure(),
   'docs/figures/gmc-curves.svg': gmcCurves(),
 })
 

@@ -8,11 +8,13 @@ import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
 import type { SimulationResult } from '../../src/cluster/index.ts'
 import { readPastConfig } from '../../src/engine/index.ts'
+import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
+import { drawFigure } from '../../src/extras/experiments/figures/figure.ts'
 import { commandOf, csvOf, markdownTable, repetitionOf } from '../../src/library/index.ts'
 import { percent } from './main-models.mts'
 
 const file = path.join(projectFolder, 'docs/results/workers.csv')
-const stored = (): Record<string, string>[] => parse(readFileSync(file, 'utf8'), { columns: true })
+const stored = (from = file): Record<string, string>[] => parse(readFileSync(from, 'utf8'), { columns: true })
 
 export function workersTable(group: string): string {
   const rows = stored()
@@ -26,6 +28,28 @@ export function workersTable(group: string): string {
       `${(Number(run.mostBytes) / 1e6).toFixed(1)} MB`,
     ])
   return markdownTable(['run', 'workers', 'batch', 'steps', 'accuracy', 'most sent by one'], rows, { isAligned: false })
+}
+
+/** Three panels side by side. scripts/bench/workers.mts gives the times. */
+export function workersFigure(): string {
+  const runs = stored().filter(({ group }) => group === 'full')
+  const times = stored(file.replace(/\.csv$/, '-time.csv'))
+  const panel = (label: string, name: string, rows: typeof runs, column: string, factor: number) => {
+    const points = rows.map((row) => ({ x: Number(row.workers), y: factor * Number(row[column]) }))
+    return drawFigure({ title: label, x: { label: 'Workers', log: true }, y: { label }, lines: [{ name, points }] }, 200)
+  }
+  const panels = [
+    panel('Test accuracy (%)', 'averaged model', runs, 'accuracy', 100),
+    panel('MB', 'most sent by one worker', runs, 'mostBytes', 1e-6),
+    panel('Simulated minutes', 'sharing 100 Mbit/s', times, 'seconds', 1 / 60),
+  ]
+  const shapes = panels.flatMap(({ shapes, width }, k) => {
+    const moved = ([x, y]: readonly number[]) => [x + k * width, y] as const
+    return shapes.map((shape) =>
+      shape.kind === 'text' ? { ...shape, at: moved(shape.at) } : { ...shape, points: shape.points.map(moved) },
+    )
+  })
+  return svgOf({ title: 'The main job against the number of workers', width: 3 * panels[0].width, height: panels[0].height, shapes })
 }
 
 function rowOf(group: string, name: string, summary: SimulationResult['summary']) {

@@ -14,6 +14,8 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }))
 afterEach(() => void vi.useRealTimers())
 
 const STEPS = 4
+/** Five sketches of each of six workers. */
+const SKETCH_BYTES = 6 * 5 * 128 * 4
 const open = async (name: 'wgsl' | 'simd') => openBackend(await chooseBackend(name))
 const everyStep = { id: 'd-sum', localSteps: 1 } as const
 
@@ -54,7 +56,11 @@ async function perStep(create: (onPaused: () => void) => Promise<Training[]>) {
   await Promise.all(workers.map((worker) => worker.run()))
   const [before, after] = counts
   const bytes = (after.readBytes - before.readBytes) / STEPS
-  return { readBacks: (after.readBacks - before.readBacks) / STEPS, bytes, models: bytes / 4 / workers[0].facts.parameters }
+  return {
+    readBacks: (after.readBacks - before.readBacks) / STEPS,
+    bytes,
+    models: (bytes - SKETCH_BYTES) / 4 / workers[0].facts.parameters,
+  }
 }
 
 describe('six simulated workers', () => {
@@ -68,11 +74,11 @@ describe('six simulated workers', () => {
       }),
     ])
 
-  it.each(Object.keys(dense))('read back only their losses, together: %s', async (name) => {
+  it.each(Object.keys(dense))('read back only their losses and sketches, together: %s', async (name) => {
     const { readBacks, bytes } = await simulated(dense[name])
     expect(readBacks).toBeLessThanOrEqual(1)
     // Loss, prediction and probability of two examples each.
-    expect(bytes).toBeLessThanOrEqual(6 * 2 * 3 * 4)
+    expect(bytes).toBeLessThanOrEqual(6 * 2 * 3 * 4 + (dense[name].privacy ? 0 : SKETCH_BYTES))
   })
 
   it.each(Object.keys(compressed))('read back their messages with the losses, and no whole vector: %s', async (name) => {

@@ -52,12 +52,15 @@ function averagedEvaluations(config: RunConfig): number {
 
 /** The first steps also compile. */
 const FIRST_STEPS = 5
+/** A quick evaluation takes as long as about this many steps. Half of them come at the very beginning. */
+const QUICK_STEPS = 3
 
 /** How long a run will still take at its pace so far; null at its very beginning. The last evaluation is always ahead. */
 export function secondsLeft(config: RunConfig, step: number, seconds: number): number | null {
   if (step < FIRST_STEPS) return null
   const last = (config.steps * EVALUATING * imagesEvaluated({ ...config, evaluateEvery: 0 })) / imagesLearned(config)
-  return (seconds / step) * (config.steps - step + last)
+  const upTo = (steps: number) => steps + (config.quickEvaluations ? QUICK_STEPS * evaluationCount({ ...config, steps }) : 0)
+  return (seconds / upTo(step)) * (upTo(config.steps) - upTo(step) + last)
 }
 
 /** The seconds that all workers together compute, on one core or on the GPU. */

@@ -89,3 +89,9 @@ export async function withEvents<Options extends { onEvent?(event: MetricEvent):
   }
   return { ...(await simulate({ ...options, onEvent })), events }
 }
+
+const unitAt = (place: number) => btoa(String.fromCharCode(...new Uint8Array(new Float32Array(128).with(place, 1).buffer)))
+
+/** Of workers with orthogonal models and gradients, which all take the same direction. */
+export const sketchEvent = (rank: number, step: number) =>
+  ({ type: 'sketch', rank, step, model: unitAt(rank), gradient: unitAt(rank), direction: unitAt(0) }) as const

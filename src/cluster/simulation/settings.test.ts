@@ -129,6 +129,8 @@ const changes = chosenOf({
     paddingMode: 'reflection',
     horizontalFlip: 'none',
     evaluateEvery: 3,
+    quickEvaluations: true,
+    batchSizes: '1,2,2,2,2',
     ownModelTests: 5,
     testTimeAugmentation: 2,
   },

@@ -66,15 +66,12 @@ describe('simulateInThreads', () => {
     const { events, summary } = await result
     expect(heard).toEqual(events)
     for (const rank of [0, 1, 2])
-      expect(events.filter((event) => event.rank === rank).map((event) => event.type)).toEqual([
-        'step',
-        'step',
-        'evaluation',
-        'step',
-        'step',
-        'evaluation',
-        'finished',
-      ])
+      expect(
+        events
+          .filter((event) => event.rank === rank)
+          .map((event) => event.type)
+          .join(' '),
+      ).toMatch(/^step sketch step sketch evaluation step (sketch )?step sketch evaluation finished$/)
     expect(summary.workers.map(({ backend, reason }) => [backend, reason])).toEqual([0, 1, 2].map(() => ['simd', 'a test']))
     expect([...stages].sort()).toEqual(['data', 'model'])
     expect(ended).toEqual([0, 1])

@@ -3,6 +3,7 @@
 import type { Algorithm, StepContext } from '../algorithms/types.ts'
 import { directionOf, type Mark, marks, watchedStep } from '../algorithms/watch.ts'
 import type { Backend } from '../backends/types.ts'
+import type { Memory } from '../base/memory.ts'
 import { randomStream } from '../base/random.ts'
 import { SKETCH_SIZE } from '../base/sketch.ts'
 import type { Vector } from '../base/vector.ts'
@@ -38,13 +39,16 @@ export class Sketcher {
   private readonly sheets: Vector[]
   private unread: (() => Promise<void>) | null = null
   private reading: Promise<void> = Promise.resolve()
-  private recent: { gradient: Float32Array; direction: Float32Array }[] = []
+  /** Gradient and direction of the last steps, one after the other. They are saved with the worker, so a continued run reports the same. */
+  private readonly recent: { value: Float32Array }
 
   constructor(
     private readonly parts: { config: RunConfig; worker: number; onEvent(event: SketchEvent): void },
     private readonly algorithm: Algorithm,
     backend: Pick<Backend, 'vectors'>,
+    memory: Memory,
   ) {
+    this.recent = memory.value('recent sketches', new Float32Array())
     this.due = sketchedSteps(parts.config, algorithm.model.size)
     this.seed = randomStream(parts.config.seed, 'sketches').bits()
     const space = backend.vectors(marks.length * SKETCH_SIZE)
@@ -81,11 +85,15 @@ export class Sketcher {
   private take(step: number, values: Float32Array, learningRate: number): void {
     const entries = marks.map((mark, k) => [mark, values.subarray(k * SKETCH_SIZE, (k + 1) * SKETCH_SIZE)])
     const sketches: Record<Mark, Float32Array> = Object.fromEntries(entries)
-    this.recent = [...this.recent, { gradient: sketches.gradient, direction: directionOf(sketches, learningRate) }].slice(-WINDOW)
+    const each = 2 * SKETCH_SIZE
+    const kept = this.recent.value.slice(0, (WINDOW - 1) * each)
+    const recent = new Float32Array(each + kept.length)
+    for (const [k, part] of [sketches.gradient, directionOf(sketches, learningRate), kept].entries()) recent.set(part, k * SKETCH_SIZE)
+    this.recent.value = recent
     if (!this.due.includes(step)) return
-    const [gradient, direction] = (['gradient', 'direction'] as const).map((name) =>
-      encoded(sketches.end.map((_, k) => this.recent.reduce((sum, one) => sum + one[name][k], 0) / this.recent.length)),
-    )
+    const mean = new Float32Array(each)
+    for (let k = 0; k < recent.length; k++) mean[k % each] += (recent[k] * each) / recent.length
+    const [gradient, direction] = [mean.subarray(0, SKETCH_SIZE), mean.subarray(SKETCH_SIZE)].map(encoded)
     this.parts.onEvent({ type: 'sketch', rank: this.parts.worker, step, model: encoded(sketches.beforeRounds), gradient, direction })
   }
 }

@@ -172,7 +172,7 @@ export class Trainer {
    * @param part as in `Memory`. All other long arrays are in part 0
    */
   async save(part?: number): Promise<WorkerState> {
-    await this.losses.report()
+    await this.reportAll()
     const { memory, runner, evaluator, own } = this.device.now
     const [algorithm, modelState] = await Promise.all([
       memory.save(this.step % stepsPerRound(this.parts.config) !== 0, part),
@@ -229,7 +229,7 @@ export class Trainer {
     const start = performance.now()
     const betweenRounds = this.step % stepsPerRound(this.parts.config) === 0
     while (!this.stopped && this.parts.communicator.settled && betweenRounds && this.limit !== null && this.step >= this.limit) {
-      if (!(await this.surviving(() => this.reportAll()))) continue
+      if (!(await this.surviving(() => (this.device.gradient.gpu ? this.losses.report() : this.reportAll())))) continue
       const woken = new Promise<void>((resolve) => {
         this.wake = resolve
       })
@@ -265,6 +265,7 @@ export class Trainer {
     await losses.report(losses.isKnown ? 0 : device.now.runner.stepsAhead)
   }
 
+  /** Reports the last step's sketches too, for which a GPU needs a read-back. */
   private async reportAll(): Promise<true> {
     await this.losses.report()
     await this.device.now.sketcher?.flush()

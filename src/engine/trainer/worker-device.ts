@@ -140,7 +140,8 @@ export class WorkerDevice {
         )
         own?.shareState()
       })
-    const sketcher = algorithm.model.sketchInto && !whyNoSketches(config) ? new Sketcher(this.options, algorithm, backend) : undefined
+    const sketcher =
+      algorithm.model.sketchInto && !whyNoSketches(config) ? new Sketcher(this.options, algorithm, backend, memory) : undefined
     return { selfTest, device: { runner, memory, sketcher, algorithm, evaluator, own, calibrate: calibrateAt, usable: backend.usable } }
   }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { metricHeader, metricLines } from '../../cluster/index.ts'
-import { evaluationEvent, finishedEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
+import { evaluationEvent, finishedEvent, sketchEvent, stepEvent } from '../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig, storedConfig } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
 import { csvOf, eventTable, forPasting, forSpreadsheets, type SheetForm, toCsv, usualSheetForm, workerTable } from './csv.ts'
@@ -115,4 +115,13 @@ describe('what every worker has reached', () => {
     expect(names).toEqual(['step', 'epoch', 'accuracy', 'loss', 'distanceFromStart', 'clientsLow', 'clientsMedian', 'clientsHigh'])
     expect(row.slice(2, 6)).toEqual([0.5, 1, 1, 0.1])
   })
+})
+
+it('has the figures that follow from sketches, in place of their values', () => {
+  const table = eventTable([sketchEvent(0, 4), sketchEvent(1, 4)])
+  expect(table.slice(0, 2).map((row) => row.slice(-3))).toEqual([
+    ['gradientAngle', 'directionAngle', 'sketchedDistance'],
+    [90, 0, Math.SQRT1_2],
+  ])
+  expect(table[0]).not.toContain('gradient')
 })

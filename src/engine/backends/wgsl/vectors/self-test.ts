@@ -35,6 +35,10 @@ const checks: Record<string, Check> = {
   'a sparse message': async (v, w) => v.addMessage(0.7, sparse(await w.read())).read(),
   'zeroing a message': async (v, w) => v.zeroAt(sparse(await w.read())).read(),
   sample: (v) => v.sample(1_500, 7, 200),
+  sketch(v, _, zeros) {
+    v.sketchInto?.(zeros, 128, 7)
+    return zeros.read()
+  },
   '8-bit quantization': (v) => quantized('byte', v),
   '1-bit quantization': (v) => quantized('sign', v),
   ...Object.fromEntries(

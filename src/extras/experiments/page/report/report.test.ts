@@ -4,7 +4,7 @@ import { storeOf } from '../../../../app/record/metrics/store.fixture.ts'
 import { chartPicturesOf } from '../../../../app/record/past-runs/chart-images.ts'
 import { headerOf, type KeptRun, keptRunOf } from '../../../../app/record/past-runs/kept-run.ts'
 import { metricLines } from '../../../../cluster/index.ts'
-import { evaluationEvent, stepEvent } from '../../../../cluster/results/events.fixture.ts'
+import { evaluationEvent, sketchEvent, stepEvent } from '../../../../cluster/results/events.fixture.ts'
 import { type MetricEvent, parseRunConfig } from '../../../../engine/index.ts'
 import { escapeText } from '../../figures/drawing.ts'
 import { reportHtml } from './report.ts'
@@ -13,6 +13,8 @@ const EVIL = `</script><img src=x onerror="alert('1')"> & co`
 const events: MetricEvent[] = [1, 2, 3].flatMap((step) => [
   stepEvent(0, step),
   stepEvent(1, step),
+  sketchEvent(0, step),
+  sketchEvent(1, step),
   evaluationEvent(0, step),
   evaluationEvent(1, step),
 ])
