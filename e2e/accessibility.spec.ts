@@ -50,6 +50,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   }
   await expectChoicesInForcedColors(page)
   await page.getByRole('tab', { name: 'Charts' }).click()
+  await page.getByRole('button', { name: 'Details' }).click()
   for (const name of ['Lessons', 'Export', 'Log', 'Why can’t we connect?']) {
     await page.getByRole('button', { name, exact: true }).click()
     await expectNothingSerious(name, '[role=menu], [role=dialog]')

@@ -39,6 +39,7 @@ export { countOfWeights, hashOfWeights, importedIn, modelOfRun, parentOf, traine
 export { base64Of, readSafetensors, safetensorsOf, writeSafetensors } from './model-files/safetensors.ts'
 export { meanEvaluationPoint, runQuadratic } from './reference/quadratic-run.ts'
 export {
+  angleAmong,
   type Disagreement,
   disagreementOf,
   disagreementsIn,

@@ -35,7 +35,7 @@ export function unit(vector: Float32Array): Float32Array {
 }
 
 /** For n unit vectors, the mean of u_i . u_j over all pairs is (n |mean u|^2 - 1) / (n - 1). */
-function angleAmong(vectors: Float32Array[]): number | null {
+export function angleAmong(vectors: Float32Array[]): number | null {
   const units = vectors.filter((vector) => dot(vector, vector) > 0).map(unit)
   if (units.length < 2) return null
   const mean = meanVector(units)

@@ -43,7 +43,7 @@ export function PullFigures({ gradientAngle, directionAngle, sketchedDistance }:
     <div data-of={kind}>
       <dt>{name}</dt>
       <dd>
-        <svg className="pull-arrows" width="38" height="16" aria-hidden="true">
+        <svg className="pull-arrows" width="38" viewBox="0 0 38 16" aria-hidden="true">
           <Arrow kind={kind} at={[2, 8]} by={[32, 0]} color="var(--text)" />
         </svg>
         {degrees(value)}
@@ -77,7 +77,7 @@ export function Pull({ frame, largest }: { frame: PullFrame; largest: number }) 
   }))
   return (
     <div className="pull">
-      <svg viewBox="-140 -140 280 280" role="img" aria-label={`${workers.length} workers around their mean model, each with two arrows`}>
+      <svg viewBox="-128 -128 256 256" role="img" aria-label={`${workers.length} workers around their mean model, each with two arrows`}>
         <circle className="pull-mean" r={radius} />
         <path className="pull-mean" d="M-6 0H6M0-6V6" />
         <PullArrows workers={workers} />

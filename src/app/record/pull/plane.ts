@@ -1,6 +1,6 @@
 /* Projects the workers' sketches onto a plane, for the drawing of where they pull. */
 
-import { type Disagreement, dot, meanVector, offsetsOf, type SketchedStep, unit } from '../../../cluster/index.ts'
+import { angleAmong, type Disagreement, dot, meanVector, offsetsOf, type SketchedStep, unit } from '../../../cluster/index.ts'
 import { meanOf } from '../../../engine/index.ts'
 
 export type PlanePoint = readonly [x: number, y: number]
@@ -19,6 +19,10 @@ export interface PullFrame extends Disagreement {
   workers: DrawnPull[]
 }
 
+/** The plane is tilted toward the common direction until the angle between the bold arrows is this close to the true one, in degrees. */
+const FAITHFUL = 8
+const TILTS = [4, 5, 6, 8, 10, 13, 16, 20]
+
 const sumOf = (terms: [number, Float32Array][]) =>
   terms[0][1].map((_, k) => terms.reduce((sum, [factor, term]) => sum + factor * term[k], 0))
 
@@ -36,16 +40,17 @@ export function pullFrameOf({ workers, ...figures }: SketchedStep, seats: number
   const toSeats = (along: (angle: number) => number) =>
     apart.flatMap((all) => all.map((own, i): [number, Float32Array] => [along(angles[i]), unit(own)]))
   const right = unit(sumOf(toSeats(Math.sin)))
-  const slanted = sumOf([...toSeats(Math.cos), ...common.map((mean): [number, Float32Array] => [2, mean])])
-  const up = unit(
-    sumOf([
-      [1, slanted],
-      [-dot(slanted, right), right],
-    ]),
-  )
-  const [at, gradient, direction] = [offsets, ...arrows].map((all) => {
-    const points = all.map((vector) => [dot(vector, right), -dot(vector, up)])
-    const length = Math.sqrt(meanOf(points.map(([x, y]) => x * x + y * y))) || 1
+  const [upward, ahead] = [sumOf(toSeats(Math.cos)), meanVector(common)]
+  const planes = TILTS.map((tilt) => {
+    const slanted = upward.map((value, k) => value + tilt * ahead[k])
+    const along = dot(slanted, right)
+    const up = unit(slanted.map((value, k) => value - along * right[k]))
+    const project = (all: Float32Array[]) => all.map((vector) => Float32Array.of(dot(vector, right), -dot(vector, up)))
+    return { project, error: Math.abs((angleAmong(project(arrows[1])) ?? 0) - (figures.directionAngle ?? 0)) }
+  })
+  const { project } = planes.find(({ error }) => error < FAITHFUL) ?? planes.toSorted((a, b) => a.error - b.error)[0]
+  const [at, gradient, direction] = [offsets, ...arrows].map(project).map((points) => {
+    const length = Math.sqrt(meanOf(points.map((point) => dot(point, point)))) || 1
     return points.map(([x, y]): PlanePoint => [x / length, y / length])
   })
   return { ...figures, workers: workers.map(({ rank }, i) => ({ rank, at: at[i], gradient: gradient[i], direction: direction[i] })) }

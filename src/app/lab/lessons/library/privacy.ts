@@ -39,6 +39,7 @@ export const privacy: LessonInput = {
         'The sum is all that anyone needs for training.',
       ],
       trials: [{ label: 'Train behind masks', config: { privacy: { id: 'masks' } } }],
+      charts: ['accuracy', 'bytes'],
       watch: 'the accuracy, compared with the previous run, and the bytes sent.',
       seen: 'The same accuracy, within a point or two, because the sums are the same, within rounding. Each worker also sends less than half as much: since nobody needs to see all the parts, each worker adds up an eighth of the numbers for everyone.',
     },
