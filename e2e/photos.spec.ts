@@ -123,6 +123,6 @@ test('two tabs fine-tune with LoRA and personal heads as Node does, and export t
   const file = await exported('Page that names images')
   const offline = await context.newPage()
   await offline.goto(pathToFileURL(file).href)
-  await offline.getByLabel('Choose a picture').setInputFiles('docs/figures/dashboard.png')
+  await offline.getByLabel('Choose a picture').setInputFiles('docs/figures/compare.png')
   await expect(offline.getByText('This looks like')).toBeVisible()
 })

@@ -60,8 +60,8 @@ test('a run is kept over a reload, replayed by keyboard, renamed, reported, dele
   const report = await page.context().newPage()
   await report.setContent(await readFile(await download.path(), 'utf8'))
   await expect(report.getByRole('heading', { level: 1 })).toHaveText('My <b>first</b> run')
-  // Two workers on a ring always have the same model, so there is no chart of the consensus distance.
-  await expect(report.locator('figure')).toHaveCount(4)
+  // Two workers on a ring differ before each round, so there is a chart of the consensus distance too.
+  await expect(report.locator('figure')).toHaveCount(6)
   await expect(report.locator('figure').filter({ hasText: 'avg. model' })).toHaveCount(2)
   await report.close()
 

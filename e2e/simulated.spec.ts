@@ -178,7 +178,7 @@ async function seesWhereTheTimeGoes(page: Page): Promise<void> {
   await bars.nth(2).focus()
   await page.keyboard.press('Tab')
   await expect(page.getByRole('tooltip')).toHaveText(/compute .* ms .*encode .* ms .*send .* ms .*wait .* ms/)
-  await expect(page.getByRole('group', { name: /^Drift at step 300: Worker 0/ })).toBeVisible()
+  await expect(page.getByRole('group', { name: /^Gradient dissimilarity at step 300: gradients/ })).toBeVisible()
 }
 
 test('a run that is stopped while it gets ready to continue is over', async ({ openTabs }) => {

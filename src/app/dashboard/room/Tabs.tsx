@@ -46,7 +46,9 @@ export function Tabs({ isDetailed }: { isDetailed: boolean }) {
   const { metrics } = useLiveMetrics()
   const all = participants(room, run, useLab(simulatedWorkers)).filter(({ simulated }) => run || !simulated)
   const workers = all.filter(({ rank }) => rank !== null)
-  const unusual = all.filter(({ rank }) => (rank === null ? room.tabs.length > 1 : metrics.refusalOf(rank))).slice(0, MAX_UNASKED)
+  const unusual = all
+    .filter(({ rank, tab }) => (rank === null || tab?.busy ? room.tabs.length > 1 : metrics.refusalOf(rank)))
+    .slice(0, MAX_UNASKED)
   return (
     <>
       {isDetailed && run?.simulation && <SimulationNote simulation={run.simulation} recorded={run.phase === 'replay'} />}
