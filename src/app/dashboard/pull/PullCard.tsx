@@ -62,8 +62,7 @@ function ofGradients({ gradientAngle }: Disagreement, { shards }: ShownRun): str
 function ofDirections({ gradientAngle, directionAngle }: Disagreement, { config }: ShownRun): string {
   if (directionAngle === null) return ''
   const tracks = findAlgorithm(config.algorithm)?.tracksSums && config.algorithm.trackingStrength !== 0
-  if (directionAngle < ALIGNED)
-    return tracks ? 'With tracking, all follow the mean gradient instead.' : 'All take nearly the same direction.'
+  if (directionAngle < ALIGNED) return tracks ? 'With tracking, all follow the mean gradient.' : 'All take nearly the same direction.'
   if (directionAngle < (gradientAngle ?? 0) - 15) return `${tracks ? 'Tracking' : 'The algorithm'} brings their directions closer together.`
   return partnersOf(config) === 'nobody' ? 'Each goes its own way.' : 'Each goes its own way, and averaging pulls it back.'
 }
