@@ -119,7 +119,7 @@ function SmoothingControl() {
   )
 }
 
-/** With more workers than this, the legend shortens their names, as the drawing of the topology does. */
+/** With more workers than this, the legend shortens their names. */
 const MAX_NAMED = 6
 
 function ChartBar({ workers }: { workers: ChartLine[] }) {

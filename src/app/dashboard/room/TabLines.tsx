@@ -16,7 +16,7 @@ interface Props {
   figures: string
 }
 
-/** The first two lines about a tab or a worker, beside the charts and on the screen of the class: who it is, and what it is doing. */
+/** The first two lines about a tab or a worker, in the swarm’s details and on the screen of the class: who it is, and what it is doing. */
 export function TabLines({ rank, name, tags, place, status, figures }: Props) {
   return (
     <>
