@@ -1,4 +1,6 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { encode } from 'fast-png'
+import { parquetWriteBuffer } from 'hyparquet-writer'
 import { runLab } from './command-line.ts'
 import { expect, test } from './lab-fixture.ts'
 
@@ -11,6 +13,50 @@ async function summaryOf(...args: string[]) {
   expect(code, errors).toBe(0)
   return JSON.parse(output.trimEnd().split('\n').at(-1) ?? '')
 }
+
+test('a gray model learns from Parquet with a tab for each writer, and the page takes the same files', async ({ openTabs }) => {
+  const [data, out] = ['letters.parquet', 'out'].map((name) => test.info().outputPath(name))
+  const model = 'src/extras/models/import/kinds/gray-binary.onnx'
+  const rows = [...new Array(60).keys()]
+  const png = (row: number) =>
+    encode({ width: 8, height: 8, channels: 1, data: new Uint8Array(64).map((_, i) => row + (i >> 5 === row % 2 ? 180 : 0)) })
+  const table = parquetWriteBuffer({
+    columnData: [
+      { name: 'image', data: rows.map(png), type: 'BYTE_ARRAY' },
+      { name: 'label', data: rows.map((row) => row % 2), type: 'INT32' },
+      { name: 'writer_id', data: rows.map((row) => `w${row % 3}`), type: 'STRING' },
+    ],
+  })
+  await writeFile(data, new Uint8Array(table))
+  const own = [
+    '--model',
+    model,
+    '--dataset',
+    `folder:${data}`,
+    '--out',
+    out,
+    ...'--steps 30 --augment false --batch-size 4 --backend simd --json'.split(' '),
+  ]
+  const inTabs = await summaryOf('run', ...own, '--owners', 'writer_id')
+  expect([inTabs.workers.length, inTabs.accuracy.averaged]).toEqual([3, 1])
+  expect((await summaryOf('simulate', ...own, '--owners', 'writer_id')).parametersSha256).toBe(inTabs.parametersSha256)
+
+  const [tab] = await openTabs(
+    1,
+    '?dataset=own&classNames=0,1&trainImages=48&workers=2&simulated=true&steps=30&augment=false&batchSize=4&backend=simd&v=8',
+  )
+  const { page } = tab
+  await page.getByRole('tab', { name: 'Runs' }).click()
+  await page.locator('input[type=file][accept*=onnx]').setInputFiles(model)
+  await expect(page.getByText(/matches PyTorch/)).toBeVisible()
+  await page.locator('input[type=file][accept*=onnx]').setInputFiles(data)
+  await expect(page.getByText(/Added 30 pictures of 0/)).toBeVisible()
+  await page.getByRole('button', { name: 'Dashboard' }).click()
+  await page.getByRole('button', { name: 'Start', exact: true }).click()
+  await tab.waitForPhase('finished')
+  expect((await tab.summary())?.parametersSha256).toBe((await summaryOf('simulate', ...own, '--workers', '2')).parametersSha256)
+  expect(tab.problems).toEqual([])
+})
 
 test('a PyTorch model trains to the same weights from the form, in lab run, in the simulator and in a sweep', async ({ openTabs }) => {
   const [inTabs, simulated, swept, sweep] = ['tabs', 'simulated', 'swept', 'sweep.yaml'].map((name) => test.info().outputPath(name))
@@ -48,5 +94,25 @@ test('a PyTorch model trains to the same weights from the form, in lab run, in t
     .first()
     .click()
   await expect.poll(async () => (await tabs[0].summary())?.parametersSha256, { timeout: 60_000 }).toBe(other.parametersSha256)
+
+  // A comparison trains other seeds from the same weights.
+  await page.getByRole('tab', { name: 'Compare' }).click()
+  await page.getByRole('button', { name: /^Start 3 runs/ }).click()
+  await expect(page.getByText('3 of 3 runs done')).toBeVisible({ timeout: 60_000 })
+  const last = await summaryOf(
+    'simulate',
+    '--model',
+    file,
+    '--normalization',
+    'none',
+    ...flags,
+    '--steps',
+    '6',
+    '--seed',
+    '44',
+    '--out',
+    simulated,
+  )
+  expect((await tabs[1].summary())?.parametersSha256).toBe(last.parametersSha256)
   expect(tabs.flatMap(({ problems }) => problems)).toEqual([])
 })

@@ -58,7 +58,7 @@ export {
   type PythonVersion,
   pictureSizes,
 } from './data/dataset.ts'
-export { formatOfLayout, type ImageSize, type ImagesChoice, imagesOf, ownFormatOf, shownImagesOf } from './data/images-of-run.ts'
+export { formatOfLayout, type ImagesChoice, imagesOf, shownImagesOf } from './data/images-of-run.ts'
 export {
   binsOf,
   isWorthValidating,
@@ -73,6 +73,15 @@ export {
   widthOf,
 } from './data/layout.ts'
 export { imagesSchema, PART_BYTES, parseManifest, type StoredFile, storedFiles } from './data/manifest.ts'
+export {
+  importedInputOf,
+  MAX_IMAGE_SIZE,
+  MIN_IMAGE_SIZE,
+  ownFormatOf,
+  readStatistics,
+  STATISTICS_FORM,
+  settingsForFormat,
+} from './data/own-format.ts'
 export { MAX_INDICES_FILE_LENGTH, ownIndicesOf, readIndices } from './data/own-indices.ts'
 export { partitionByOwner } from './data/owners.ts'
 export { type Partition, partition } from './data/partition.ts'
@@ -96,6 +105,8 @@ export {
   recognize,
 } from './data/sets/index.ts'
 export { matVariables } from './data/sets/mat.ts'
+export { readPickle } from './data/sets/pickle.ts'
+export { arrayGlobals, pickledArray } from './data/sets/pickled-array.ts'
 export { shapes10 } from './data/shapes10.ts'
 export {
   classCountsOf,
@@ -105,6 +116,7 @@ export {
   loadEvaluationSet,
   loadShard,
   loadShardSample,
+  loadTestSplit,
 } from './data/shard.ts'
 export { shifted } from './data/shift.ts'
 export { speeches } from './data/speeches.ts'
@@ -132,9 +144,10 @@ export { packBackbone } from './models/backbone-file.ts'
 export { ModelBuilder } from './models/builder.ts'
 export { embeddingModel, hasAdapters, isPretrained, loraOf, withBackbone } from './models/dinov2.ts'
 export { isTextModel } from './models/gpt.ts'
-export { hasGroups, relaid, sharedPart, withGroups } from './models/groups.ts'
+export { hasFrozen, hasGroups, relaid, sharedPart, withGroups } from './models/groups.ts'
 export {
   addStep,
+  classesOfHead,
   headOfGraph,
   IMPORT_LIMITS,
   isImported,
@@ -144,6 +157,7 @@ export {
   type OriginalTensor,
   readLayerGraph,
   type Step,
+  tensorsOfGraph,
   withoutSteps,
 } from './models/imported.ts'
 export { buildModel, type ModelName, modelNames } from './models/index.ts'

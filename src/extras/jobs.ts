@@ -4,6 +4,7 @@ import type { JobGroups } from '../app/lab/threads/job-thread.ts'
 
 export const extraJobs: JobGroups = {
   'own-data': () => import('./own-data/page/jobs.ts'),
+  models: () => import('./models/page/jobs.ts'),
   experiments: () => import('./experiments/page/leaderboard/jobs.ts'),
   measure: () => import('./measure/device/jobs.ts'),
 }

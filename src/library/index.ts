@@ -15,7 +15,7 @@ export { markdownTable } from './export/markdown.ts'
 export { EVENT_FILE, eventFolders, eventRecords } from './export/tensorboard.ts'
 export { type AxisTicks, niceTicks, placeOn } from './export/ticks.ts'
 export { traceOf } from './export/trace.ts'
-export { commandOf, datasetFlagOf, IN_CHECKOUT, type PastRun, repetitionOf, sweepOf, sweepText } from './form/command.ts'
+export { commandOf, datasetFlagOf, IN_CHECKOUT, type PastRun, repetitionOf, sweepOf, sweepText, withOnnxFile } from './form/command.ts'
 export type { DatasetStatus, DatasetStatuses } from './form/dataset-status.ts'
 export {
   activeFields,

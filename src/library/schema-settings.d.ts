@@ -9,10 +9,12 @@ export interface SchemaSettings {
   classNames?: readonly string[]
   /** The columns, categories and scales on which the workers have agreed, as JSON. The lab works it out from their tables */
   table?: string
-  /** Width and height in pixels to which your own images are scaled. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long */
-  imageSize?: 32 | 64
+  /** Width and height in pixels to which your own images are scaled. An imported model brings its own. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long; 4 to 224 */
+  imageSize?: number
   /** The older name of `imageSize` */
-  pictureSize?: 32 | 64
+  pictureSize?: number
+  /** Mean and standard deviation with which your own images are normalized, as MEAN/STD; with one number each, the images are gray. New runs have auto, which measures them, unless they begin from a trained model or have differential privacy */
+  imageStatistics?: string
   /** Number of training examples, divided among the workers. Your own are repeated to reach this number; 10 to 697,932 */
   trainImages?: number
   /** Number of test examples; 10 to 116,323 */

@@ -111,7 +111,7 @@ export interface RunExports {
 export interface FileType {
   /** The type with the highest one is asked first. Those of the core are in shell/open-files.ts. */
   priority: number
-  takes(files: File[], state: LabState): boolean
+  takes(files: File[], state: LabState): boolean | Promise<boolean>
   open(files: File[]): unknown
 }
 

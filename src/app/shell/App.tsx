@@ -166,7 +166,7 @@ function useFileDrop({ prepareFiles, openRun }: LabActions): boolean {
     const take = async (event: DragEvent) => {
       // With everything in a dropped folder.
       const files = (await fromEvent(event)).filter((file) => file instanceof File)
-      openFiles(files, { openRun }, (others) => prepareFiles(others).catch(() => {}))
+      await openFiles(files, { openRun }, (others) => prepareFiles(others).catch(() => {}))
     }
     window.addEventListener('dragover', over, { signal })
     window.addEventListener('dragleave', leave, { signal })

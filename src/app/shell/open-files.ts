@@ -8,7 +8,11 @@ import { useLab } from '../lab/store.ts'
  * Opens what somebody has dropped or chosen: a checkpoint, the metrics of a run, or a file type of an extra. Errors appear in the log.
  * @param otherwise takes files of another kind
  */
-export function openFiles(files: File[], { openRun }: Pick<LabActions, 'openRun'>, otherwise: (files: File[]) => void): void {
+export async function openFiles(
+  files: File[],
+  { openRun }: Pick<LabActions, 'openRun'>,
+  otherwise: (files: File[]) => void,
+): Promise<void> {
   if (files.length === 0) return
   const state = useLab.getState()
   const types: FileType[] = [
@@ -18,6 +22,6 @@ export function openFiles(files: File[], { openRun }: Pick<LabActions, 'openRun'
     { priority: 50, takes: (all) => cifarFilesAmong(all).length > 1, open: otherwise },
     ...state.extras.flatMap(({ fileTypes = [] }) => fileTypes),
   ]
-  const type = types.sort((a, b) => b.priority - a.priority).find(({ takes }) => takes(files, state))
-  void (type?.open ?? otherwise)(files)
+  for (const { takes, open } of types.sort((a, b) => b.priority - a.priority)) if (await takes(files, state)) return void open(files)
+  otherwise(files)
 }

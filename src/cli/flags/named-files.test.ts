@@ -77,7 +77,9 @@ describe('--partition FILE', () => {
     expect(JSON.parse(await partitionJson(folder, {}))).toEqual({ 0: [30, 1, 2], 1: [7, 8], 2: [9_999] })
     await refuseChanges({ partition }, config)
     await expect(refuseChanges({ partition: fileWith('other.json', '[[1]]') }, config)).rejects.toThrow('keeps its settings')
-    await expect(configOf({ partition: fileWith('twice.json', '[[1], [1]]') })).rejects.toThrow(/^--partition: got ".*twice.json"; shard 1/)
+    await expect(configOf({ partition: fileWith('twice.json', '[[1], [2, 2]]') })).rejects.toThrow(
+      /^--partition: got ".*twice.json"; shard 1/,
+    )
     await expect(partitionJson(partition, {})).rejects.toThrow('allowed with --partition: the folder of a run')
   })
 

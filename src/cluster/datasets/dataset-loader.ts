@@ -4,11 +4,13 @@ import {
   byteTable,
   classCountsOf,
   type Dataset,
+  type Examples,
   hasClients,
   imageBytes,
   LabError,
   loadEvaluationSet,
   loadShard,
+  loadTestSplit,
   missingClass,
   modalityOf,
   openClients,
@@ -43,29 +45,43 @@ async function shardData(config: RunConfig, worker: number, dataset: Dataset, on
   const deals = await dealsFor(worker, dataset, config)
   const rank = worker % workers
   const { imageShape, classes, canFlip } = dataset.manifest
-  return withFeatureSkew(config, worker, {
-    imageShape,
-    classes,
-    table: byteTable(dataset.manifest),
-    canFlip,
-    shard: await loadShard(dataset, deals[deals.length - 1], rank, onProgress),
-    shardSize: deals[0].shardSize,
-    test: await loadEvaluationSet(dataset, config),
-    testIsOwn: false,
-    counts: deals.flatMap(({ counts }) => counts).slice(0, Math.max(workers, worker + 1)),
-    checksum: checksumOfPieces(deals[0]),
-  })
+  return withFeatureSkew(
+    config,
+    worker,
+    {
+      imageShape,
+      classes,
+      table: byteTable(dataset.manifest),
+      canFlip,
+      shard: await loadShard(dataset, deals[deals.length - 1], rank, onProgress),
+      shardSize: deals[0].shardSize,
+      test: await loadEvaluationSet(dataset, config),
+      testIsOwn: false,
+      counts: deals.flatMap(({ counts }) => counts).slice(0, Math.max(workers, worker + 1)),
+      checksum: checksumOfPieces(deals[0]),
+    },
+    await loadTestSplit(dataset, config, rank),
+  )
 }
 
 /** Gives a worker's shard its feature skew, and adds the worker's own distribution, on which its model is tested too. */
-export function withFeatureSkew({ shift, workers, ownModelTests }: RunConfig, worker: number, data: WorkerData): WorkerData {
+export function withFeatureSkew(
+  { shift, workers, ownModelTests }: RunConfig,
+  worker: number,
+  data: WorkerData,
+  split?: Examples,
+): WorkerData {
   const { shard, test, classes, imageShape } = data
   const counts = classCountsOf(shard.labels, classes)
-  if (shift === 'none') return { ...data, local: { counts } }
+  if (shift === 'none') return { ...data, local: { counts, split } }
   const skewed = (images: Uint8Array) => shifted(images, imageShape, shift, { rank: worker % workers, workers })
   const labels = test.labels.subarray(0, ownModelTests || undefined)
   const images = skewed(test.images.subarray(0, labels.length * imageBytes(imageShape)))
-  return { ...data, shard: { ...shard, images: skewed(shard.images) }, local: { counts, test: { labels, images } } }
+  return {
+    ...data,
+    shard: { ...shard, images: skewed(shard.images) },
+    local: { counts, test: { labels, images }, split: split && { ...split, images: skewed(split.images) } },
+  }
 }
 
 /** All workers can read the images of all clients. */

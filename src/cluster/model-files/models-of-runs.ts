@@ -25,6 +25,7 @@ import {
   sum,
   type TrainedModel,
   tensorsOf,
+  tensorsOfGraph,
   withGroups,
 } from '../../engine/index.ts'
 import { zeroPayload } from '../../p2p/index.ts'
@@ -59,7 +60,7 @@ export function modelOfRun(
 export const hashOfWeights = ({ buffer, byteOffset, byteLength }: Float32Array): string =>
   bytesToHex(sha256(new Uint8Array(buffer, byteOffset, byteLength)))
 
-const originalTensors = (layers: string) => readLayerGraph(layers).steps.flatMap(({ tensors = [] }) => tensors)
+const originalTensors = (layers: string) => tensorsOfGraph(readLayerGraph(layers))
 
 /** The number of values in the file of an imported model. Its graph may come from another tab; running statistics are at most as many as parameters. */
 export const countOfWeights = (layers: string): number =>

@@ -2,6 +2,7 @@
 
 import {
   commonParameters,
+  hasFrozen,
   isPretrained,
   joinedWeights,
   LabError,
@@ -37,10 +38,10 @@ export async function startOf(
   { config, from, startIsUnknown }: Pick<RunWorkerOptions, 'config' | 'from' | 'startIsUnknown'>,
   data: WorkerData,
 ): Promise<RunStart> {
-  if (startIsUnknown && config.frozen !== 'none')
+  if (startIsUnknown && hasFrozen(config))
     throw new LabError(
       'model',
-      `frozen: got ${config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
+      `frozen: got ${config.frozen === 'none' ? 'tensors that the imported model freezes' : config.frozen}, in a run that began from a file. Frozen tensors are never sent, so nobody can join it late`,
     )
   const plain = plainModelOf(config, data)
   const whole: Snapshot =

@@ -62,7 +62,7 @@ export function trialState(model: Model, seed: number): Float32Array {
 export function batchStatistics({ nodes }: Model, before: Float32Array, after: Float32Array, count: number): Float32Array {
   const statistics = after.slice()
   for (const { layer, shape } of nodes) {
-    if (layer.op !== 'batch-norm') continue
+    if (layer.op !== 'batch-norm' || layer.follow === 0) continue
     const { mean, variance, follow } = layer
     const values = shape.reduce((product, size) => product * size, count) / mean.size
     const ofBatch = (k: number) => before[k] + (after[k] - before[k]) / follow

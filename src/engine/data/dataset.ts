@@ -7,7 +7,7 @@ export type ImageShape = [height: number, width: number, channels: number]
 
 export const imageBytes = ([height, width, channels]: ImageShape) => height * width * channels
 
-/** Widths and heights to which own pictures are scaled. The first is that of CIFAR-10. */
+/** Widths and heights in which a page keeps own pictures. The first is that of CIFAR-10. */
 export const pictureSizes = [32, 64] as const
 
 /** What models must know about images: their shape, and the mean and standard deviation of each channel, with pixels scaled to [0, 1]. */

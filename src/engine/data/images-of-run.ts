@@ -1,18 +1,17 @@
 import { backbone } from './backbone.ts'
-import type { ImageFormat, ownDatasets, pictureSizes } from './dataset.ts'
+import type { ImageFormat, ownDatasets } from './dataset.ts'
 import { classNamesOf, readLayout, type TableLayout, widthOf } from './layout.ts'
+import { type OwnFormatChoice, ownFormatOf } from './own-format.ts'
 import { textFormat } from './passages.ts'
 import { rowFormat } from './rows.ts'
-import { cifarFormats } from './sets/cifar-formats.ts'
 import { datasetFormats, type FormatName } from './sets/index.ts'
 import { shapes10 } from './shapes10.ts'
 import { speeches } from './speeches.ts'
 
 /** The settings that decide what images a run has. */
-export interface ImagesChoice {
+export interface ImagesChoice extends OwnFormatChoice {
   dataset: FormatName | 'shapes10' | 'speeches' | (typeof ownDatasets)[number]
   classNames: string[]
-  pictureSize: ImageSize
   table?: string
   startFrom?: string
 }
@@ -27,13 +26,14 @@ export interface ImagesOfRun extends ImageFormat {
 }
 
 /** Returns what is known about a run's images before its data set is opened. */
-export function imagesOf({ dataset, classNames, pictureSize, table, startFrom }: ImagesChoice): ImagesOfRun {
+export function imagesOf(choice: ImagesChoice): ImagesOfRun {
+  const { dataset, classNames, table, startFrom } = choice
   if (dataset === 'own-table') return formatOfLayout(readLayout(table))
   const known = {
     ...datasetFormats,
     shapes10: shapes10.manifest,
     speeches,
-    own: { ...ownFormatOf(pictureSize), classNames },
+    own: { ...ownFormatOf(choice), classNames },
     // In a room, nobody says who has written a text, so all texts are one class.
     'own-texts': { ...textFormat, classNames: classNames.length > 0 ? classNames : ['own texts'] },
   }[dataset]
@@ -48,8 +48,3 @@ export const shownImagesOf = (choice: ImagesChoice): ImagesOfRun => imagesOf({ .
 /** Until the workers have agreed on their tables, the smallest one stands in for them. */
 export const formatOfLayout = (layout: TableLayout | null): ImagesOfRun =>
   layout ? { ...rowFormat(widthOf(layout)), classNames: classNamesOf(layout), layout } : { ...rowFormat(1), classNames: ['no', 'yes'] }
-
-export type ImageSize = (typeof pictureSizes)[number]
-
-/** Own images have the format of CIFAR-10, so that models trained on CIFAR-10 can learn from them, or twice its width and height. */
-export const ownFormatOf = (size: ImageSize): ImageFormat => ({ ...cifarFormats.cifar10, imageShape: [size, size, 3] })

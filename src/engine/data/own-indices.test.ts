@@ -1,13 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { simulate } from '../../cluster/index.ts'
 import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
+import { backendOf } from '../backends/contract/target.fixture.ts'
 import { randomStream, shuffle } from '../base/random.ts'
 import { partitionOf } from '../settings/partition-of.ts'
 import { resolve, textsOf } from '../settings/resolve.ts'
 import { identityOf, storedConfig } from '../settings/versions/stored.ts'
 import { readIndices } from './own-indices.ts'
 import { shapes10 } from './shapes10.ts'
-import { indicesOfPartition, loadEvaluationSet, loadShard } from './shard.ts'
+import { indicesOfPartition, loadEvaluationSet, loadShard, loadTestSplit } from './shard.ts'
 
 const own = (shards: unknown, more: object = {}) => ({ partition: 'own-indices', indices: JSON.stringify(shards), ...more })
 const upTo = (count: number, first = 0) => Array.from({ length: count }, (_, i) => first + i)
@@ -17,8 +19,14 @@ it('lists and objects mean the same, and their short form keeps the order', () =
     [4, 5, 29],
     [0, 7],
   ]
-  for (const text of ['{"1": [0, 7], "0": [4, 5, 29]}', '{"ben": [4, 5, 29], "ada": [0, 7]}', JSON.stringify(shards), 'ICwB.AO'])
-    expect(readIndices(text)).toEqual({ text: 'ICwB.AO', shards, count: 5, end: 30 })
+  for (const text of [
+    '{"1": [0, 7], "0": [4, 5, 29]}',
+    '{"ben": [4, 5, 29], "ada": [0, 7]}',
+    JSON.stringify(shards),
+    'ICwB.AO',
+    '{0: array([ 4,  5, 29]), 1: [np.int64(0), np.int64(7)]}',
+  ])
+    expect(readIndices(text)).toEqual({ text: 'ICwB.AO', shards, count: 5, end: 30, shared: 0, leaked: 0 })
   fc.assert(
     fc.property(fc.uniqueArray(fc.nat(999_999), { minLength: 2 }), ([first, ...others]) => {
       const { indices } = resolve(own([others, [first]], { dataset: 'own', classNames: ['a', 'b'] })).config
@@ -41,7 +49,9 @@ it.each([
   ['[[0], [1.5]]', 'shard 1 has 1.5; allowed: whole numbers from 0 to 999999'],
   ['[[-1]]', 'shard 0 has -1'],
   ['[["3"]]', 'shard 0 has "3"'],
-  ['[[3, 4], [5, 3]]', 'shard 1 has the index 3, which shard 0 has already'],
+  ['[[4], [3, 5, 3]]', 'shard 1 has the index 3 twice'],
+  ['[{"train": [1], "test": []}]', 'the test split of shard 0 is []'],
+  ['[{"train": [1], "val": [2], "test": [3]}]', 'shard 0 is {'],
   ['[[3', 'it is no JSON'],
   ['clients.json', 'it is no JSON'],
   [`${'g'.repeat(500)}A`, 'shard 0 has null'],
@@ -128,6 +138,29 @@ describe('of a data set', () => {
   })
 })
 
+it('shards may overlap, and a test split gives the personalized accuracy', async () => {
+  const splits = [
+    { train: upTo(20), test: upTo(7, 100) },
+    { train: upTo(20, 15), test: [0, 200, 201] },
+  ]
+  const { config, notes } = resolve(own(splits, { algorithm: 'local', steps: 60, batchSize: 4, testImages: 50 }))
+  expect(textsOf(notes).join()).toContain('5 indices are in several of them; 1 test indices are also learned from')
+  expect(storedConfig(config).version).toBe(8)
+  const asShard = await loadShard(shapes10, await partitionOf(shapes10, resolve(own([splits[1].test])).config), 0)
+  expect(await loadTestSplit(shapes10, config, 1)).toEqual(asShard)
+  const right: number[] = []
+  await simulate({
+    run: 'r',
+    config,
+    backend: await backendOf('simd'),
+    onEvent(event) {
+      if ('personalizedAccuracy' in event) right.push(Number(event.personalizedAccuracy) * splits[event.rank].test.length)
+    },
+  })
+  expect(right.some(Boolean)).toBe(true)
+  expect(right).toEqual(right.map((count) => expect.closeTo(Math.round(count))))
+})
+
 describe('of own images', () => {
   /** Each has its index as the value of its pixels. That with the index 3 is missing. */
   const indices = Uint32Array.from(upTo(21).filter((index) => index !== 3))
@@ -148,6 +181,18 @@ describe('of own images', () => {
       (await prepare(source, chosen, { found: { parent: JSON.stringify(provenance) } })).notes.join()
     expect(await notesWith(own([upTo(8, 4), upTo(8, 12)]))).toContain('its test images stay the same')
     expect(await notesWith({ workers: 2 })).toContain('These images, or their indices, differ')
+  })
+
+  it('each worker is tested on its own test split', async () => {
+    const { shards } = await prepare(
+      source,
+      own([
+        { train: upTo(6, 4), test: [0, 20] },
+        { train: upTo(6, 8), test: [1] },
+      ]),
+    )
+    const tested = shards.map(({ isTest = [], images }) => [...isTest].flatMap((is, i) => (is ? [images[i * 3_072]] : [])))
+    expect(tested).toEqual([[0, 20], [1]])
   })
 
   it('missing images and tiny shards are refused', async () => {

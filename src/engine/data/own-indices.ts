@@ -4,7 +4,7 @@
  *
  *     readIndices('{"0": [4, 5, 29], "1": [0, 7]}')   // { text: 'ICwB.AO', shards: [[4, 5, 29], [0, 7]], ... }
  *
- * The short form has a dot between shards. Each index is its difference from the one before, as a base64 VLQ like those of source maps: five bits in
+ * The short form has a dot between shards, and a tilde before a shard's test split. Each index is its difference from the one before, as a base64 VLQ like those of source maps: five bits in
  * each character, a sixth if more follow, and the sign in the lowest bit.
  */
 
@@ -20,14 +20,20 @@ const MAX_INDICES_LENGTH = 250_000
 export const MAX_INDICES_FILE_LENGTH = 5_000_000
 
 const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_'
-const EXPECTED = 'a list of indices for each worker, as [[0, 1], [2, 3]] or {"0": [0, 1], "1": [2, 3]}'
+const EXPECTED =
+  'a list of indices for each worker, as [[0, 1], [2, 3]] or {"0": [0, 1], "1": [2, 3]}, or {"train": […], "test": […]} for each'
 
 export interface OwnIndices {
   /** the short form */
   text: string
   /** by rank, each in the order in which it was written */
   shards: readonly (readonly number[])[]
-  /** of all indices */
+  /** by rank; absent if workers have no test splits of their own */
+  tests?: readonly (readonly number[])[]
+  /** how many indices are in several shards, and how many test indices are in any */
+  shared: number
+  leaked: number
+  /** of the indices in all shards */
   count: number
   /** one more than the largest index */
   end: number
@@ -37,46 +43,62 @@ export interface OwnIndices {
 export const readIndices = remembering((text): OwnIndices | string => {
   if (text.length > MAX_INDICES_FILE_LENGTH) return `it has ${text.length} characters; allowed: ${MAX_INDICES_FILE_LENGTH}`
   try {
-    return checked(/^[\w.-]+$/.test(text) ? text.split('.').map(decoded) : listsIn(text))
+    return checked(/^[\w.~-]+$/.test(text) ? text.split('.').map(splitIn) : listsIn(text))
   } catch (error) {
     if (error instanceof TextError) return error.message
     throw error
   }
 })
 
+function splitIn(text: string) {
+  const [train, test, ...more] = text.split('~').map(decoded)
+  return test ? { train, test, ...more } : train
+}
+
+/** A dict or list as Python prints it, also with NumPy's integers and arrays. */
+const fromPython = (text: string) =>
+  text
+    .replaceAll("'", '"')
+    .replace(/np\.u?int\d\d\(|array\(|\)/g, '')
+    .replace(/\b(\d+):/g, '"$1":')
+
 function listsIn(text: string): unknown[] {
   try {
-    const json = parseJsonText(text)
+    const json = parseJsonText(text.includes('"') ? text : fromPython(text))
     return typeof json === 'object' && json !== null ? Object.values(json) : []
   } catch (error) {
     throw error instanceof TextError ? new TextError(`it ${error.message}; allowed: ${EXPECTED}`) : error
   }
 }
 
-function checked(lists: unknown[]): OwnIndices {
-  if (lists.length === 0) throw new TextError(`it has no shards; allowed: ${EXPECTED}`)
-  const shardOf = new Map<number, number>()
-  let end = 0
-  const shards = lists.map((list, rank): number[] => {
-    if (!Array.isArray(list) || list.length === 0) throw new TextError(`shard ${rank} is ${shown(list)}; allowed: ${EXPECTED}`)
-    for (const index of list) {
-      if (!Number.isInteger(index) || index < 0 || index >= MAX_EXAMPLES)
-        throw new TextError(`shard ${rank} has ${shown(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`)
-      const other = shardOf.get(index)
-      if (other !== undefined)
-        throw new TextError(`shard ${rank} has the index ${index}, which shard ${other} has already; allowed: each once`)
-      if (shardOf.set(index, rank).size > MAX_INDICES_LENGTH)
-        throw new TextError(`it has more indices than the ${MAX_INDICES_LENGTH} that are allowed`)
-      end = Math.max(end, index + 1)
-    }
-    return list
-  })
-  const text = shards.map(encoded).join('.')
+function checked(entries: unknown[]): OwnIndices {
+  if (entries.length === 0) throw new TextError(`it has no shards; allowed: ${EXPECTED}`)
+  const areSplit = entries.every((entry) => entry && !Array.isArray(entry) && String(Object.keys(entry).sort()) === 'test,train')
+  const shards = entries.map((entry, rank) => checkedList(areSplit ? Object(entry).train : entry, `shard ${rank}`))
+  const tests = areSplit ? entries.map((entry, rank) => checkedList(Object(entry).test, `the test split of shard ${rank}`)) : undefined
+  const [learned, tested] = [shards.flat(), tests?.flat() ?? []]
+  if (learned.length > MAX_INDICES_LENGTH) throw new TextError(`it has more indices than the ${MAX_INDICES_LENGTH} that are allowed`)
+  const text = shards.map((shard, rank) => encoded(shard) + (tests ? `~${encoded(tests[rank])}` : '')).join('.')
   if (text.length > MAX_INDICES_LENGTH)
     throw new TextError(
-      `its ${shardOf.size} indices take ${text.length} characters in the settings; allowed: ${MAX_INDICES_LENGTH}. Sorted lists take fewer`,
+      `its ${learned.length + tested.length} indices take ${text.length} characters in the settings; allowed: ${MAX_INDICES_LENGTH}. Sorted lists take fewer`,
     )
-  return { text, shards, count: shardOf.size, end }
+  const [seen, shared] = [new Set<number>(), new Set<number>()]
+  for (const index of learned) (seen.has(index) ? shared : seen).add(index)
+  const end = 1 + [...learned, ...tested].reduce((a, b) => Math.max(a, b))
+  return { text, shards, tests, count: learned.length, end, shared: shared.size, leaked: tested.filter((index) => seen.has(index)).length }
+}
+
+function checkedList(list: unknown, what: string): number[] {
+  if (!Array.isArray(list) || list.length === 0) throw new TextError(`${what} is ${shown(list)}; allowed: ${EXPECTED}`)
+  const seen = new Set<number>()
+  for (const index of list) {
+    if (!Number.isInteger(index) || index < 0 || index >= MAX_EXAMPLES)
+      throw new TextError(`${what} has ${shown(index)}; allowed: whole numbers from 0 to ${MAX_EXAMPLES - 1}`)
+    if (seen.has(index)) throw new TextError(`${what} has the index ${index} twice; allowed: each once`)
+    seen.add(index)
+  }
+  return list
 }
 
 function encoded(indices: readonly number[]): string {

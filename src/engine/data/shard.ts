@@ -104,6 +104,12 @@ async function partitionByIndices(dataset: Dataset, own: OwnIndices | null, end:
   return { shardSize: Math.floor(sum(counts.map(sum)) / counts.length), counts, pieces, isScattered: true }
 }
 
+/** The examples on which the user's partition tests a worker; undefined if it names none. */
+export async function loadTestSplit(dataset: Dataset, choice: PartitionChoice, rank: number): Promise<Examples | undefined> {
+  const own = ownIndicesOf(choice)
+  return own?.tests && loadShard(dataset, await partitionByIndices(dataset, { ...own, shards: [own.tests[rank]] }, own.end), 0)
+}
+
 /** The way back: the original record numbers of each shard, in the order in which its worker has them. */
 export async function indicesOfPartition(dataset: Dataset, { pieces }: Partition): Promise<number[][]> {
   const records = await dataset.trainRecords()

@@ -3,8 +3,8 @@
  * way: as WGSL, as calls of SIMD kernels, as tfjs tensors or as ONNX nodes. ReLU and GELU are layers of their own, because engines fuse them with others.
  */
 
-/** `above` is 1 where a > b, and 0 elsewhere. */
-export const binaryOperations = ['add', 'sub', 'mul', 'div', 'min', 'max', 'above'] as const
+/** `above` is 1 where a > b, and 0 elsewhere. `overRoot` is a / sqrt(b). */
+export const binaryOperations = ['add', 'sub', 'mul', 'div', 'min', 'max', 'above', 'overRoot'] as const
 export type BinaryOperation = (typeof binaryOperations)[number]
 
 export type Arithmetic<T> = Record<BinaryOperation, (a: T | number, b: T | number) => T> & { exp(x: T): T }
@@ -30,6 +30,9 @@ const gatedSlope = <T>(m: Arithmetic<T>, s: T, xTimesSlope: T) => m.add(s, m.mul
 const cubic = <T>(m: Arithmetic<T>, x: T, times: number) =>
   m.mul(m.mul(x, 1.5957691216057308), m.add(m.mul(m.mul(x, x), 0.044715 * times), 1))
 
+/** Roots are divisors, so they are at least 1e-12, as in PyTorch's `normalize`. */
+const TINY = 1e-24
+
 /** Each function and its derivative, which at a kink is that of PyTorch. */
 export const activations = {
   relu6: { value: (m, x) => clamp(m, x, 0, 6), slope: (m, x) => between(m, x, 0, 6) },
@@ -49,6 +52,11 @@ export const activations = {
     value: (m, x) => m.mul(x, sigmoid(m, cubic(m, x, 1))),
     slope: (m, x) => gatedSlope(m, sigmoid(m, cubic(m, x, 1)), cubic(m, x, 3)),
   },
+  sqrt: {
+    value: (m, x) => m.div(1, m.overRoot(1, m.max(x, TINY))),
+    slope: (m, x) => m.overRoot(m.mul(m.above(x, TINY), 0.5), m.max(x, TINY)),
+  },
+  reciprocal: { value: (m, x) => m.div(1, x), slope: (m, x) => m.div(-1, m.mul(x, x)) },
   linear: { value: (m, x, [factor, offset]) => m.add(m.mul(x, factor), offset), slope: (m, x, [factor]) => m.add(m.mul(x, 0), factor) },
 } satisfies Record<string, { value: Formula; slope: Formula }>
 

@@ -46,6 +46,8 @@ export class ModelBuilder {
   private stateSize = 0
   private dropouts = 0
   private normalizes?: Model['normalizes']
+  /** The names of the next tensors, in place of the layer's own. A parameter whose name is taken is tied to the earlier one. */
+  names: string[] = []
   readonly input: Wire
 
   constructor(
@@ -94,8 +96,8 @@ export class ModelBuilder {
    * @param over as in `Model.normalizes`
    */
   batchNorm(name: string, x: Wire, over: 'batch' | 'parts' = 'batch', { epsilon = EPSILON, follow = FOLLOW[over] } = {}): Wire {
-    check(name, follow > 0 && follow <= 1, `the momentum is ${follow}; allowed: above 0, up to 1`)
-    this.normalizes = over
+    check(name, follow >= 0 && follow <= 1, `the momentum is ${follow}; allowed: 0 to 1`)
+    if (follow > 0) this.normalizes = over
     const channels = this.width(x)
     const affine = this.affine(name, channels, over === 'parts' ? 0 : 1)
     const mean = this.slot(`${name}.mean`, channels, 0)
@@ -363,14 +365,21 @@ export class ModelBuilder {
     return this.node(name, { op: 'whiten', filters }, [x], [height, width, out])
   }
 
-  private slot(name: string, size: number, value: number): StateSlot {
+  private slot(usual: string, size: number, value: number): StateSlot {
+    const name = this.names.shift() ?? usual
     const slot = { name, offset: this.stateSize, size, value }
     this.state.push(slot)
     this.stateSize += size
     return slot
   }
 
-  private parameter(name: string, shape: number[], init: Init, rate = 1): Parameter {
+  parameter(usual: string, shape: number[], init: Init = zero, rate = 1): Parameter {
+    const given = this.names.shift()
+    const [name, tied] = [given ?? usual, given && this.parameters.find(({ name }) => name === given)]
+    if (tied) {
+      check(name, String(tied.shape) === String(shape), `is used with the shapes ${tied.shape} and ${shape}`)
+      return Object.assign(tied, { isTied: true })
+    }
     const size = product(shape)
     const parameter = { name, shape, offset: this.size, size, init, ...(rate !== 1 && { rate }) }
     this.parameters.push(parameter)

@@ -3,18 +3,21 @@
  *
  *     const grouped = withGroups(model, { personal: 'head', frozen: 'stage1' })
  *
- * The parameter vector of such a model is [shared | personal | frozen], and its state [shared | personal]. Frozen layers with large tensors are not in it,
+ * The parameter vector of such a model is [shared | personal | frozen], and its state likewise. Frozen layers with large tensors are not in it,
  * but in the model's `base`, of which a device has one copy. Files always have the layout of the model without groups.
  */
 
 import { LabError } from '../base/errors.ts'
 import { sum } from '../base/sums.ts'
+import { hasFixedTensors } from './imported.ts'
 import type { Group, Layer, Model, Node, Parameter, StateSlot } from './types.ts'
 
 /** Each is `none`, or presets and patterns with commas between them. */
-export type GroupChoice = Record<Group, string>
+export type GroupChoice = Record<Group, string> & { layers?: string }
 
-export const hasGroups = ({ personal, frozen }: GroupChoice): boolean => personal !== 'none' || frozen !== 'none'
+export const hasFrozen = ({ frozen, layers }: GroupChoice): boolean => frozen !== 'none' || hasFixedTensors(layers)
+
+export const hasGroups = (choice: GroupChoice): boolean => choice.personal !== 'none' || hasFrozen(choice)
 
 /** The tensors of a layer, or of an operation of a plan. */
 export const parametersIn = (layer: object): Parameter[] =>
@@ -79,6 +82,7 @@ const known = new WeakMap<Model, Map<string, Model>>()
 export function withGroups(model: Model, choice: GroupChoice): Model {
   if (!hasGroups(choice)) return model
   const [personal, frozen] = [tensorsChosenBy(model, choice.personal), tensorsChosenBy(model, choice.frozen)]
+  for (const name of model.fixed ?? []) frozen.add(name)
   const key = JSON.stringify([choice.personal, choice.frozen])
   const byChoice = known.get(model) ?? new Map<string, Model>()
   const grouped =
@@ -90,22 +94,25 @@ export function withGroups(model: Model, choice: GroupChoice): Model {
 /** Layers whose kernels can pass a gradient on without computing one for their tensors. */
 const skippingOps: readonly Layer['op'][] = ['conv', 'dense', 'layer-norm']
 
-/** Lays a model out by groups. Running statistics are personal if the bias of their layer is. */
+/** Lays a model out by groups. Running statistics are personal if the bias of their layer is. Tensors that no layer uses are left out. */
 export function regrouped(model: Model, groupOf: (tensor: string) => Group | undefined): Model {
   const [base, parameters, state]: [Parameter[], Parameter[], StateSlot[]] = [[], [], []]
   let isBehindTrained = false
-  const nodes = model.nodes.map((node): Node => {
+  const layers = structuredClone(model.nodes.map(({ layer }) => layer))
+  const nodes = model.nodes.map((node, i): Node => {
     if (parametersIn(node.layer).some(({ isBase }) => isBase)) return node
-    const layer = structuredClone(node.layer)
+    const layer = layers[i]
     const own = parametersIn(layer)
     for (const tensor of own) tensor.group = groupOf(tensor.name)
     isBehindTrained ||= own.some(isTrained)
-    if (own.some(isTrained) || !(skippingOps.includes(layer.op) || (layer.op === 'tokens' && !isBehindTrained))) parameters.push(...own)
+    const canSkip = skippingOps.includes(layer.op) || (layer.op === 'tokens' && !isBehindTrained)
+    if (!canSkip || own.some((tensor) => isTrained(tensor) || tensor.isTied))
+      parameters.push(...own.filter((tensor) => !parameters.includes(tensor)))
     else base.push(...own.map((tensor) => Object.assign(tensor, { isBase: true })))
     if (layer.op === 'whiten') state.push(layer.filters)
     if (layer.op === 'batch-norm')
       for (const slot of [layer.mean, layer.variance])
-        state.push(Object.assign(slot, layer.bias.group === 'personal' && { group: 'personal' }))
+        state.push(Object.assign(slot, layer.bias.group === 'personal' && { group: 'personal' }, layer.follow === 0 && { group: 'frozen' }))
     return { ...node, layer }
   })
   const baseSize = layOut(base, model.base?.size)

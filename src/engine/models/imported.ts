@@ -22,8 +22,9 @@ const epsilon = z.number().positive()
 const pair = z.array(count.max(256)).length(2)
 const window = { kernel: pair, stride: pair, pad: z.array(whole.min(0).max(256)).length(4) }
 
+const tensorName = z.string().min(1).max(200)
 /** A tensor of the state_dict: its name, its shape there, and the order in which the lab keeps its axes, if that is another. */
-const tensor = z.tuple([z.string().min(1).max(200), counts, z.array(whole.min(0).max(7)).max(8).optional()])
+const tensor = z.tuple([tensorName, counts, z.array(whole.min(0).max(7)).max(8).optional()])
 const step = <const Ops extends readonly string[], Own extends z.ZodRawShape>(ops: Ops, own: Own) =>
   z.strictObject({ op: z.literal(ops), from: z.array(whole.min(0)).min(1), tensors: z.array(tensor).max(4).optional(), ...own })
 
@@ -35,7 +36,7 @@ const stepSchema = z.discriminatedUnion('op', [
   step(['group-norm'], { epsilon, groups: count }),
   step(['layer-norm'], { epsilon }),
   step(['activation'], {
-    fn: z.enum(['relu6', 'leaky-relu', 'sigmoid', 'silu', 'tanh', 'hard-swish', 'hard-sigmoid', 'gelu-tanh']),
+    fn: z.enum(['relu6', 'leaky-relu', 'sigmoid', 'silu', 'tanh', 'hard-swish', 'hard-sigmoid', 'gelu-tanh', 'sqrt', 'reciprocal']),
     slope: z.number().optional(),
   }),
   step(['linear'], { factor: z.number(), offset: z.number() }),
@@ -56,6 +57,12 @@ const graphSchema = z.strictObject({
     .literal('dataset')
     .or(z.strictObject({ mean: perChannel, std: perChannel.refine((std) => std.every((one) => one > 0)) })),
   steps: z.array(stepSchema).min(1).max(IMPORT_LIMITS.steps),
+  /** tensors of steps that are never trained: buffers, constants, and parameters without `requires_grad` */
+  frozen: z.array(tensorName).optional(),
+  /** tensors of the state_dict that no step has, and which only return to it */
+  kept: z.array(tensor).optional(),
+  /** further names of a tensor in the state_dict, each with the name that it has here */
+  aliases: z.array(z.tuple([tensorName, tensorName])).optional(),
 })
 
 /** The inputs of a step are numbers of earlier ones, counted from 1. The images are 0. */
@@ -72,6 +79,9 @@ export const normalizations: Record<string, LayerGraph['normalization']> = {
 /** Layers that people write themselves are a list. */
 export const isImported = ({ model, layers }: { model?: string; layers?: string }): boolean =>
   model === 'own-layers' && layers?.startsWith('{') === true
+
+/** Quotation marks in names are escaped, so this needs no parsing. */
+export const hasFixedTensors = (layers = ''): boolean => /"(frozen|kept)"\s*:/.test(layers)
 
 /** Whether what somebody has given as the model is the path of such a file. */
 export const isOnnxFile = (model: unknown): model is string => typeof model === 'string' && /\.onnx$/i.test(model)
@@ -97,36 +107,58 @@ export function readLayerGraph(json = ''): LayerGraph {
 /** Only the name of the file, with which a graph begins. */
 export const withoutSteps = (json: string): string => json.replace(/,"normalization":.*/s, '}')
 
-/** The step that gives the classes: the last one with tensors. */
-export const headOfGraph = ({ steps }: LayerGraph): Step | undefined => steps.findLast(({ tensors }) => tensors)
+/** Each tensor once, in the order in which their values travel. */
+export const tensorsOfGraph = ({ steps, kept = [] }: Pick<LayerGraph, 'steps' | 'kept'>): OriginalTensor[] => [
+  ...new Map([...steps.flatMap(({ tensors = [] }) => tensors), ...kept].map((tensor) => [tensor[0], tensor])).values(),
+]
+
+type Head = Extract<Step, { out: number }>
+
+/** The step that gives the classes: the last Linear or Conv2d. */
+export const headOfGraph = ({ steps }: Pick<LayerGraph, 'steps'>): Head | undefined => steps.findLast((step) => 'out' in step)
+
+/** A single logit z stands for the two logits 0 and z, whose cross-entropy is the binary one. */
+export const classesOfHead = ({ out }: Head): number => Math.max(2, out)
 
 /** The head gets an output for each class of the data. @throws LabError `model` */
 export function importedModel({ imageShape, classes }: DataShape, extras: ModelExtras): Model {
   const graph = readLayerGraph(extras.layers)
-  const head = headOfGraph(graph)
+  const { file, frozen = [], kept = [] } = graph
   const g = new ModelBuilder(imageShape, { biasRate: extras.biasRate })
   const wires = [fittedImages(g, graph, extras.pixels)]
-  const place = head ? graph.steps.indexOf(head) : graph.steps.length
-  const resized = (step: Step): Step =>
-    'out' in step
-      ? { ...step, out: classes }
-      : step.op === 'reshape' && step.shape.length > 0
-        ? { ...step, shape: step.shape.with(-1, classes) }
-        : step
-  for (const [i, step] of graph.steps.entries()) wires.push(addStep(g, i < place ? step : resized(step), wires))
-  const model = { ...g.build('own-layers'), extras }
-  const output = g.shapeOf(wires[wires.length - 1])
-  if (String(output) !== String(classes))
-    throw refusal(`${graph.file} gives ${output.join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`)
+  for (const step of withClasses(graph, classes)) {
+    g.names = (step.tensors ?? []).map(([name]) => name)
+    wires.push(addStep(g, step, wires))
+  }
+  let logits = wires[wires.length - 1]
+  if (String(g.shapeOf(logits)) === '1') logits = g.crop('both logits', logits, { from: [-1], step: [1], shape: [2] })
+  if (String(g.shapeOf(logits)) !== String(classes))
+    throw refusal(
+      `${file} gives ${g.shapeOf(logits).join(' x ')} values for an image, and no last layer can be resized to ${classes} classes`,
+    )
+  for (const [name, shape] of kept) g.parameter(name, [productOf(shape)])
+  const fixed = [...frozen, ...kept.map(([name]) => name)]
+  const model = { ...g.build('own-layers'), extras, fixed }
   checkSize(model)
-  // The builder lays tensors out in the order of the steps. BatchNorm's last two are state.
-  const tensors = graph.steps.map(({ tensors = [] }) => tensors.map(([name]) => name))
-  const names = [...tensors.flatMap((own) => own.slice(0, 2)), ...tensors.flatMap((own) => own.slice(2))]
-  const places = [...model.parameters, ...model.state]
-  if (places.length !== names.length || new Set(names).size < names.length)
-    throw refusal('its steps do not name each of their tensors once')
-  for (const [i, place] of places.entries()) place.name = names[i]
+  const names = new Set(tensorsOfGraph(graph).map(([name]) => name))
+  if (![...model.parameters, ...model.state].every(({ name }) => names.delete(name)) || names.size > 0)
+    throw refusal('its steps do not name each of their tensors, or several share running statistics')
+  if (model.parameters.every(({ name }) => fixed.includes(name))) throw refusal('none of its tensors has requires_grad')
   return model
+}
+
+function withClasses({ file, steps, frozen = [] }: LayerGraph, classes: number): Step[] {
+  const head = headOfGraph({ steps })
+  if (!head || classesOfHead(head) === classes) return steps
+  const place = steps.indexOf(head)
+  if (head.tensors?.some(([name]) => frozen.includes(name)) || steps.slice(place + 1).some(({ tensors }) => tensors))
+    throw refusal(
+      `${file} has ${classesOfHead(head)} classes and the data ${classes}; a head can only start fresh if it is trained and comes last`,
+    )
+  return steps.map((step, i) => {
+    if (step === head) return { ...head, out: classes }
+    return i > place && step.op === 'reshape' && step.shape.length > 0 ? { ...step, shape: step.shape.with(-1, classes) } : step
+  })
 }
 
 /** Nothing has been allocated so far: a model is only a description. */

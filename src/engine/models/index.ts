@@ -88,7 +88,7 @@ export function buildModel(name: ModelName, data: DataShape, extras: ModelExtras
 
 /** The weights inside a model as matrices [inputs, outputs]: those of convolutions and dense layers, without the last layer's. By default the shared ones. */
 export function innerMatrices({ nodes }: Model, group?: Group): Matrix[] {
-  return nodes
+  const matrices = nodes
     .slice(
       0,
       nodes.findLastIndex(({ layer }) => 'weight' in layer),
@@ -99,4 +99,6 @@ export function innerMatrices({ nodes }: Model, group?: Group): Matrix[] {
       const columns = shape[shape.length - 1]
       return [{ offset, rows: size / columns, columns }]
     })
+  // Tied weights count once.
+  return [...new Map(matrices.map((matrix) => [matrix.offset, matrix])).values()]
 }

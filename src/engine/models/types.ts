@@ -27,6 +27,8 @@ export interface Parameter {
   /** how many times as fast as others it learns: its gradient is multiplied by this; 0: it never changes; absent: 1 */
   rate?: number
   group?: Group
+  /** whether several layers use it */
+  isTied?: boolean
   /** whether `offset` is in the model's base instead */
   isBase?: boolean
   /** only in a plan: whether it is read from the vector of folded parameters instead, at the same offset (`Fold` in plan/operations.ts) */
@@ -87,7 +89,8 @@ export type Layer =
   | { op: 'evo-norm'; groups: number; epsilon: number; scale: Parameter; bias: Parameter }
   /**
    * Normalizes each channel over the batch and all positions. Training divides by the batch's standard deviation (variance over the count n) and
-   * updates the running statistics (variance over n - 1), which become (1 - follow) old + follow new. Evaluation uses the running statistics.
+   * updates the running statistics (variance over n - 1), which become (1 - follow) old + follow new. Evaluation uses the running statistics, and so does
+   * training if `follow` is 0, like a module in PyTorch's `eval()`.
    */
   | { op: 'batch-norm'; epsilon: number; follow: number; scale: Parameter; bias: Parameter; mean: StateSlot; variance: StateSlot }
   /** over the last axis */
@@ -162,6 +165,8 @@ export interface Model {
   /** number of parameters */
   size: number
   parameters: Parameter[]
+  /** the names of parameters that are frozen whatever the settings say */
+  fixed?: string[]
   base?: Base
   /**
    * Over which images batch normalization computes its statistics in training: all of a batch, or each of the parts into which it is divided

@@ -1,3 +1,4 @@
+import { parametersIn } from '../models/groups.ts'
 import type { Layer, Model, Node } from '../models/types.ts'
 import type { Fold } from './operations.ts'
 
@@ -56,10 +57,10 @@ export function folded(steps: FusedStep[]): FusedStep[] {
   const merged = new Set<FusedStep>()
   const all = steps.map((step): FusedStep => {
     const [norm, [input]] = [step.node.layer, step.inputs]
-    if (norm.op !== 'batch-norm' || norm.scale.isBase || used.indexOf(input) !== used.lastIndexOf(input)) return step
+    if (norm.op !== 'batch-norm' || used.indexOf(input) !== used.lastIndexOf(input)) return step
     const before = steps.find(({ output }) => output === input)
     const conv = before?.node.layer
-    if (!before || conv?.op !== 'conv' || conv.weight.isBase) return step
+    if (!before || conv?.op !== 'conv' || [conv, norm].flatMap(parametersIn).some(({ isBase, isTied }) => isBase || isTied)) return step
     merged.add(before)
     const { scale, bias, mean, variance, epsilon } = norm
     const layer = { ...conv, weight: { ...conv.weight, isFolded: true }, bias: { ...bias, isFolded: true } }

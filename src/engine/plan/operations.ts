@@ -116,6 +116,8 @@ export type Operation =
   | ({ op: 'fold' } & Fold)
   /** replaces the gradient of filter' by that of the filter, and writes that of the scale */
   | ({ op: 'fold-gradient' } & Fold)
+  /** copies the gradient of a parameter aside, or adds that copy to it */
+  | { op: 'tied-gradient'; parameter: Parameter; aside: Region; adds: boolean }
   /** normalizes each of the rows [rows, columns]; statistics [rows, 2] */
   | ({ op: 'layer-norm' } & LayerNorm)
   | ({ op: 'layer-norm-gradient'; dy: Region; addend: Region | null; dx: Region } & LayerNorm)

@@ -64,7 +64,7 @@ const rules: { [K in Layer['op']]: Rule<LayerOf<K>> } = {
   'batch-norm'(p, placed) {
     const { layer, name } = placed
     const norm = normOf(p, placed, p.region(`${name} statistics`, 2 * layer.scale.size))
-    const from = p.mode === 'training' ? 'batch' : 'running'
+    const from = p.mode === 'training' && layer.follow > 0 ? 'batch' : 'running'
     p.emit({
       op: 'batch-norm',
       from,
@@ -281,7 +281,8 @@ export function writeLayer(p: PlanWriter, placed: PlacedLayer): WrittenLayer {
   const learns =
     parametersIn({ ...layer, ...placed.fold }).some(isTrained) || [...inputs, residual].some((input) => input && p.needsGradient(input))
   if (!learns && layer.op !== 'input') p.constant(written.output)
-  return written
+  const tied = parametersIn(layer).filter(({ isTied }) => isTied)
+  return { ...written, backward: (dOutput) => p.accumulating(tied, () => written.backward(dOutput)) }
 }
 
 function windowOf({ batch }: PlanWriter, { layer, inputShape, shape }: PlacedLayer<Layer & SlidingWindow>): WindowShape {

@@ -1,4 +1,4 @@
-import type { Mode } from '../models/types.ts'
+import type { Mode, Parameter } from '../models/types.ts'
 import { type Operation, type Region, regionsOf } from './operations.ts'
 
 /** What a plan computes: loss and gradient, the same with the gradient of the images, loss and accuracy, or only the output of the last node. */
@@ -14,6 +14,8 @@ export class PlanWriter {
   private readonly gradients = new Map<Region, Region>()
   /** values whose gradient is not needed: images, and what is computed from them without trained parameters */
   private readonly constants = new Set<Region>()
+  /** tied parameters whose gradient a later layer has written */
+  private readonly begun = new Set<Parameter>()
 
   constructor(
     readonly batch: number,
@@ -60,6 +62,17 @@ export class PlanWriter {
       this.emit(operation(gradient))
       return this.sum(gradient, addend)
     })
+  }
+
+  /** Operations overwrite the gradients of their parameters. So what other layers have given to tied ones is put aside, and added afterwards. */
+  accumulating(tied: Parameter[], write: () => void): void {
+    const aside = tied
+      .filter((parameter) => this.begun.has(parameter))
+      .map((parameter) => ({ op: 'tied-gradient' as const, parameter, aside: this.region(`d ${parameter.name}`, parameter.size) }))
+    for (const operation of aside) this.emit({ ...operation, adds: false })
+    write()
+    for (const operation of aside) this.emit({ ...operation, adds: true })
+    for (const parameter of tied) this.begun.add(parameter)
   }
 
   /** Returns the gradient before the ReLU that has written y. A convolution that computes dy for y alone masks it on the way, which saves a pass. */

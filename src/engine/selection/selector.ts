@@ -6,6 +6,8 @@
  *     backend.choice.reason  // what was chosen, and what was ruled out
  */
 
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { chooseBackend, hasSimd, isWgsl } from '../backends/choose.ts'
 import { RELAPSE_MS } from '../backends/gpu.ts'
 import { openBackend } from '../backends/index.ts'
@@ -116,6 +118,8 @@ export class BackendSelector {
       workers,
       ...(workload.preferInt16 ? ['int16'] : []),
       ...(model.base ? [model.base.size] : []),
+      // The same weights can be exported for images of any size.
+      ...(model.extras.layers ? [bytesToHex(sha256(utf8ToBytes(model.extras.layers)))] : []),
     ])
     let tuning = await this.remembered(key)
     const cpuMs = tuning?.cpuMs ?? (await cpuStepMs(await this.cpu(workload), workload))

@@ -94,6 +94,8 @@ export type DataFacts = {
   ownerCount: number
   /** whether the files give a test set that the run keeps; `count` is then that of the training examples */
   hasTestSet?: boolean
+  /** as the setting, once they have been measured */
+  imageStatistics?: string
 } & (
   | { modality: 'images' | 'text'; classNames: string[]; count: number }
   | {

@@ -23,7 +23,7 @@ import {
   scriptDefaults,
   withDerived,
 } from './layers.ts'
-import { dataRecipe, textOptimizer } from './recipes/data.ts'
+import { dataRecipe, ownImages, textOptimizer } from './recipes/data.ts'
 import { modelRecipe } from './recipes/model.ts'
 import { namedChoices, namedEvaluations, namedTuning } from './recipes/named.ts'
 import { ownTrainImages, ownWorkers } from './recipes/own-files.ts'
@@ -152,6 +152,7 @@ const stages: readonly Stage[] = [
   namedTuning,
   implied,
   modelRecipe,
+  ownImages,
   forWorkers,
   forStragglers,
   ownTrainImages,

@@ -95,8 +95,8 @@ export interface OwnGraph {
   text: string
   links: Graph
   matrix: MixingMatrix
-  /** whether it is an edge list with weights, in whose place it has Metropolis weights */
-  hasUnusedWeights: boolean
+  /** how it was understood, where that may surprise */
+  remarks: string[]
   isSymmetric: boolean
   /** the highest of a few bounds below which the matrix has no eigenvalue */
   eigenvalueFloor: number

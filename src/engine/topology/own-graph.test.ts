@@ -28,9 +28,18 @@ describe('an edge list', () => {
     ['with other data', "0 1 {'color': '#f00', 'weight': 1}\n1 2 green", false],
     ['with weights in dicts', "0 1 {'weight': 7, 'color': 'green'}\n1 2 {'weight': np.float64(0.5)}", true],
     ['with weights in a column', '0 1 7\n1 2 0.5', true],
+    ['after the number of nodes', '3\n0 1\n1 0\n1 2\n2 1\n', false],
+    ['of pandas', ',source,target\n0,0,1\n1,1,2', false],
+    ['of pandas without an index', 'source,target,weight\n0,1,2.5\n1,2,1.0', true],
+    ['as an adjacency list', '#-c\n# GMT\n0 1\n1 2\n2\n', false],
+    ['as an adjacency matrix', '0 1 0\n1 0 1\n0 1 0', false],
+    ['as a weighted one', '0 4 0\n4 0 2\n0 2 0', true],
+    ['as one of pandas', ',a,b,c\na,0.0,1.0,0.0\nb,1.0,0.0,1.0\nc,0.0,1.0,0.0', false],
+    ['as one of pandas without an index', '0,1,2\n0,1,0\n1,0,1\n0,1,0', false],
     ['with an edge twice, and a loop', '0 1;1 0;1 1;2 1', false],
   ])('%s is the chain, bitwise', (_, text, hasUnusedWeights) => {
-    expect(read(text)).toMatchObject({ matrix: mixingMatrix('chain', 3), links: [[1], [0, 2], [1]], hasUnusedWeights })
+    expect(read(text)).toMatchObject({ matrix: mixingMatrix('chain', 3), links: [[1], [0, 2], [1]] })
+    expect(read(text).remarks.join().includes('weights of its edges')).toBe(hasUnusedWeights)
     expect(read(read(text).text)).toEqual(read(text))
   })
 
@@ -56,6 +65,26 @@ it('a matrix may be directed, and its rows sum to 1 even if its digits do not', 
   expect(read(read('1.0').text).matrix).toEqual([[1]])
 })
 
+it.each(['0 1\n1 2\n2 0\n0 2', '0 1 2\n1 2\n2 0', '0 1 1\n0 0 1\n1 0 0', '0>1;0>2;1>2;2>0'])('%j stays directed', (text) => {
+  const { links, matrix, remarks } = read(text)
+  expect([links, remarks]).toEqual([[[1, 2], [2], [0]], [expect.stringContaining('read as a directed graph')]])
+  for (const j of [0, 1, 2]) expect(matrix[0][j] + matrix[1][j] + matrix[2][j]).toBeCloseTo(1, 8)
+  expect(read(read(text).text)).toEqual(read(text))
+})
+
+it('edges that may be directed, and stored ones, count in both directions with a note', () => {
+  for (const text of ['0 1\n1 2\n2 0', '0 1;1 2;2 0;0 2'])
+    expect(read(text)).toMatchObject({ isSymmetric: true, remarks: [expect.stringContaining('both directions')] })
+  expect(read('# directed\n0 1\n1 2\n2 0').matrix).toEqual(read(directed).matrix)
+})
+
+it('weights with few digits are scaled', () => {
+  expect(read('0.33,0.33,0.33\n'.repeat(3))).toMatchObject({
+    isSymmetric: true,
+    matrix: Array(3).fill(Array(3).fill(expect.closeTo(1 / 3, 9))),
+  })
+})
+
 it('the spectral gap and the bound of the eigenvalues agree with a solver', () => {
   const extra = fc.array(fc.tuple(fc.nat(7), fc.nat(7)), { maxLength: 3 })
   fc.assert(
@@ -79,7 +108,10 @@ it.each([
   ['0 1 {} 1 2 {}', 'line 1 is'],
   ['0 1 1 2 2 3', 'row 0 has 6 entries; allowed: 1'],
   ['0 1\n1 99999999999', 'line 2 has the node 99999999999; allowed: 0 to 127'],
-  [',0,1\n0,0.5,0.5\n1,0.5,0.5', 'a matrix that has no header'],
+  ['4\n0 1\n1 2', 'its first line says 4 nodes, and its edges have 3'],
+  ['0>1;1>2', 'allowed: a strongly connected graph'],
+  ['0>1;1 0', '1 of its 2 edges have a >'],
+  ['0 1 0\n1 0 0\n0 0 0', 'node 2 has no neighbor'],
   ['0.5,0.5\n0.5,0.4', 'row 1 sums to 0.9; allowed: a doubly stochastic matrix'],
   ['0.5,0.5\n0.9,0.1', 'column 0 sums to 1.4'],
   ['0.5,0.5\n1.5,-0.5', 'row 1 has "1.5" in column 0; allowed: weights from 0 to 1'],

@@ -29,7 +29,7 @@ export async function calibrate(parts: CalibrationParts, at: Vector): Promise<vo
   if (!state) return
   const values = await state.read()
   for (const { layer, inputs } of model.nodes) {
-    if (layer.op !== 'batch-norm') continue
+    if (layer.op !== 'batch-norm' || layer.follow === 0) continue
     const channels = layer.mean.size
     const moments = await momentsOf(upTo(model, inputs[0]), at, values, channels, parts)
     if (layer.mean.group !== 'personal') await parts.average(moments)

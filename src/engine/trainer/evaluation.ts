@@ -40,8 +40,8 @@ export interface EvaluatorParts extends JointTestParts {
   keepsOwnState?: boolean
   /** on how many of the first test images a worker tests its own model; absent: on all */
   mostAlone?: number
-  /** this worker's distribution: its examples of each class, and with feature skew the test images as it would see them */
-  local?: { counts: readonly number[]; test?: Examples }
+  /** this worker's distribution: its examples of each class, and with feature skew the test images as it would see them; or a test split of its own */
+  local?: { counts: readonly number[]; test?: Examples; split?: Examples }
   /** the model with which the run began, from which distances are measured; absent: they are not */
   start?: Float32Array
   /** from a saved worker: the models of its last evaluation */
@@ -136,9 +136,12 @@ export class Evaluator {
     const isWhole = count === test.labels.length
     const score = await scoreOf(parts, model, 0, count)
     const skewed = local?.test ? await scoreOf(parts, model, 0, count, local.test) : score
+    const ofSplit = local?.split && (await scoreOf(parts, model, 0, local.split.labels.length, local.split))
     const personalizedAccuracy =
       local && this.classifies
-        ? reweightedAccuracy(metricsOf(parts, skewed).classAccuracy, supportOf(skewed.confusion, classes), local.counts)
+        ? ofSplit
+          ? metricsOf(parts, ofSplit).accuracy
+          : reweightedAccuracy(metricsOf(parts, skewed).classAccuracy, supportOf(skewed.confusion, classes), local.counts)
         : null
     // The images of the strip may not be among the first.
     const ofStrip = isWhole ? predictionsAt(score, strip) : await scoreOf(parts, model, 0, strip.length, examplesAt(test, strip))

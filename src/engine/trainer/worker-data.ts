@@ -23,7 +23,7 @@ export interface WorkerData extends DataShape {
   /** counts[worker][class]. A worker that knows only its own counts has 0 for the others. */
   counts: number[][]
   /** As in EvaluatorParts. */
-  local?: { counts: number[]; test?: Examples }
+  local?: { counts: number[]; test?: Examples; split?: Examples }
   /** Checksum of what must be the same for all workers. */
   checksum: number
   /** What a page shows in place of `shard` and `test`; null if it may show nothing. */

@@ -13,6 +13,8 @@ import {
 import { classesAmong, examplesFor, knownAmong, type OwnData, ownData } from '../../extras/own-data/library/data.ts'
 import { controls } from '../../extras/own-data/library/rows.ts'
 import { prepare, type Source } from '../../extras/own-data/pipeline/prepare.ts'
+import { imageFor } from '../../extras/own-data/pipeline/scale.ts'
+import { type Sampler, sampleOf } from '../../extras/own-data/pipeline/statistics.ts'
 import { tableSource } from '../../extras/own-data/pipeline/table-source.ts'
 import { fitTables } from '../../extras/own-data/tables/fit.ts'
 import { outlineOf } from '../../extras/own-data/tables/outline.ts'
@@ -116,7 +118,17 @@ function sourceOf(all: readonly OwnData[], areShards: boolean): Source {
   if (first.modality !== 'tabular') {
     const labels = all.flatMap((one) => ('labels' in one ? one.labels : []))
     const count = labels.length + sum(all.map((one) => ('passages' in one ? one.passages.length / PASSAGE_BYTES : 0)))
-    return { modality: first.modality, classNames: classesAmong(labels), count, ownerCount: areShards ? all.length : 0, notes: [], load }
+    const sample: Sampler = (shape) =>
+      sampleOf(all.flatMap((one) => ('pictures' in one ? one.pictures : []))).map((pixels) => imageFor(pixels, shape))
+    return {
+      modality: first.modality,
+      classNames: classesAmong(labels),
+      count,
+      ownerCount: areShards ? all.length : 0,
+      notes: [],
+      load,
+      sample,
+    }
   }
   const tables = all.flatMap((one) => ('table' in one ? [one.table] : []))
   const { wanted, problem, outside, leftOut } = fitTables(

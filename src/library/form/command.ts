@@ -65,7 +65,7 @@ export function repetitionOf(run: PastRun, { evaluations = false } = {}): Repeti
 }
 
 /** Names the file of an imported model in place of its graph. */
-function withOnnxFile(draft: Draft, { config }: PastRun): Draft {
+export function withOnnxFile(draft: Draft, { config }: PastRun): Draft {
   if (!isImported(config)) return draft
   const { file, normalization } = readLayerGraph(config.layers)
   const own = normalization !== 'dataset' && { normalization: `${normalization.mean}/${normalization.std}` }

@@ -91,7 +91,7 @@ describe('drafts', () => {
   it('have the size of own images as a number, and say which there are', () => {
     const own = { dataset: 'own', classNames: 'cat, dog' }
     expect(checkDraft({ ...own, pictureSize: '64' }).config?.pictureSize).toBe(64)
-    expect(checkDraft({ ...own, pictureSize: '48' }).issues).toEqual({ pictureSize: 'got "48"; allowed: 32, 64' })
+    expect(checkDraft({ ...own, pictureSize: '225' }).issues).toEqual({ pictureSize: expect.stringMatching(/225.*224/) })
     expect(checkDraft({ pictureSize: '64' }).config?.pictureSize, 'other images are not scaled').toBe(32)
   })
 

@@ -133,7 +133,6 @@ const optionLabels: Record<string, string> = {
 export const optionLabel = (option: string, path?: string): string => {
   if (path === 'recipe') return namedRecipes[option as RecipeName]?.title ?? option
   if (path === 'valueBits') return `${option}-bit values`
-  if (path === 'pictureSize') return `${option} x ${option} pixels`
   return Object.hasOwn(optionLabels, option) ? optionLabels[option] : option
 }
 

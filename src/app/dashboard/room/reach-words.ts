@@ -7,7 +7,8 @@ export interface FindingText {
   command?: string
 }
 
-const startRelay = 'npm start -- --relay'
+// With `npm start`, PowerShell would lose the flags.
+const startRelay = 'node scripts/start.mjs --relay'
 
 /** “Why can’t we connect?”, for people who have never heard of what is behind it. */
 export const reachTexts = {
@@ -76,7 +77,7 @@ export const reachTexts = {
     },
     'needs-relay': {
       says: 'The networks keep these devices apart.',
-      do: 'The lab can pass the data on. On the computer that runs it, stop it (Ctrl-C) and start it with',
+      do: 'On a Mac, allow the browser under System Settings, Privacy & Security, Local Network. Otherwise the lab can pass the data on. On the computer that runs it, stop it (Ctrl-C) and start it with',
       command: startRelay,
     },
     blocked: {
@@ -87,7 +88,7 @@ export const reachTexts = {
     'only-here': {
       says: 'Only tabs on this computer can join: the lab was started for it alone.',
       do: 'To let phones and other computers in, stop it (Ctrl-C) and start it with',
-      command: 'npm start -- --lan',
+      command: 'node scripts/start.mjs --lan',
     },
     alone: {
       says: 'This device is ready, but nobody else is in this room.',

@@ -22,6 +22,7 @@ const choiceFields = [
   'dataset',
   'classNames',
   'pictureSize',
+  'imageStatistics',
   'table',
   'trainImages',
   'heldOutImages',

@@ -64,8 +64,8 @@ export function mixedCopies(memory: Memory, of = '', start?: Vector): MixedCopie
 
 /**
  * Public copies for a changing W, where a sum mixed with an old W is useless. There is one copy for each worker that was ever a neighbor. When
- * two workers meet again, each sends the increments that the other has missed, or all of h if that is shorter. A copy is bitwise equal to its
- * original.
+ * two workers meet again, each sends the increments that the other has missed, or all of h if that is shorter. A copy equals its original,
+ * bitwise unless only one of them was decoded on a GPU.
  */
 export function separateCopies(memory: Memory, of = '', start?: Vector): PublicCopies {
   const own = memory.vector(`own copy${of}`, start)

@@ -33,6 +33,8 @@ const definitions: Record<ActivationName, [value: (x: number) => number, kinks?:
   'hard-sigmoid': [(x) => clamp(x / 6 + 0.5, 0, 1), { [-3]: 0, 3: 0 }],
   'hard-swish': [(x) => x * clamp(x / 6 + 0.5, 0, 1), { [-3]: 0, 3: 1 }],
   'gelu-tanh': [(x) => (x / 2) * (1 + Math.tanh(Math.sqrt(2 / Math.PI) * (x + 0.044715 * x ** 3)))],
+  sqrt: [Math.sqrt],
+  reciprocal: [(x) => 1 / x],
   linear: [(x) => constants[0] * x + constants[1]],
 }
 
@@ -79,7 +81,8 @@ export function pointwiseContract(target: Target): void {
     it.each(Object.keys(definitions) as ActivationName[])('%s and its gradient, also at kinks and far from zero', async (fn) => {
       const [value, kinks] = definitions[fn]
       // The first values are more than the CPU computes at once.
-      for (const xs of [Float32Array.from({ length: 1_281 }, (_, i) => (i - 640) / 64), Float32Array.of(-1_000, -100, 100, 1_000)]) {
+      for (const all of [Float32Array.from({ length: 1_281 }, (_, i) => (i - 640) / 64), Float32Array.of(-1_000, -100, 100, 1_000)]) {
+        const xs = fn === 'sqrt' || fn === 'reciprocal' ? all.filter((x) => x >= 0.25) : all
         const dys = noise(random, xs.length)
         const trial = new Trial(target)
         const [x, dy, y, dx] = [trial.input(xs), trial.input(dys), trial.output(xs.length), trial.output(xs.length)]

@@ -4,6 +4,7 @@
  * is still added up by one thread, in the same order, so the bits stay the same.
  */
 
+import { parametersIn } from '../../models/groups.ts'
 import type { Parameter } from '../../models/types.ts'
 import { convFlops, type Operation, type OperationOf, type Region, sourceOf } from '../../plan/operations.ts'
 import type { PlanInMemory } from './compiled.ts'
@@ -36,6 +37,7 @@ const MAX_IMAGES = 128
 const isWorthSharing = (operation: Operation): operation is Convolution =>
   (operation.op === 'conv-filter-gradient' || (operation.op === 'conv' && !operation.addend)) &&
   sourceOf(operation) === 'parameters' &&
+  !parametersIn(operation).some(({ isTied }) => isTied) &&
   operation.shape.kernel > 1 &&
   operation.shape.batch <= MAX_IMAGES &&
   operation.shape.channels >= MIN_CHANNELS &&

@@ -129,6 +129,14 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
       k.foldGradient(filter, scale, statistics, ...tensorsAt(gradient, fold), fold.shift ? gradient + 4 * fold.shift.offset : 0, ...sizes)
     }),
 
+  'tied-gradient': ({ parameter: { offset, size }, aside, adds }, k, { of }) => ({
+    run({ gradient }) {
+      const own = gradient + 4 * offset
+      if (!adds) k.fillWith(of(aside), 0, size)
+      k.add(own, of(aside), adds ? own : of(aside), size)
+    },
+  }),
+
   'layer-norm': ({ rows, columns, epsilon, scale, bias, x, y, statistics }, k, { of }) => ({
     run({ parameters }) {
       const [factors, added] = [parameters + 4 * scale.offset, parameters + 4 * bias.offset]

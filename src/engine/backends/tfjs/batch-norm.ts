@@ -12,7 +12,7 @@ type BatchNorm = Extract<Layer, { op: 'batch-norm' }>
 export function batchNorm(x: tf.Tensor4D, layer: BatchNorm, context: LayerContext): tf.Tensor4D {
   const scale = context.parameter(layer.scale) as tf.Tensor1D
   const bias = context.parameter(layer.bias) as tf.Tensor1D
-  if (context.mode !== 'training') {
+  if (context.mode !== 'training' || layer.follow === 0) {
     const invStd = tf.rsqrt(tf.add(context.state(layer.variance), layer.epsilon))
     return tf.add(tf.mul(tf.sub(x, context.state(layer.mean)), tf.mul(scale, invStd)), bias)
   }

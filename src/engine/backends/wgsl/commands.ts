@@ -13,6 +13,8 @@ const ARENA_BYTES = 8 << 20
 const RESULTS_BYTES = 16 << 20
 /** The largest amount of work in one submission. Systems reset a GPU that is busy with one for seconds, and slow ones need 0.2 s for this much. */
 const MAX_FLOPS = 20e9
+/** In one submission. On a Mac, Firefox loses its device beyond about 1,364 (gfx-rs/wgpu#8047). */
+const MAX_PASSES = 500
 const MIN_STAGING_BYTES = 4_096
 /** alignment of uniform blocks at changing offsets */
 const ALIGNMENT = 256
@@ -69,6 +71,7 @@ export class Commands {
   private readonly mirror = new Uint8Array(ARENA_BYTES)
   private used = 0
   private flops = 0
+  private passes = 0
   /** where results are collected, because their size is not known before the submission */
   private readonly results: GPUBuffer
   private readBack = emptyReadBack()
@@ -113,6 +116,7 @@ export class Commands {
 
   /** @param z number of networks that it computes */
   dispatch(pipeline: GPUComputePipeline, group: GPUBindGroup, [x, y]: [number, number], offsets?: number[], z = 1): void {
+    if (!this.pass) this.passes++
     this.pass ??= this.recording().beginComputePass()
     this.pass.setPipeline(pipeline)
     // Chromium rejects an undefined third argument after this line has run some ten thousand times.
@@ -138,6 +142,7 @@ export class Commands {
   /** Reserves room for this many bytes, a multiple of 4 and at most `mostUploadBytes`. Earlier reservations may be submitted first. */
   reserve(bytes: number): Upload {
     if (bytes > mostUploadBytes) throw new RangeError(`an upload of ${bytes} bytes; allowed: up to ${mostUploadBytes}`)
+    if (this.passes >= MAX_PASSES) this.submit()
     if (this.used + bytes > ARENA_BYTES) this.submit()
     const offset = this.used
     this.used = Math.ceil((offset + bytes) / ALIGNMENT) * ALIGNMENT
@@ -206,6 +211,7 @@ export class Commands {
     this.encoder = null
     this.used = 0
     this.flops = 0
+    this.passes = 0
     this.submits++
     for (const buffer of this.retired.splice(0)) buffer.destroy()
   }

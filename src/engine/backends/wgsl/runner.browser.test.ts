@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { batchOf } from '../../../extras/measure/device/device-speed.ts'
 import { randomStream } from '../../base/random.ts'
 import { type ImageShape, imageBytes } from '../../data/dataset.ts'
@@ -30,6 +30,18 @@ function smallModel() {
 }
 
 describe('training on wgsl', () => {
+  it('submits before it has recorded more passes than Firefox on a Mac can take', async () => {
+    const [x, y] = [backend.vectors(4).zeros(), backend.vectors(4).zeros()]
+    const [begun, submitted] = [vi.spyOn(GPUCommandEncoder.prototype, 'beginComputePass'), vi.spyOn(GPUQueue.prototype, 'submit')]
+    for (let i = 0; i < 1_500; i++) {
+      y.write(Float32Array.of(1, 2, 3, 4))
+      x.add(1, y)
+    }
+    expect([...(await x.read())]).toEqual([1_500, 3_000, 4_500, 6_000])
+    expect([begun.mock.calls.length, submitted.mock.calls.length >= 3]).toEqual([1_500, true])
+    vi.restoreAllMocks()
+  })
+
   it('makes no buffer after the second step, and learns', async () => {
     const model = buildModel('cnn-tiny', shapes10.manifest)
     const runner = backend.runner(model)

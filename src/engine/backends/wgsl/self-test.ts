@@ -4,7 +4,7 @@
  * computes only these, which gives the same mean loss and batch statistics.
  */
 
-import { lengthOf, relativeError } from '../../base/sums.ts'
+import { lengthOf, productOf, relativeError } from '../../base/sums.ts'
 import type { Batch } from '../../data/stored-images.ts'
 import type { Mode, Model } from '../../models/types.ts'
 import type { Purpose } from '../../plan/writer.ts'
@@ -21,7 +21,7 @@ import { GpuVector } from './vectors/vector.ts'
 
 /** What rounding can change in the results of a backend. */
 interface Rounding {
-  /** relative error allowed in the loss, and at least in everything else */
+  /** relative error that is always allowed */
   tolerance: number
   /** Deep networks amplify rounding errors. So an error may be `times` the effect that relative changes of this size in all parameters have on the CPU. */
   nudge: number
@@ -42,6 +42,7 @@ const TENSOR_TOLERANCE = 5e-2
 const MAX_OTHER_PREDICTIONS = 0.05
 /** The most different examples of the first network, and of each other one. */
 const [MAX_EXAMPLES, MAX_OTHER_EXAMPLES] = [16, 4]
+const MIN_NORMALIZED = 8
 /** An input of a ReLU can be zero within rounding errors by chance, and among many networks that is likely. Such a network gets other data. */
 const TRIES = 6
 /** Chance does not explain an error of the loss or the gradient that is this many times the tolerance. */
@@ -109,9 +110,8 @@ export async function selfTest(backend: WgslName, vectors: VectorKernels, tested
 
 async function trialFor(tested: TestedPlan, oracle: ModelRunner, network: number, seed: number): Promise<Trial> {
   const { model, batch: count } = tested.compiled.plan
-  const divisor = divisorUpTo(count, network === 0 ? MAX_EXAMPLES : MAX_OTHER_EXAMPLES)
-  // The statistics of a single example can be degenerate.
-  const different = divisor === 1 && model.normalizes ? count : divisor
+  let different = divisorUpTo(count, network === 0 ? MAX_EXAMPLES : MAX_OTHER_EXAMPLES)
+  while (different < count && (different < fewestExamples(model) || count % different > 0)) different++
   const [few, batch] = [different, count].map((size) => ({
     ...trialBatch(model, size, seed, different),
     mode: frozenModeOf(tested.mode),
@@ -122,6 +122,12 @@ async function trialFor(tested: TestedPlan, oracle: ModelRunner, network: number
   const { statistics } = await onCpu(oracle, { purpose: 'gradient' }, { ...trial, few: trialBatch(model, MAX_EXAMPLES, seed) })
   return { ...trial, state: statistics ?? trial.state }
 }
+
+/** BatchNorm over a few values amplifies rounding errors beyond any tolerance, and torchvision's networks end with one pixel on small images. */
+const fewestExamples = ({ nodes }: Model) =>
+  Math.max(
+    ...nodes.map(({ layer, shape }) => (layer.op === 'batch-norm' ? Math.max(2, MIN_NORMALIZED / productOf(shape.slice(0, -1))) : 1)),
+  )
 
 const frozenModeOf = (mode?: Mode) => (mode === 'frozen' || mode === 'folded' ? mode : undefined)
 
@@ -192,7 +198,8 @@ function faultOf(model: Model, mine: Outcome, its: Outcome, nudged: Outcome, rou
   const { tolerance, times, timesInTensor, nothing } = rounding
   const off = (what: string, error: number, allowed: number) =>
     `${what} off by ${error.toPrecision(2)}; allowed: up to ${allowed.toPrecision(2)}`
-  if (!(lossError(mine, its) <= tolerance)) return off('loss', lossError(mine, its), tolerance)
+  const ofLoss = Math.max(tolerance, times * lossError(nudged, its))
+  if (!(lossError(mine, its) <= ofLoss)) return off('loss', lossError(mine, its), ofLoss)
   for (const name of ['gradient', 'statistics', 'logits', 'probabilities'] as const) {
     const [own, expected, moved] = [mine[name], its[name], nudged[name]]
     if (!own || !expected || !moved) continue

@@ -26,13 +26,14 @@ export function storeAsHalves(operations: Operation[]): number {
 }
 
 function exactRegions(operation: Operation): Region[] {
-  if (operation.op === 'images' || 'dLogits' in operation) return regionsOf(operation)
+  if (operation.op === 'images' || operation.op === 'tied-gradient' || 'dLogits' in operation) return regionsOf(operation)
   if ('statistics' in operation) return [operation.statistics]
   return 'logSums' in operation ? [operation.logSums] : []
 }
 
 /** Lets a kernel multiply the gradient of the logits by the loss scale, and divide the gradients of weights by it. */
 export function scaleLoss(kernel: Kernel, operation: Operation | null, lossScale: number): Kernel {
+  if (operation?.op === 'tied-gradient') return kernel
   const dLogits = operation && 'dLogits' in operation ? operation.dLogits : null
   const scaled = (binding: Binding): Binding => {
     if (binding.at === 'gradient') return { ...binding, factor: 1 / lossScale }

@@ -6,15 +6,8 @@
 import { LabError } from '../../base/errors.ts'
 import { imageBytes, type NamedBytes } from '../dataset.ts'
 import type { CifarFormat, CifarName } from './cifar-formats.ts'
-import { type Pickled, PickledCall, pickledText, readPickle } from './pickle.ts'
-
-/** What a pickled array names. NumPy 2 has renamed `core` to `_core`, and Python 3 writes bytes in protocol 2 as a text to encode. */
-const arrayGlobals = [
-  'numpy.ndarray',
-  'numpy.dtype',
-  ...['core', '_core'].flatMap((core) => [`numpy.${core}.multiarray._reconstruct`, `numpy.${core}.numeric._frombuffer`]),
-  '_codecs.encode',
-]
+import { readPickle } from './pickle.ts'
+import { arrayGlobals, pickledArray } from './pickled-array.ts'
 
 /** The lists of labels, in the order of the label bytes in a binary record. */
 const labelKeys: Record<CifarName, string[]> = { cifar10: ['labels'], cifar100: ['coarse_labels', 'fine_labels'] }
@@ -32,8 +25,10 @@ export function recordsOfPickle(format: CifarFormat, file: NamedBytes, expectedR
   const field = (key: string) =>
     (batch instanceof Map ? batch.get(key) : undefined) ?? refuse(`the pickle has no "${key}", so it is not ${format.title}`)
   const size = imageBytes(format.imageShape)
-  const matrix = matrixOf(field('data')) ?? refuse('"data" is not a NumPy array with two axes, or is damaged')
-  const { rows, columns, type, pixels, isFortran } = matrix
+  const matrix = pickledArray(field('data'))
+  if (!matrix?.bytes || matrix.shape.length !== 2) return refuse('"data" is not a NumPy array with two axes, or is damaged')
+  const { shape, type, bytes: pixels, isFortran } = matrix
+  const [rows, columns] = shape
   if (type !== 'u1' || columns !== size || pixels.length !== rows * size)
     refuse(
       `"data" has ${rows} x ${columns} values of type ${type} in ${pixels.length} bytes; expected rows of ${size} values of type u1 (uint8)`,
@@ -61,33 +56,4 @@ export function recordsOfPickle(format: CifarFormat, file: NamedBytes, expectedR
     else bytes.set(pixels.subarray(row * size, (row + 1) * size), start)
   }
   return { name: file.name, bytes }
-}
-
-/** Finds the parts of a NumPy array with two axes; null if the value is something else. */
-function matrixOf(array: Pickled) {
-  if (!(array instanceof PickledCall)) return null
-  const { shape, dtype, isFortran, content } = partsOf(array)
-  const [rows, columns, ...more] = Array.isArray(shape) ? shape : []
-  const pixels = bytesOf(content)
-  if (typeof rows !== 'number' || typeof columns !== 'number' || more.length > 0 || !pixels || !(dtype instanceof PickledCall)) return null
-  return { rows, columns, type: pickledText(dtype.args[0]), pixels, isFortran }
-}
-
-/** Up to protocol 4, an array is created empty and then given its state. In protocol 5, it is made from a buffer. */
-function partsOf({ name, args, state }: PickledCall) {
-  if (name.endsWith('._frombuffer')) {
-    const [content, dtype, shape, order] = args
-    return { shape, dtype, isFortran: pickledText(order) === 'F', content }
-  }
-  const [shape, dtype, isFortran, content] = Array.isArray(state) ? state.slice(-4) : []
-  return { shape, dtype, isFortran: Boolean(isFortran), content }
-}
-
-function bytesOf(value: Pickled | undefined): Uint8Array | null {
-  if (value instanceof Uint8Array) return value
-  const [text, encoding] = value instanceof PickledCall && value.name === '_codecs.encode' ? value.args : []
-  if (typeof text !== 'string' || encoding !== 'latin1') return null
-  const bytes = new Uint8Array(text.length)
-  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i)
-  return bytes
 }

@@ -47,6 +47,8 @@ export const isMat = (bytes: Uint8Array): boolean => textOf(bytes.subarray(0, 10
 
 /** Unpacks the variables of a MATLAB file, one after the other. @throws LabError `dataset` if it is none, or damaged */
 export async function* matVariables({ name, bytes }: NamedBytes): AsyncGenerator<{ name: string; bytes: Uint8Array; read(): Matrix }> {
+  if (textOf(bytes.subarray(0, 10)) === 'MATLAB 7.3')
+    throw new LabError('dataset', `${name}: saved with -v7.3, which is HDF5; allowed: files saved with -v7 or older.`)
   if (!isMat(bytes) || textOf(bytes.subarray(126, 128)) !== 'IM')
     throw new LabError('dataset', `${name}: no MATLAB file of level 5. Get it again.`)
   for (let at = HEADER_BYTES; at < bytes.length; ) {

@@ -99,12 +99,7 @@ export const ofCommunication: Constraint[] = [
     const nodes = ownGraphOf(run)?.links.length || run.workers
     return nodes !== run.workers && `allowed: ${nodes}, one for each node of the graph`
   }),
-  doubtful(
-    'graph',
-    (run) =>
-      ownGraphOf(run)?.hasUnusedWeights &&
-      'the weights of its edges are not used; gossip has Metropolis weights. For weights of your own, give a mixing matrix',
-  ),
+  doubtful('graph', (run) => ownGraphOf(run)?.remarks.join('; ')),
   doubtful(
     'graph',
     (run) =>

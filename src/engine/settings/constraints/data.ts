@@ -56,6 +56,17 @@ export const ofData: Constraint[] = [
       table && !readLayout(table) && 'allowed: what an earlier run of these tables has written. Leave it out, and the lab works it out',
   ),
   inapplicable('pictureSize', (run) => !has(run, 'pictureSize') && 'only own images are scaled, and not the images of other data sets'),
+  inapplicable(
+    'imageStatistics',
+    (run) => (!has(run, 'pictureSize') || run.modality.needsBackbone) && 'they are for own images, without embeddings',
+  ),
+  refused(
+    'imageStatistics',
+    (run) =>
+      run.imageStatistics === 'auto' &&
+      differentialPrivacyOf(run) &&
+      'allowed with differential privacy: cifar10 or MEAN/STD, because epsilon would not cover a measurement',
+  ),
   ignored(
     'testImages',
     (run) =>
@@ -90,6 +101,17 @@ export const ofData: Constraint[] = [
     return (
       isTooMany && `these are ${shards} shards; allowed: ${MAX_WORKERS} for workers. For more, set ${run.name('clients')} to their number`
     )
+  }),
+  doubtful('indices', (run) => {
+    const { shared, leaked, tests } = ownIndicesOf(run) ?? {}
+    const lacksTests = hasClients(run) || (run.modality.needsBackbone && !userDataOf(run))
+    return [
+      shared && `the shards overlap: ${shared} indices are in several of them`,
+      leaked && `${leaked} test indices are also learned from, so results on them are too good`,
+      tests && lacksTests && 'with clients or embeddings, the test splits are only kept out of training',
+    ]
+      .filter(Boolean)
+      .join('; ')
   }),
   refused('workers', (run) => !hasClients(run) && unlessOneForEachShard(run, run.workers, MAX_WORKERS)),
   refused('clients', (run) => hasClients(run) && unlessOneForEachShard(run, run.clients)),

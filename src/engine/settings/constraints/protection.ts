@@ -146,7 +146,7 @@ export const ofProtection: Constraint[] = [
     'parent',
     (run) =>
       !run.hasParent &&
-      'settings do not contain the model from which their run began. This run starts without it, unless --from names its file',
+      `settings do not contain the model from which their run began. This run starts without it, unless ${/\.onnx"/i.test(run.parent) ? '--model' : '--from'} names its file`,
   ),
   withMasks('aggregation', (run) => run.aggregation === 'ring', 'all-gather, server'),
   ...(['float16', 'compressUpdates', 'compressDownlink'] as const).map((name) =>

@@ -197,7 +197,9 @@ function wrongGroup(group: Group, run: RunConfig): string | null {
   if (typeof other === 'string') return null
   const both = [...own].find((name) => other.has(name))
   if (both) return `${both} cannot be both personal and frozen`
-  return own.size + other.size < model.parameters.length
+  const { fixed = [] } = model
+  if (group === 'personal' && [...own].every((name) => fixed.includes(name))) return 'the imported model freezes all of these tensors'
+  return new Set([...own, ...other, ...fixed]).size < model.parameters.length
     ? null
     : 'allowed: a choice that leaves a tensor shared. To share nothing, take the algorithm local'
 }

@@ -1,7 +1,8 @@
 /* What a run learns from, and how it is divided among the workers. */
 
 import { z } from 'zod'
-import { ownDatasets, pictureSizes } from '../../data/dataset.ts'
+import { ownDatasets } from '../../data/dataset.ts'
+import { MAX_IMAGE_SIZE, MIN_IMAGE_SIZE, readStatistics, STATISTICS_FORM } from '../../data/own-format.ts'
 import { readIndices } from '../../data/own-indices.ts'
 import { hasSmallUnevenShards, MIN_ALPHA, partitionNames } from '../../data/partition.ts'
 import { datasetFormats, formatNames } from '../../data/sets/index.ts'
@@ -70,9 +71,20 @@ export const data = {
     help: 'The columns, categories and scales on which the workers have agreed, as JSON. The lab works it out from their tables',
   },
   pictureSize: {
-    schema: z.literal(pictureSizes).default(32),
-    help: 'Width and height in pixels to which your own images are scaled. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long',
+    schema: z.int().min(MIN_IMAGE_SIZE).max(MAX_IMAGE_SIZE).default(32),
+    help: 'Width and height in pixels to which your own images are scaled. An imported model brings its own. 64 helps if things take a quarter of the width or less, and training takes 3 to 4 times as long',
+    unit: 'pixels',
     off: 32,
+  },
+  imageStatistics: {
+    schema: z
+      .string()
+      .max(200)
+      .refine((text) => ['auto', 'cifar10'].includes(text) || readStatistics(text), `allowed: auto, cifar10, or ${STATISTICS_FORM}`)
+      .default('cifar10'),
+    help: 'Mean and standard deviation with which your own images are normalized, as MEAN/STD; with one number each, the images are gray. New runs have auto, which measures them, unless they begin from a trained model or have differential privacy',
+    suggestions: ['auto', 'cifar10'],
+    off: 'cifar10',
   },
   trainImages: {
     schema: z.int().min(10).max(MAX_TRAIN_IMAGES).default(10_000),

@@ -30,12 +30,13 @@ interface StartChoice {
   dataset: string
   model: string
   pictureSize: number
+  imageStatistics: string
   whitening: boolean
 }
 
 /** Whether there is a trained model to start from. */
-export const hasTrainedStart = ({ dataset, model, pictureSize, whitening }: StartChoice): boolean =>
-  dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && !whitening
+export const hasTrainedStart = ({ dataset, model, pictureSize, imageStatistics, whitening }: StartChoice): boolean =>
+  dataset === 'own' && trainedModels.includes(model) && pictureSize === pictureSizes[0] && imageStatistics === 'cifar10' && !whitening
 
 /** What a run asks of its network beside the network's own layers. */
 export function extrasOf(run: {
@@ -61,7 +62,7 @@ export function extrasOf(run: {
 type LayersChoice = Parameters<typeof extrasOf>[0] & {
   dataset: (typeof datasetNames)[number]
   classNames: string[]
-  pictureSize: (typeof pictureSizes)[number]
+  pictureSize: number
   startFrom?: (typeof startNames)[number]
 }
 

@@ -1,15 +1,17 @@
 /* What a run's data brings along: its usual model, the sizes and classes of the user's own data, and the recipes for text and tables. */
 
 import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
-import { modalities } from '../../modalities/index.ts'
+import { importedInputOf, MAX_IMAGE_SIZE, MIN_IMAGE_SIZE } from '../../data/own-format.ts'
+import { modalities, usesBackbone } from '../../modalities/index.ts'
 import { isText } from '../../modalities/text-runs.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf, hasSecureAggregation } from '../../protection/privacy.ts'
 import { chosenOf } from '../chosen.ts'
 import { MAX_WORKERS } from '../fields/communication.ts'
-import { modelsFor } from '../fields/model.ts'
+import { hasTrainedStart, modelsFor } from '../fields/model.ts'
 import { stepsOf } from '../fields/training.ts'
 import type { DataFacts, Layer, Stage, StageInput } from '../layers.ts'
+import { isComplete, readsAsIn5 } from '../versions/versions.ts'
 import { epochOf } from './epoch.ts'
 import { mlpRecipe, privateRecipe, tableRecipe } from './tables.ts'
 
@@ -28,6 +30,17 @@ export const dataRecipe: Stage = (input) => {
   const trainImages = epochOf(data.count, workers, input.run.batchSize, data.hasTestSet)
   const split = data.hasTestSet && { pipelineVersion: 7 }
   return [...usual, layer({ dataset, classNames: data.classNames, workers, trainImages, ...split, ...edition.ofOwnImages(input, workers) })]
+}
+
+/** Own images have the size of an imported model, and their own statistics unless weights are made for others. Epsilon would not cover a measurement. */
+export const ownImages: Stage = ({ run, chosen, data, edition, frontEnd }) => {
+  if (run.dataset !== 'own' || !edition.keepsImageFormat || frontEnd === 'internal' || isComplete(chosen)) return []
+  const [side] = importedInputOf(run.layers) ?? []
+  const isTrained = usesBackbone(run) || (hasTrainedStart(run) && chosen.startFrom !== 'scratch')
+  return [
+    side !== undefined && { origin: 'model', values: { pictureSize: Math.max(MIN_IMAGE_SIZE, Math.min(side, MAX_IMAGE_SIZE)) } },
+    !isTrained && !differentialPrivacyOf(run) && !readsAsIn5(run) && layer({ imageStatistics: data?.imageStatistics ?? 'auto' }),
+  ]
 }
 
 function ofTables(data: DataFacts & { modality: 'tabular' }, workers: number, { run, given, edition }: StageInput): ReturnType<Stage> {

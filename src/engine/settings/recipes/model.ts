@@ -102,7 +102,8 @@ const recipes: Partial<Record<ModelName, ModelRecipe>> = {
 /** An imported model gets the rates of the built-in one that is most like it, without the parts that would change its layers or weights. */
 function recipeOfGraph(layers: string): ModelRecipe {
   const has = (op: string) => layers.includes(`"op":"${op}"`)
-  const like = has('attention') ? vit : has('batch-norm') ? resnetBn : resnetGn
+  const hasLearningNorm = /"follow":(?!0[,}])/.test(layers)
+  const like = has('attention') ? vit : hasLearningNorm ? resnetBn : resnetGn
   return { ...like, all: { ...like.all, whitening: false, identityStart: false } }
 }
 

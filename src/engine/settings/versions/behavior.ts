@@ -50,6 +50,8 @@ export function behaviorOf({ trainerVersion = 7, drawVersion = 5, pipelineVersio
 export const frontEndBehaviorOf = (version: number) => ({
   /** A run that begins from a model's file takes its data set from there. */
   takesDatasetFromModel: version >= 7,
+  /** Own images get the size and the statistics of the model from which their run begins. */
+  takesFormatFromModel: version >= 8,
   /** Where nobody has chosen `pipelineVersion`, the data decides whether a given split is kept. */
   findsGivenSplit: version >= 7,
   /** A sweep's grid of learning rates grows at its edges, and workers that never communicate are judged by their own models. */

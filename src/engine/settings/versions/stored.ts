@@ -1,6 +1,7 @@
 /* Reads and writes settings that say their version. */
 
 import { shortened } from '../../base/errors.ts'
+import { ownIndicesOf } from '../../data/own-indices.ts'
 import { MIN_ALPHA } from '../../data/partition.ts'
 import { hasUnevenShards, userDataOf } from '../../modalities/index.ts'
 import { isImported } from '../../models/imported.ts'
@@ -22,6 +23,8 @@ import { CONFIG_VERSION, constraintsUpTo6, editionOf, hasTrainerVersions, isComp
 /** The first version in which files and links can name a recipe. */
 const NAMED_RECIPES_VERSION = 7
 const OLDEST_WRITTEN = 3
+/** What the graphs of imported models could not have before version 8. */
+const GRAPH_OF_8 = /"(frozen|kept|aliases)":\[|"fn":"(sqrt|reciprocal)"/
 
 /** The version that a whole configuration says: the oldest, from 3 on, in which it means the same. */
 export function versionOfNew(config: RunConfig): number {
@@ -29,6 +32,9 @@ export function versionOfNew(config: RunConfig): number {
   const values = chosenOf(config)
   const isSet = (name: string) => values[pathOfName(name)] !== fieldsByName.get(name)?.initial
   if (config.trainerVersion > 7 || config.topology === 'kautz' || config.batchSizes !== 'equal' || config.quickEvaluations) return 8
+  if (isImported(config) && GRAPH_OF_8.test(config.layers)) return 8
+  if (config.imageStatistics !== 'cifar10' || ![32, 64].includes(config.pictureSize)) return 8
+  if (config.graph.includes('>') || ownIndicesOf(config)?.tests || ownIndicesOf(config)?.shared) return 8
   if (constraintsUpTo6.some(({ subjects, why }) => subjects.some(isSet) && why(judgedOf({ config, values })))) return 7
   if (
     (config.trainerVersion > 6 && hasTrainerVersions(config)) ||
@@ -128,7 +134,18 @@ export function readPastConfig(stored: unknown): RunConfig {
 
 /** Settings that came with a later version and cannot be off. They change nothing at their defaults. */
 const later = new Set([
-  ...['participation', 'speedRatio', 'pictureSize', 'biasRate', 'cropBy', 'cropFill', 'mirroring', 'testViews', 'valueBits'],
+  ...[
+    'participation',
+    'speedRatio',
+    'pictureSize',
+    'imageStatistics',
+    'biasRate',
+    'cropBy',
+    'cropFill',
+    'mirroring',
+    'testViews',
+    'valueBits',
+  ],
   ...['clientsPerRound', 'localEpochs', 'table', 'parent', 'graph', 'indices', 'layers', 'fineTuneRate', ...Object.keys(loraSettings)],
 ])
 

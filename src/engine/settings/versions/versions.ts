@@ -126,6 +126,7 @@ export function editionOf({
     isTunedByAlgorithm: !isOld,
     followsWorkers: versionOfRecipes >= 8,
     evaluatesQuickly: versionOfRecipes >= 8,
+    keepsImageFormat: version >= 8,
     foldsBatchNorm: version >= 8,
     plainRecipes: isOld ? plainRecipesUpTo6 : {},
     /** whether text has a recipe, fewer bits turn compression on, and recipes follow what flags change in a file */

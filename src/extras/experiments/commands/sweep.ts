@@ -54,10 +54,8 @@ export function sweepCommand(): Command {
     .addCommand(figureCommand())
   return addMachineFlags(command).action(async (file: string, flags: SweepFlags) => {
     const written = await readSweepFile(file)
-    if ((written.source || written.onnx) && flags.queue !== undefined)
-      throw new ConfigError([
-        { field: '--queue', message: `not allowed for a sweep over your own ${written.source ? 'data' : 'model'}: ${WHY_NO_QUEUE}` },
-      ])
+    if (written.source && flags.queue !== undefined)
+      throw new ConfigError([{ field: '--queue', message: `not allowed for a sweep over your own data: ${WHY_NO_QUEUE}` }])
     const folder = flags.out ?? usualPlace(path.join('results', written.name))
     const sweep = await withUserData(written, await defaultsIn(folder, written))
     const plan = await planIn(folder, sweep)

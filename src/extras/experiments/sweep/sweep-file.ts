@@ -45,7 +45,7 @@ export interface SweepFile {
   data?: DataOfSweep
   /** the ONNX file that `base` names as its model */
   onnx?: { file: string; normalization?: string; place: string }
-  /** that model, once the command line has read it */
+  /** that model, once it has been read */
   imported?: Imported
 }
 
@@ -56,3 +56,9 @@ export interface DataOfSweep {
   /** @throws LabError */
   dealtFor(config: RunConfig): Promise<Dealt>
 }
+
+export const withModel = (sweep: SweepFile, imported: Imported): SweepFile => ({
+  ...sweep,
+  imported,
+  base: [{ place: sweep.onnx?.place ?? sweep.name, draft: imported.settings }, ...sweep.base],
+})

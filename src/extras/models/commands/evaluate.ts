@@ -18,6 +18,7 @@ import {
   modalityOfModel,
   named,
   parseRunConfig,
+  settingsForFormat,
   shapes10,
   shortened,
   sum,
@@ -124,8 +125,12 @@ async function testSetOf(trained: TrainedModel, { dataset, testImages, owners }:
   const files = await runOfFolder({ dataset, owners, partition }, { trained })
   if (files) {
     if (testImages) throw refusal('--test-images', `got ${testImages}; allowed only with a data set. Of a folder, all images are tested`)
-    const pictureSize = needsBackbone ? 32 : trained.imageShape[0]
-    const usual = parseRunConfig({ ...ofModel, dataset: 'own', classNames: files.found.classNames, pictureSize })
+    const usual = parseRunConfig({
+      ...ofModel,
+      dataset: 'own',
+      classNames: files.found.classNames,
+      ...(!needsBackbone && settingsForFormat(trained)),
+    })
     const config = { ...usual, ...provenance.split }
     const names = checked(config.classNames)
     const { test, learned } = testExamplesOf(await files.source.load(config), provenance, config)

@@ -4,10 +4,11 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { PbfWriter } from 'pbf'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { resolve } from '../../../engine/index.ts'
+import { resolve, storedConfig } from '../../../engine/index.ts'
 import { withNotes, withSettings } from '../../../library/api/settings.ts'
 import { repetitionOf, sweepOf } from '../../../library/index.ts'
-import { readOnnx } from './read-onnx.ts'
+import { exporterCommand } from './exporter.ts'
+import { importedBy, readOnnx } from './read-onnx.ts'
 
 const vit = fileURLToPath(new URL('../import/cases/vit.good.onnx', import.meta.url))
 let folder: string
@@ -106,4 +107,21 @@ it('the command and the sweep that repeat a run name the file, and not the graph
     note: expect.stringContaining('path of its file'),
   })
   expect(sweepOf({ config })).toMatch(/^ {2}model: vit.good.onnx$.*^ {2}normalization: "0.5\/0.25"$/ms)
+})
+
+it('--config brings the normalization of its run', async () => {
+  const { settings, found } = await readOnnx(vit, 'imagenet')
+  const config = path.join(folder, 'config.json')
+  await writeFile(config, JSON.stringify(storedConfig(resolve(settings, { found }).config)))
+  expect((await importedBy({ model: vit, config }))?.settings).toEqual(settings)
+})
+
+it('lab exporter writes its file, but not over a changed one', async () => {
+  const write = () => exporterCommand().parseAsync(['--out', folder], { from: 'user' })
+  await write()
+  await write()
+  const file = path.join(folder, 'tabswarm_export.py')
+  expect(await readFile(file, 'utf8')).toContain('def export(')
+  await writeFile(file, 'mine')
+  await expect(write()).rejects.toThrow('a folder without another tabswarm_export.py')
 })

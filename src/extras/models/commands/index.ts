@@ -1,11 +1,15 @@
 import type { CommandExtra } from '../../../cli/extras.ts'
 import { stateDictBeside } from '../export/state-dict.ts'
 import { evaluateCommand } from './evaluate.ts'
+import { exporterCommand } from './exporter.ts'
 import { importedBy } from './read-onnx.ts'
 
 export const modelCommands: CommandExtra = {
-  commands: () => [evaluateCommand()],
-  examples: [['evaluate results/RUN/model.safetensors', 'tests a model on all test images of its data set']],
+  commands: () => [evaluateCommand(), exporterCommand()],
+  examples: [
+    ['evaluate results/RUN/model.safetensors', 'tests a model on all test images of its data set'],
+    ['exporter', 'writes the Python file that exports your PyTorch model'],
+  ],
   addRunFlags: (command) =>
     command.option(
       '--normalization <name>',

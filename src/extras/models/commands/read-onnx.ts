@@ -1,10 +1,11 @@
 import { readFile, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { ConfigError, isOnnxFile, LabError, messageOf, shown } from '../../../engine/index.ts'
+import { givenSettings } from '../../../cli/flags/config-flags.ts'
+import { ConfigError, isImported, isOnnxFile, LabError, messageOf, type RunConfig, readLayerGraph, shown } from '../../../engine/index.ts'
 import type { Imported } from '../import/index.ts'
 
 /** The model that --model names, if that is an ONNX file. */
-export async function importedBy({ model, normalization, from, layers }: Record<string, unknown>) {
+export async function importedBy({ model, normalization, from, layers, config }: Record<string, unknown>) {
   const refusal = (field: string, message: string) => new ConfigError([{ field, message }])
   if (!isOnnxFile(model)) {
     if (normalization !== undefined) throw refusal('--normalization', `got ${normalization}; allowed only with --model FILE.onnx`)
@@ -13,7 +14,15 @@ export async function importedBy({ model, normalization, from, layers }: Record<
   if (from !== undefined)
     throw refusal('--model', `got ${model}, but the file of --from has its own layers and weights; leave one of them out`)
   if (layers !== undefined) throw refusal('--layers', `not allowed with --model ${model}, which has its own`)
-  return readOnnx(model, normalization as string | undefined)
+  return readOnnx(model, (normalization as string | undefined) ?? (await normalizationIn(config)))
+}
+
+/** That of the imported model in the settings of --config, if they have one. */
+async function normalizationIn(config: unknown): Promise<string | undefined> {
+  const { model, layers } = (await givenSettings({ config })).given as Partial<RunConfig>
+  if (!isImported({ model, layers })) return undefined
+  const { normalization } = readLayerGraph(layers)
+  return normalization === 'dataset' ? normalization : `${normalization.mean}/${normalization.std}`
 }
 
 /** Imports a PyTorch model. @throws LabError `model` naming the file */

@@ -31,11 +31,11 @@ function translated(g: OnnxGraph, node: OnnxStep, inputs: string[], model: Model
   switch (layer.op) {
     case 'input':
       return x
-    case 'resize':
-      throw new LabError(
-        'model',
-        'an imported model whose images are scaled or normalized anew has no ONNX file here; export its state_dict from PyTorch',
-      )
+    case 'resize': {
+      const sizes = g.node('Concat', [g.node('Shape', [x], { end: 2 }), g.integers([layer.side, layer.side])], { axis: 0 })
+      const scaled = g.node('Resize', [x, '', '', sizes], { mode: 'cubic' })
+      return g.node('Add', [g.node('Mul', [scaled, g.floats(layer.factors, [3, 1, 1])]), g.floats(layer.offsets, [3, 1, 1])])
+    }
     case 'add-columns':
       throw new Error(`only the pretrained model has ${layer.op}`)
     case 'conv': {
@@ -144,6 +144,7 @@ const arithmeticIn = (g: OnnxGraph) =>
   arithmeticOf<string>(
     (name, ...operands) => {
       const inputs = operands.map((operand) => (typeof operand === 'number' ? g.floats([operand], []) : operand))
+      if (name === 'overRoot') return g.node('Div', [inputs[0], g.node('Sqrt', [inputs[1]])])
       return name === 'above' ? g.node('Cast', [g.node('Greater', inputs)], { to: FLOAT }) : g.node(operators[name], inputs)
     },
     (x) => g.node('Exp', [x]),

@@ -2,20 +2,24 @@
 
 import { safetensorsOf } from '../../../cluster/index.ts'
 import {
+  classesOfHead,
   headOfGraph,
   isImported,
   modelOf,
+  type OriginalTensor,
   productOf,
   readLayerGraph,
   type Tensor,
   type TrainedModel,
   tensorsOf,
+  tensorsOfGraph,
 } from '../../../engine/index.ts'
 
 export const STATE_DICT_FILE = 'state_dict.safetensors'
 
 /** Axis i of the result is axis order[i] of the values. */
 export function permuted(values: Float32Array, shape: readonly number[], order: readonly number[]): Float32Array {
+  if (order.length < 2) return values
   const result = new Float32Array(values.length)
   const strides = order.map((axis) => productOf(shape.slice(axis + 1)))
   let to = 0
@@ -28,20 +32,33 @@ export function permuted(values: Float32Array, shape: readonly number[], order: 
   return result
 }
 
+/** Begins the name of a tensor that is in no state_dict. */
+export const UNNAMED = '#'
+
+/** From the lab's layout to PyTorch's. */
+export const inOriginalLayout = (values: Float32Array, [, shape, order = []]: OriginalTensor): Float32Array =>
+  permuted(
+    values,
+    order.map((axis) => shape[axis]),
+    order.map((_, axis) => order.indexOf(axis)),
+  )
+
 /** BatchNorm's `num_batches_tracked` is in no ONNX file, and `load_state_dict` does not ask for it. @param trained an imported model */
 export function writeStateDict(trained: TrainedModel): Uint8Array<ArrayBuffer> {
   const graph = readLayerGraph(trained.layers)
   const head = headOfGraph(graph)
   const own = new Map(tensorsOf(modelOf(trained), trained.weights).map(({ name, values }) => [name, values]))
-  const tensors = graph.steps.flatMap((step) =>
-    (step.tensors ?? []).map(([name, original, order = [...original.keys()]]): Tensor => {
-      // The lab keeps the outputs last.
-      const shape = step === head ? original.with(order[order.length - 1], trained.classNames.length) : original
-      const kept = order.map((axis) => shape[axis])
-      const back = order.map((_, axis) => order.indexOf(axis))
-      return { name, shape, values: permuted(own.get(name) ?? new Float32Array(), kept, back) }
-    }),
-  )
+  const classes = trained.classNames.length
+  const fresh = head && classesOfHead(head) !== classes ? head.tensors : []
+  const tensors = tensorsOfGraph(graph).flatMap((tensor): Tensor[] => {
+    const [name, original, order] = tensor
+    if (name.startsWith(UNNAMED)) return []
+    // The lab keeps the outputs last.
+    const shape = fresh?.includes(tensor) ? original.with(order?.at(-1) ?? -1, classes) : original
+    const values = inOriginalLayout(own.get(name) ?? new Float32Array(), [name, shape, order])
+    const aliases = (graph.aliases ?? []).flatMap(([alias, of]) => (of === name ? [alias] : []))
+    return [name, ...aliases].map((name) => ({ name, shape, values }))
+  })
   const { mean, std } = graph.normalization === 'dataset' ? trained : graph.normalization
   return safetensorsOf(tensors, { format: 'pt', classNames: JSON.stringify(trained.classNames), mean: `${mean}`, std: `${std}` })
 }

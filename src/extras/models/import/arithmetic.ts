@@ -1,6 +1,6 @@
-/* Add, Sub, Mul and Div. They are residual connections and gates, but also the last nodes of Linear, GroupNorm, SiLU, GELU and stochastic depth. */
+/* Pointwise arithmetic. It makes residual connections and gates, normalizations that are written out, and the last nodes of Linear, GroupNorm, SiLU, GELU and stochastic depth. */
 
-import { productOf } from '../../../engine/index.ts'
+import { productOf, shortened } from '../../../engine/index.ts'
 import { broadcastShape, type Constant, constant, unsupported } from './constants.ts'
 import {
   type Activation,
@@ -36,7 +36,11 @@ const tensorFor = (stored: Stored, axes: number[], rank: number) =>
 function withNumber(kind: Kind, x: Value, { values, shape }: Constant): Value {
   const [number] = values
   if (values.some((value) => value !== number) || !Number.isFinite(number))
-    throw unsupported('computes with a constant that is neither one finite number nor a parameter')
+    throw unsupported(
+      x.kind === 'scores'
+        ? 'masks an attention; allowed: attention to all tokens'
+        : 'computes with a constant that is not one finite number',
+    )
   if (productOf(broadcastShape(shapeOfValue(x), shape)) !== productOf(shapeOfValue(x))) throw cannotTake(x)
   if (number === (kind === 'add' ? 0 : 1)) return x
   if (x.kind === 'activation' || x.kind === 'erf')
@@ -52,7 +56,7 @@ function withParameter(call: Call, kind: Kind, x: Activation, stored: Stored): A
   const axes = sharedAxes(x, stored.shape)
   const tensor = tensorFor(stored, axes, x.axes.length)
   const size = productOf(tensor[1])
-  const laid = writer.innermost(x, axes, false)
+  const laid = writer.innermost(x, axes, size === 1)
   const before = writer.stepAt(writer.source(laid.wire))
   if (kind === 'add' && before?.op === 'dense' && before.tensors?.length === 1 && before.out === size)
     return activationOf({ axes: laid.axes, wire: writer.add({ ...before, tensors: [...before.tensors, tensor] }) })
@@ -61,11 +65,12 @@ function withParameter(call: Call, kind: Kind, x: Activation, stored: Stored): A
   return call.after(laid, { op: kind === 'add' ? 'shift' : 'scale', shape, tensors: [tensor] })
 }
 
-function groupNorm(call: Call, { x, groups, epsilon, scale }: Of<'normalized'>, bias: Stored): Activation {
-  const tensors = [scale ?? bias, bias].map((stored) => tensorFor(stored, [1], 4))
-  if (productOf(tensors[0][1]) !== shapeOf(x)[1] || productOf(tensors[1][1]) !== shapeOf(x)[1])
-    throw unsupported('has no weight for each channel')
-  return call.onImage(x, { op: 'group-norm', groups, epsilon, tensors })
+/** Takes the weight and then the bias of a GroupNorm. Null for anything else. */
+function affine(call: Call, kind: Kind, norm: Of<'normalized'>, other: Value): Value | null {
+  if (other.kind !== 'stored' || (kind === 'multiply' && norm.scale)) return null
+  if (![productOf(other.shape), other.shape.at(-3)].every((size) => size === shapeOf(norm.x)[1])) return null
+  const tensor = tensorFor(other, [1], 4)
+  return kind === 'add' ? call.finished(norm, tensor) : { ...norm, scale: tensor }
 }
 
 function tokens(call: Call, { token, x, shape }: Of<'prepended'>, position: Stored): Activation {
@@ -122,13 +127,15 @@ function withActivation(call: Call, kind: Kind, a: Activation, b: Activation): A
   return activationOf({ axes: a.axes, wire: writer.add({ op: kind, from: [a.wire, other].map((wire) => writer.reshaped(wire, shape)) }) })
 }
 
-function combined(call: Call, kind: Kind, ...both: [Value, Value]): Value {
+export function combined(call: Call, kind: Kind, ...both: [Value, Value]): Value {
   const order = ['activation', 'erf', 'mask', 'stored', 'constant']
   const rankOf = (value: Value) => order.indexOf(value.kind)
   const [a, b] = both.sort((x, y) => rankOf(x) - rankOf(y) || productOf(shapeOfValue(y)) - productOf(shapeOfValue(x)))
-  if (b.kind === 'constant') return withNumber(kind, a, b)
-  if (a.kind === 'normalized' && b.kind === 'stored' && (kind === 'add') === (a.scale !== undefined))
-    return a.scale ? groupNorm(call, a, b) : { ...a, scale: b }
+  if (a.kind === 'normalized') return affine(call, kind, a, b) ?? combined(call, kind, call.finished(a), b)
+  if (b.kind === 'constant') {
+    const isTensor = a.kind === 'prepended' || (a.kind === 'activation' && b.values.some((value) => value !== b.values[0]))
+    return isTensor ? combined(call, kind, a, call.asStored(b)) : withNumber(kind, a, b)
+  }
   if (a.kind === 'prepended' && b.kind === 'stored' && kind === 'add') return tokens(call, a, b)
   if (a.kind !== 'activation') throw cannotTake(a, b)
   if (b.kind === 'erf' && kind === 'multiply') return gelu(call, a, b)
@@ -138,26 +145,52 @@ function combined(call: Call, kind: Kind, ...both: [Value, Value]): Value {
   throw cannotTake(a, b)
 }
 
-const mapped = (x: Constant, change: (value: number) => number) => constant(x.shape, (i) => change(x.values[i]), false)
-const minusOne = constant([], () => -1)
-
-function negated(x: Value): Value {
+/** Applies a function to an activation or to what is constant. */
+function mapped(call: Call, i: number, ofNumber: (value: number) => number, ofActivation: () => Value): Value {
+  const x = call.asConstant(call.input(i))
   if (x.kind === 'stored')
-    throw unsupported(`subtracts ${x.tensor.name}. If the model normalizes its own input, take that out, and set the lab’s normalization`)
-  return x.kind === 'constant' ? mapped(x, (value) => -value) : withNumber('multiply', x, minusOne)
+    throw unsupported(`computes with ${x.tensor.name} alone, which is only allowed for a buffer${call.translation.facts.advice}`)
+  return x.kind === 'constant' ? constant(x.shape, (k) => ofNumber(x.values[k]), false) : ofActivation()
+}
+
+const minusOne = constant([], () => -1)
+const negated = (call: Call, i: number) =>
+  mapped(
+    call,
+    i,
+    (value) => -value,
+    () => combined(call, 'multiply', call.input(i), minusOne),
+  )
+const inverted = (call: Call, i: number) =>
+  mapped(
+    call,
+    i,
+    (value) => 1 / value,
+    () => reciprocal(call, call.plain(i)),
+  )
+
+export const root = (call: Call, x: Activation): Activation => call.after(call.applied(x), { op: 'activation', fn: 'sqrt' })
+export const reciprocal = (call: Call, x: Activation): Activation => call.after(x, { op: 'activation', fn: 'reciprocal' })
+export const square = (call: Call, x: Activation): Activation => withActivation(call, 'multiply', x, x)
+
+function power(call: Call): Activation {
+  const [x, exponent] = [call.plain(0), String(call.constant(1).values)]
+  if (exponent === '2') return square(call, x)
+  if (exponent === '3') return withActivation(call, 'multiply', square(call, x), x)
+  if (exponent === '0.5') return root(call, x)
+  if (exponent === '-0.5') return reciprocal(call, root(call, x))
+  throw unsupported(`has the exponent ${shortened(exponent)}; allowed: 2, 3, 0.5 and -0.5`)
 }
 
 export const arithmetic: Record<string, Operator> = {
   Add: (call) => combined(call, 'add', call.input(0), call.input(1)),
   Mul: (call) => combined(call, 'multiply', call.input(0), call.input(1)),
-  Sub: (call) => combined(call, 'add', call.input(0), negated(call.input(1))),
-  Neg: (call) => negated(call.input(0)),
-  Div: (call) =>
-    withNumber(
-      'multiply',
-      call.input(0),
-      mapped(call.constant(1), (value) => 1 / value),
-    ),
+  Sub: (call) => combined(call, 'add', call.input(0), negated(call, 1)),
+  Neg: (call) => negated(call, 0),
+  Div: (call) => combined(call, 'multiply', call.input(0), inverted(call, 1)),
+  Reciprocal: (call) => inverted(call, 0),
+  Sqrt: (call) => root(call, call.scaled(0)),
+  Pow: power,
   Erf: (call) => ({ kind: 'erf', x: call.scaled(0), factor: 1, offset: 0 }),
   RandomUniformLike(call) {
     call.oneOf('low', [0])

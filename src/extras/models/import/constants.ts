@@ -1,6 +1,6 @@
 /* Constant folding. Exporters compute shapes, indices and the zeros of absent biases with ordinary nodes, whose results are known before any image is. */
 
-import { LabError, productOf } from '../../../engine/index.ts'
+import { LabError, productOf, shown } from '../../../engine/index.ts'
 import type { OnnxTensor } from './onnx-file.ts'
 
 export interface Constant {
@@ -18,7 +18,15 @@ export const unsupported = (message: string) => new LabError('model', message)
 const MAX_VALUES = 300_000
 
 export const FLOAT = 1
-/** By their numbers in TensorProto.DataType: float, uint8, int8, int32, int64, bool and double. */
+const HALF = 10
+
+function fromHalf(bits: number): number {
+  const [sign, exponent, fraction] = [bits & 0x8000 ? -1 : 1, (bits >> 10) & 31, bits & 1_023]
+  if (exponent === 31) return fraction ? Number.NaN : sign * Number.POSITIVE_INFINITY
+  return (sign * (exponent ? (1_024 + fraction) * (1 << (exponent - 1)) : fraction)) / (1 << 24)
+}
+
+/** By their numbers in TensorProto.DataType: float, uint8, int8, int32, int64, bool, float16 and double. */
 const readers: Record<number, [bytes: number, read: (view: DataView, at: number) => number]> = {
   [FLOAT]: [4, (view, at) => view.getFloat32(at, true)],
   2: [1, (view, at) => view.getUint8(at)],
@@ -26,9 +34,10 @@ const readers: Record<number, [bytes: number, read: (view: DataView, at: number)
   6: [4, (view, at) => view.getInt32(at, true)],
   7: [8, (view, at) => Number(view.getBigInt64(at, true))],
   9: [1, (view, at) => view.getUint8(at)],
+  [HALF]: [2, (view, at) => fromHalf(view.getUint16(at, true))],
   11: [8, (view, at) => view.getFloat64(at, true)],
 }
-export const isWholeType = (type: number): boolean => ![FLOAT, 10, 11, 16].includes(type)
+export const isWholeType = (type: number): boolean => ![FLOAT, HALF, 11, 16].includes(type)
 
 export function constant(shape: number[], valueAt: (i: number) => number, isWhole = true): Constant {
   if (shape.length > 8 || !shape.every((size) => Number.isInteger(size) && size >= 0) || productOf(shape) > MAX_VALUES)
@@ -38,13 +47,17 @@ export function constant(shape: number[], valueAt: (i: number) => number, isWhol
 
 export const listed = (values: number[], isWhole = true): Constant => constant([values.length], (i) => values[i], isWhole)
 
-export function constantOf({ shape, type, raw, listed }: OnnxTensor): Constant {
+/** Returns the function that reads a tensor's value at an index. */
+export function readerOf({ name, shape, type, raw, listed }: OnnxTensor): (i: number) => number {
   const [bytes, read] = readers[type] ?? []
-  if (!read) throw unsupported(`has values of ONNX's type ${type}; allowed: float32, and integers for shapes`)
-  if ((raw ? raw.length / bytes : listed.length) !== productOf(shape)) throw unsupported(`has too few or too many values for [${shape}]`)
+  if (!read) throw unsupported(`has values of ONNX's type ${type}; allowed: floats of 16, 32 or 64 bits, and integers for shapes`)
+  if ((raw ? raw.length / bytes : listed.length) !== productOf(shape))
+    throw unsupported(`is damaged: ${shown(name)} has no ${shape.slice(0, 9).join(' x ')} values`)
   const view = raw && new DataView(raw.buffer, raw.byteOffset, raw.length)
-  return constant(shape, (i) => (view ? read(view, bytes * i) : listed[i]), isWholeType(type))
+  return (i) => (view ? read(view, bytes * i) : type === HALF ? fromHalf(listed[i]) : listed[i])
 }
+
+export const constantOf = (tensor: OnnxTensor): Constant => constant(tensor.shape, readerOf(tensor), isWholeType(tensor.type))
 
 /** Returns a tensor whose element at each index is that of x at another. */
 export function moved(x: Constant, shape: number[], source: (index: number[]) => number[]): Constant {
@@ -95,6 +108,10 @@ const pointwise = new Map<string, (...values: number[]) => number>(
     Equal: (a, b) => Number(a === b),
     Less: (a, b) => Number(a < b),
     Greater: (a, b) => Number(a > b),
+    LessOrEqual: (a, b) => Number(a <= b),
+    GreaterOrEqual: (a, b) => Number(a >= b),
+    And: (a, b) => Number(a && b),
+    Or: (a, b) => Number(a || b),
     Not: (a) => Number(!a),
     Where: (condition, a, b) => (condition ? a : b),
   } satisfies Record<string, (...values: number[]) => number>),

@@ -135,14 +135,14 @@ describe('a run of an imported model', () => {
 
 describe('what is refused', () => {
   it('names all unknown operators at once, with their nodes', async () => {
-    const body = (g: OnnxGraph) => g.node('Elu', [g.node('Sqrt', [g.node('Elu', ['x'], {}, 'first')], {}, 'root')], {}, 'second')
+    const body = (g: OnnxGraph) => g.node('Elu', [g.node('Sin', [g.node('Elu', ['x'], {}, 'first')], {}, 'wave')], {}, 'second')
     await expect(opened(written(body))).rejects.toThrow(
-      'm.onnx has operators that the lab cannot train, with these nodes: Elu (first, second); Sqrt (root)',
+      'm.onnx has operators that the lab cannot train, with these nodes: Elu (first, second); Sin (wave)',
     )
   })
 
   it('gives the right call for a file whose BatchNorm is folded', async () => {
-    await expect(open('folded')).rejects.toThrow(/lacks the parameters .*stem.1.weight.*model.train\(\).*optimize=False/)
+    await expect(open('folded')).rejects.toThrow(/lacks the parameters .*stem.1.weight.*tabswarm_export.py/)
   })
 
   const filters = (g: OnnxGraph) => g.floats(new Float32Array(81), [3, 3, 3, 3])
@@ -160,7 +160,8 @@ describe('what is refused', () => {
       (g) => g.node('Conv', ['x', g.floats(new Float32Array(81).fill(Number.NaN), [3, 3, 3, 3])], same),
       /no number/,
     ],
-    ['a normalization of its own', (g) => g.node('Sub', ['x', g.floats([1, 2, 3], [3, 1, 1])]), /normalizes its own input/],
+    ['what may be a buffer or not', (g) => g.node('Sub', ['x', g.floats([1, 2, 3], [3, 1, 1])]), /only allowed for a buffer/],
+    ['an LSTM', (g) => g.node('LSTM', ['x']), /has a recurrent layer/],
     ['a mean over the batch', (g) => g.node('ReduceMean', ['x'], { axes: [0] }), /takes a mean/],
     ['a huge constant', (g) => g.node('Add', ['x', g.node('ConstantOfShape', [g.integers([1e6, 1e6])])]), /computes a constant/],
   ])('%s', async (_, body, message) => {
@@ -184,10 +185,10 @@ describe('what is refused', () => {
   })
 
   it('any damage gives a model or a message', async () => {
-    const files = caseNames.map((name) => read(`${name}.onnx`))
+    const files = [...caseNames, '../kinds/fine-tuned', '../kinds/norms'].map((name) => read(`${name}.onnx`))
     const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(0, 1, 2, 3), changes, fc.option(fc.nat(), { freq: 2 }), async (file, changes, length) => {
+      fc.asyncProperty(fc.nat(files.length - 1), changes, fc.option(fc.nat(), { freq: 2 }), async (file, changes, length) => {
         const bytes = files[file].slice(0, length !== null && length % 4 === 0 ? length % files[file].length : undefined)
         for (const [at, value] of changes) bytes[at % bytes.length] = value
         const imported = await opened(bytes).catch((error: unknown) => void expect(error).toBeInstanceOf(LabError))

@@ -1,19 +1,22 @@
-/* The operators that are layers: convolutions, Linear, normalizations, activations, pooling, dropout and attention. */
+/* The operators that are layers: convolutions, Linear, activations, pooling, dropout and attention. */
 
-import { type OriginalTensor, productOf, type Step } from '../../../engine/index.ts'
+import type { OriginalTensor, Step } from '../../../engine/index.ts'
+import { combined } from './arithmetic.ts'
 import { unsupported } from './constants.ts'
 import { joined, transposed } from './moving.ts'
-import { type Activation, activationOf, type Call, cannotTake, inOrder, type Operator, type Stored, type Value } from './values.ts'
-import { axisOf, isBatch, resized, shapeOf, sizeOf, viewOf } from './views.ts'
-
-/** The tensors with one value for each channel that a node has as these inputs. */
-function perChannel(call: Call, inputs: number[], channels: number): OriginalTensor[] {
-  return inputs.map((i) => {
-    const stored = call.stored(i)
-    if (productOf(stored.shape) !== channels) throw unsupported(`has ${stored.tensor.name} of [${stored.shape}] for ${channels} channels`)
-    return inOrder(stored, [...stored.shape.keys()])
-  })
-}
+import { mean, perChannel, reducedAxes, rounded } from './normalizations.ts'
+import {
+  type Activation,
+  activationOf,
+  type Call,
+  cannotTake,
+  inOrder,
+  type Operator,
+  type Stored,
+  shapeOfValue,
+  type Value,
+} from './values.ts'
+import { isBatch, resized, shapeOf, sizeOf, viewOf } from './views.ts'
 
 /** The default exporter gives a layer without a bias one of zeros. */
 function biasOf(call: Call, channels: number): OriginalTensor[] {
@@ -23,9 +26,14 @@ function biasOf(call: Call, channels: number): OriginalTensor[] {
 
 function windowOf(call: Call, kernel = call.numbers('kernel_shape') ?? []) {
   if (kernel.length !== 2) throw unsupported(`has a kernel of [${kernel.slice(0, 9)}]; allowed: two axes`)
-  call.oneOf('auto_pad', ['NOTSET', 'VALID'])
   call.oneOf('dilations', [1])
-  return { kernel, stride: call.numbers('strides') ?? [1, 1], pad: call.numbers('pads') ?? [0, 0, 0, 0] }
+  const [stride = [1, 1], pad = [0, 0, 0, 0]] = [call.numbers('strides'), call.numbers('pads')]
+  const auto = call.oneOf('auto_pad', ['NOTSET', 'VALID', 'SAME_UPPER', 'SAME_LOWER'])
+  if (!auto.startsWith('SAME')) return { kernel, stride, pad }
+  const sides = shapeOfValue(call.input(0)).slice(2)
+  const halves = sides.map((side, k) => Math.max(0, (Math.ceil(side / stride[k]) - 1) * stride[k] + kernel[k] - side) / 2)
+  const [less, more] = [halves.map(Math.floor), halves.map(Math.ceil)]
+  return { kernel, stride, pad: auto === 'SAME_UPPER' ? [...less, ...more] : [...more, ...less] }
 }
 
 function conv(call: Call): Activation {
@@ -65,55 +73,20 @@ function pool(call: Call, kind: 'max' | 'mean', window = windowOf(call)): Activa
   return call.onImage(x, { op: 'pool', kind, countsPadding, kernel, stride, pad: padded })
 }
 
-/** Over all axes but the batch and one other. */
-function mean(call: Call, x: Activation, over: number[], keepsAxes: boolean): Activation {
-  const { writer } = call
-  const shape = shapeOf(x)
-  const kept = [...shape.keys()].filter((axis) => !over.includes(axis) && !x.axes[axis].every(isBatch))
-  if (kept.length !== 1 || over.some((axis) => x.axes[axis].some(isBatch)))
-    throw unsupported(`takes a mean of [${shape}] over the axes ${over}; allowed: over all positions, or all tokens`)
-  const laid = writer.innermost(x, kept)
-  const channels = shape[kept[0]]
-  const isSingle = productOf(writer.shapeAt(laid.wire)) === channels
-  const wire = isSingle ? writer.reshaped(laid.wire, [channels]) : writer.add({ op: 'mean-pool', from: [laid.wire] })
-  const axes = x.axes.flatMap((own, axis) =>
-    over.includes(axis) ? (keepsAxes ? [[]] : []) : [axis === kept[0] ? axisOf(channels, 1) : own],
-  )
-  return activationOf({ wire, axes })
-}
-
-function reduceMean(call: Call): Activation {
-  const x = call.plain(0)
-  const axes = (call.numbers('axes', 1) ?? [...x.axes.keys()]).slice(0, 9).map((axis) => call.axis(axis, x.axes.length))
-  return mean(call, x, axes, call.number('keepdims', 1) === 1)
-}
-
-/** The file has float32, whose nearest double has many digits. */
-const rounded = (value: number) => Number(value.toPrecision(6))
-const epsilonOf = (call: Call) => rounded(call.number('epsilon', 1e-5))
-
-function instanceNormalization(call: Call): Value {
-  const x = call.plain(0)
-  const groups = shapeOf(x)[1]
-  if (call.input(1).kind === 'stored')
-    return call.onImage(x, { op: 'group-norm', groups, epsilon: epsilonOf(call), tensors: perChannel(call, [1, 2], groups) })
-  if (call.constant(1).values.some((value) => value !== 1) || call.constant(2).values.some((value) => value !== 0))
-    throw unsupported('has a constant scale or bias; allowed: parameters')
-  return { kind: 'normalized', x, groups, epsilon: epsilonOf(call) }
-}
-
 function dropout(call: Call): Value {
   const [x, rate] = [call.input(0), rounded(call.number('ratio', 0.5, 1))]
-  if (rate === 0) return x
-  if (!call.number('training_mode', 0, 2)) call.translation.notes.add('The file was exported in evaluation mode, so its dropout is off.')
-  else if (x.kind === 'scores')
-    call.translation.notes.add(`Dropout of attention weights (${rate}) is left out: the attention kernels have none.`)
-  else return call.after(call.plain(0), { op: 'dropout', rate, per: 'value' })
+  if (rate === 0 || !call.number('training_mode', 0, 2)) return x
+  if (x.kind !== 'scores') return call.after(call.plain(0), { op: 'dropout', rate, per: 'value' })
+  call.translation.notes.add(`Dropout of attention weights (${rate}) is left out: the attention kernels have none.`)
   return x
 }
 
 /** Query, key and value are [..., tokens, head width], and their first axes hold the batch and the heads. */
-function attention(call: Call, { query, key, factor, isSoftmax }: Extract<Value, { kind: 'scores' }>, value: Activation): Activation {
+function attention(
+  call: Call,
+  { query, key, factor, isSoftmax }: Omit<Extract<Value, { kind: 'scores' }>, 'kind' | 'shape'>,
+  value: Activation,
+): Activation {
   const { writer } = call
   const shape = shapeOf(query)
   const [tokens, headWidth] = shape.slice(-2)
@@ -132,7 +105,7 @@ function attention(call: Call, { query, key, factor, isSoftmax }: Extract<Value,
 
 function matMul(call: Call): Value {
   const [a, b] = [call.input(0), call.input(1)]
-  if (b.kind === 'stored') return dense(call, call.plain(0), b)
+  if (b.kind === 'stored' || b.kind === 'constant') return dense(call, call.plain(0), call.stored(1))
   if (a.kind === 'scores') return attention(call, a, call.plain(1))
   if (a.kind !== 'activation' || b.kind !== 'activation' || a.axes.length < 3 || a.offset !== 0 || b.offset !== 0) throw cannotTake(a, b)
   const rank = a.axes.length
@@ -159,8 +132,8 @@ const shifted = (call: Call, fn: Pointwise, factor: number, offset: number) => {
 
 function clip(call: Call): Activation {
   const [low, high] = [call.number('min', Number.NEGATIVE_INFINITY, 1), call.number('max', Number.POSITIVE_INFINITY, 2)]
-  if (low === 0 && high > 1e30) return call.after(call.plain(0), { op: 'relu' })
-  if (!(high > low && high - low < 1e30)) throw unsupported(`clips to ${low} and ${high}; allowed: two bounds, or only a lower one of 0`)
+  if (low > -1e30 && high > 1e30) return { ...call.after(call.applied({ ...call.plain(0), offset: -low }), { op: 'relu' }), offset: low }
+  if (!(high > low && high - low < 1e30)) throw unsupported(`clips to ${low} and ${high}; allowed: two bounds, or only a lower one`)
   const factor = 6 / (high - low)
   return { ...shifted(call, 'relu6', factor, -low * factor), factor: 1 / factor, offset: low }
 }
@@ -173,24 +146,26 @@ export const layers: Record<string, Operator> = {
     for (const factor of ['alpha', 'beta']) call.oneOf(factor, [1])
     return dense(call, call.plain(0), transposed(call.stored(1), call.number('transB', 0) ? [1, 0] : [0, 1]))
   },
-  BatchNormalization(call) {
-    const x = call.plain(0)
-    const [epsilon, follow] = [epsilonOf(call), rounded(1 - rounded(call.number('momentum', 0.9)))]
-    const step = { op: 'batch-norm', epsilon, follow, tensors: perChannel(call, [1, 2, 3, 4], shapeOf(x)[1]) } as const
-    return x.axes.length === 4 ? call.onImage(x, step) : call.after(call.writer.innermost(x, [1]), step)
-  },
-  LayerNormalization(call) {
-    const x = call.plain(0)
-    const axes = [...x.axes.keys()].slice(call.axis(call.number('axis', -1), x.axes.length))
-    const tensors = perChannel(call, [1, 2], sizeOf(axes.flatMap((axis) => x.axes[axis])))
-    return call.after(call.writer.innermost(x, axes), { op: 'layer-norm', epsilon: epsilonOf(call), tensors })
-  },
-  InstanceNormalization: instanceNormalization,
   MaxPool: (call) => pool(call, 'max'),
   AveragePool: (call) => pool(call, 'mean'),
   GlobalMaxPool: (call) => pool(call, 'max', windowOf(call, shapeOf(call.scaled(0)).slice(2))),
   GlobalAveragePool: (call) => mean(call, call.plain(0), [...call.scaled(0).axes.keys()].slice(2), true),
-  ReduceMean: reduceMean,
+  ReduceMax(call) {
+    const x = call.plain(0)
+    if (String(reducedAxes(call, x)) !== '2,3')
+      throw unsupported(`takes a maximum over the axes ${reducedAxes(call, x)}; allowed: over all positions`)
+    const pooled = pool(call, 'max', windowOf(call, shapeOf(x).slice(2)))
+    return call.number('keepdims', 1) ? pooled : { ...pooled, axes: pooled.axes.slice(0, 2) }
+  },
+  Attention(call) {
+    for (const name of ['is_causal', 'softcap']) call.oneOf(name, [0])
+    const [query, key, value] = [0, 1, 2].map(call.plain)
+    const mask = call.inputs[3] && call.constant(3)
+    if (query.axes.length !== 4 || call.inputs.slice(4).some(Boolean) || mask?.values.some((one) => one !== Number(mask.isWhole)))
+      throw unsupported('has a mask, a cache or no axis for its heads; allowed: attention to all tokens')
+    return attention(call, { query, key, isSoftmax: true, factor: call.number('scale', 1 / Math.sqrt(shapeOf(query)[3])) }, value)
+  },
+  Swish: (call) => combined(call, 'multiply', call.plain(0), shifted(call, 'sigmoid', call.number('alpha', 1), 0)),
   Dropout: dropout,
   Softmax: softmax,
   LogSoftmax: softmax,

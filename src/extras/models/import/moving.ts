@@ -99,7 +99,7 @@ function concat(call: Call): Value {
 }
 
 function slice(call: Call): Value {
-  let x = call.input(0)
+  let x = call.asConstant(call.input(0))
   const [starts = [], ends = [], axes, steps] = ['starts', 'ends', 'axes', 'steps'].map((name, i) => call.numbers(name, i + 1))
   const shape = shapeOfValue(x)
   for (const [i, given] of starts.slice(0, MAX_RANK).entries()) {
@@ -162,7 +162,7 @@ function expand(call: Call): Value {
   if (x.kind === 'constant') return broadcast(x, shape)
   if (x.kind === 'stored') return { ...x, shape, axes: [...new Array(shape.length - x.axes.length).fill(null), ...x.axes] } satisfies Stored
   // A gate that is expanded before it is multiplied is broadcast there anyway.
-  const isOnlyCombined = call.readers.every((op) => op === 'Mul' || op === 'Add')
+  const isOnlyCombined = call.readers.every((op) => ['Mul', 'Add', 'Sub', 'Div'].includes(op))
   if (productOf(shape) === productOf(shapeOfValue(x))) return reshaped(x, shape)
   if (x.kind !== 'activation' || !isOnlyCombined) throw cannotTake(x)
   return x

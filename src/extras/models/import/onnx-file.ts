@@ -34,6 +34,9 @@ export interface OnnxFile {
   outputs: string[]
   /** The list of PyTorch's parameters and buffers. All other metadata, with the author's paths and source lines, is skipped. */
   signature: string
+  /** what tabswarm_export.py has recorded, as JSON */
+  record: string
+  producer: string
 }
 
 /** Exporters write dozens of nodes for one attention or GroupNorm. */
@@ -47,7 +50,7 @@ type Fields = Record<number, (from: PbfReader) => unknown>
 
 /** @throws LabError `model` whose message continues a sentence that begins with the file's name */
 export function readOnnxFile(bytes: Uint8Array): OnnxFile {
-  const file: OnnxFile = { opset: 0, nodes: [], initializers: [], inputs: [], outputs: [], signature: '' }
+  const file: OnnxFile = { opset: 0, nodes: [], initializers: [], inputs: [], outputs: [], signature: '', record: '', producer: '' }
   let entries = 0
   const count = (more: number) => {
     entries += more
@@ -133,15 +136,18 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     return value
   }
 
+  function metadata(from: PbfReader) {
+    const [key, value] = entryOf(from)
+    if (key === SIGNATURE) file.signature = value
+    if (key === 'tabswarm') file.record = value
+  }
+
   const graph: Fields = {
     1: (from) => file.nodes.push(nodeOf(from)),
     5: (from) => file.initializers.push(tensorOf(from)),
     11: (from) => file.inputs.push(namedValue(from)),
     12: (from) => file.outputs.push(namedValue(from).name),
-    16(from) {
-      const [key, value] = entryOf(from)
-      if (key === SIGNATURE) file.signature = value
-    },
+    16: metadata,
   }
   const opset = (from: PbfReader) => {
     const set = { domain: '', version: 0 }
@@ -149,7 +155,7 @@ export function readOnnxFile(bytes: Uint8Array): OnnxFile {
     if (isOwn(set.domain)) file.opset = set.version
   }
   try {
-    read(bytes, { 7: inner(graph), 8: opset })
+    read(bytes, { 2: to(file, 'producer', text), 7: inner(graph), 8: opset, 14: metadata })
   } catch (error) {
     if (error instanceof LabError) throw error
     file.opset = 0

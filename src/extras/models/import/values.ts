@@ -1,8 +1,10 @@
 /* What a name in an ONNX graph stands for while the graph is translated, and what an operator is given to translate its node. */
 
 import { type OriginalTensor, productOf, type Step, shown } from '../../../engine/index.ts'
-import { type Constant, constantOf, unsupported } from './constants.ts'
+import { UNNAMED } from '../export/state-dict.ts'
+import { type Constant, constant, constantOf, FLOAT, moved, unsupported } from './constants.ts'
 import type { OnnxNode, OnnxTensor } from './onnx-file.ts'
+import type { TrainingFacts } from './training-facts.ts'
 import { imageView, type StepWriter, shapeOf, type View } from './views.ts'
 
 /** factor x + offset. Numbers are carried along, because most of them belong to an attention or a GELU that has them built in. */
@@ -26,7 +28,7 @@ export interface Stored {
 
 /** The beginnings of what is one layer here, and several nodes in the file. */
 type Unfinished =
-  | { kind: 'normalized'; x: Activation; groups: number; epsilon: number; scale?: Stored }
+  | { kind: 'normalized'; x: Activation; groups: number; epsilon: number; scale?: OriginalTensor }
   | { kind: 'scores'; query: Activation; key: Activation; factor: number; isSoftmax: boolean; shape: number[] }
   | { kind: 'prepended'; token: Stored; x: Activation; shape: number[] }
   | ({ kind: 'erf'; x: Activation } & Scaled)
@@ -38,9 +40,9 @@ export type Value = Constant | Stored | Activation | Unfinished | { kind: 'seque
 
 const described: Record<Value['kind'], string> = {
   constant: 'a constant',
-  stored: 'a tensor of the state_dict',
+  stored: 'a parameter',
   activation: 'a value that depends on the images',
-  normalized: 'a GroupNorm or InstanceNorm without both weight and bias',
+  normalized: 'a GroupNorm or InstanceNorm',
   scores: 'attention scores, which may only be scaled before their softmax',
   prepended: 'a class token without a position embedding after it',
   erf: 'an erf that is no part of a GELU',
@@ -64,6 +66,8 @@ export const activationOf = (view: View, { factor, offset }: Scaled = { factor: 
   offset,
 })
 
+export const storedOf = (tensor: OnnxTensor): Stored => ({ kind: 'stored', tensor, shape: tensor.shape, axes: [...tensor.shape.keys()] })
+
 /** Constants in the file are rounded to float32. */
 export const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= 1e-5 * Math.max(Math.abs(b), 1e-3)
 
@@ -84,6 +88,9 @@ export interface Translation {
   writer: StepWriter
   /** sentences about what is trained differently than in PyTorch */
   notes: Set<string>
+  facts: TrainingFacts
+  /** constants that have become tensors of steps */
+  made: OnnxTensor[]
 }
 
 type OwnPart<One> = One extends Step ? Omit<One, 'from'> : never
@@ -108,15 +115,47 @@ export class Call {
     return value
   }
 
-  private of<Kind extends Value['kind']>(kind: Kind, i: number): Extract<Value, { kind: Kind }> {
-    const value = this.input(i)
+  /** Whether training leaves it as it is. */
+  isFixed = (x: Value): boolean => x.kind === 'constant' || (x.kind === 'stored' && this.translation.facts.isFrozen(x.tensor.name))
+
+  /** A frozen tensor as a constant, and anything else as it is. */
+  asConstant(x: Value): Value {
+    if (x.kind !== 'stored' || !this.isFixed(x)) return x
+    const source = (index: number[]) => x.tensor.shape.map((size, axis) => (size > 1 ? index[x.axes.indexOf(axis)] : 0))
+    return moved(constantOf(x.tensor), x.shape, source)
+  }
+
+  /** A constant as a frozen tensor. */
+  asStored({ shape, values }: Pick<Constant, 'shape' | 'values'>): Stored {
+    const { made } = this.translation
+    made.push({ name: `${UNNAMED}${made.length + 1}`, shape, type: FLOAT, listed: values, external: new Map() })
+    return storedOf(made[made.length - 1])
+  }
+
+  /** Stands in for a weight or a bias that a normalization lacks. */
+  filled = (channels: number, value: number): OriginalTensor => inOrder(this.asStored(constant([channels], () => value)), [0])
+
+  /** Ends a GroupNorm with the tensors that it has so far. Anything else stays as it is. */
+  finished(value: Value, bias?: OriginalTensor): Value {
+    if (value.kind !== 'normalized') return value
+    const { x, groups, epsilon, scale } = value
+    const channels = shapeOf(x)[1]
+    return this.onImage(x, {
+      op: 'group-norm',
+      groups,
+      epsilon,
+      tensors: [scale ?? this.filled(channels, 1), bias ?? this.filled(channels, 0)],
+    })
+  }
+
+  private of<Kind extends Value['kind']>(kind: Kind, i: number, value: Value): Extract<Value, { kind: Kind }> {
     if (value.kind !== kind) throw unsupported(`${cannotTake(value).message} as its input ${i + 1}; allowed: ${described[kind]}`)
     return value as Extract<Value, { kind: Kind }>
   }
 
-  constant = (i: number): Constant => this.of('constant', i)
-  stored = (i: number): Stored => this.of('stored', i)
-  scaled = (i: number): Activation => this.of('activation', i)
+  constant = (i: number): Constant => this.of('constant', i, this.asConstant(this.input(i)))
+  stored = (i: number, x = this.input(i)): Stored => (x.kind === 'constant' ? this.asStored(x) : this.of('stored', i, x))
+  scaled = (i: number): Activation => this.of('activation', i, this.finished(this.input(i)))
   /** An activation whose factor and offset have been applied. */
   plain = (i: number): Activation => this.applied(this.scaled(i))
 

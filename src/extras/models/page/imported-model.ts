@@ -1,31 +1,39 @@
 /* A PyTorch model that somebody has opened on this page. Its graph is in the form, and its weights stay here until a run hands them to its workers. */
 
-import { formatBytes } from '../../../app/base/format.ts'
+import { create } from 'zustand'
 import type { Launch } from '../../../app/lab/extras.ts'
 import { leaveFront, setField } from '../../../app/lab/page-actions.ts'
 import { addToLog } from '../../../app/lab/store.ts'
+import { jobsIn } from '../../../app/lab/threads/job-thread.ts'
 import { importedIn, type Tab, workersFrom } from '../../../cluster/index.ts'
 import { messageOf, parseRunConfig, readLayerGraph } from '../../../engine/index.ts'
-import type { Imported } from '../import/index.ts'
+import { type Imported, importedOf, normalizationOf } from '../import/index.ts'
+import type { ReadModel } from '../import/read-model.ts'
 import { weightsRelayOf } from '../room/weights-relay.ts'
+import type { jobs } from './jobs.ts'
 import { importTexts } from './texts.ts'
 
+export const useOpenedModel = create<{ read: ReadModel | null }>()(() => ({ read: null }))
+
 let opened: Imported | null = null
+
+/** The model that a sweep names, if it is open here. @throws LabError `model` for a wrong normalization */
+export function openedAs(file: string, normalization?: string): Imported | null {
+  const { read } = useOpenedModel.getState()
+  if (!opened || !read || read.graph.file !== file.split(/[\\/]/).at(-1)) return null
+  return {
+    ...opened,
+    settings: { ...opened.settings, layers: JSON.stringify({ ...read.graph, normalization: normalizationOf(normalization) }) },
+  }
+}
 
 /** @param files an ONNX file, and those with its external data */
 export async function openOnnx(file: File, files: readonly File[]): Promise<void> {
   try {
-    const { importOnnx, MAX_ONNX_BYTES } = await import('../import/index.ts')
-    const bytesOf = async (one: File) => {
-      if (one.size > MAX_ONNX_BYTES) throw new Error(`${one.name} has ${formatBytes(one.size)}; allowed: ${formatBytes(MAX_ONNX_BYTES)}`)
-      return new Uint8Array(await one.arrayBuffer())
-    }
-    const readBeside = async (name: string) => {
-      const other = files.find((one) => one.name === name)
-      if (!other) throw new Error(importTexts.needs(file.name, name))
-      return bytesOf(other)
-    }
-    opened = await importOnnx(await bytesOf(file), { name: file.name, readBeside })
+    addToLog('info', importTexts.reading(file.name))
+    const read = await jobsIn<typeof jobs>('models').inThread((jobs) => jobs.readModel(file, files))
+    opened = importedOf(read)
+    useOpenedModel.setState({ read })
     for (const [path, value] of Object.entries(opened.settings)) setField(path, value)
     leaveFront()
     addToLog('info', importTexts.opened(file.name))

@@ -17,7 +17,7 @@ export const addUserDataFlags = (command: Command): Command =>
   addTableFlags(
     command.option(
       '--owners <file or column>',
-      'with --dataset folder:PATH (one subfolder of images per class): CSV file with the columns file and owner. With table:FILE: the column that says whose each row is. Each owner is a worker',
+      'with --dataset folder:PATH (one subfolder of images per class): CSV file with the columns file and owner. With Parquet, .npz or table:FILE: the column that says whose each row is. Each owner is a worker',
     ),
   )
 

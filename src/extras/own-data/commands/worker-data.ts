@@ -54,7 +54,9 @@ async function readOwnData(dataset: string, words: TableWords): Promise<OwnData>
   if (!source || source.modality === 'tabular') throw refuse('table:FILE, folder:PATH or texts:PATH. Published data sets come from the lab')
   const { modality, notes, classNames } = source
   const side = pictureSizes[1]
-  const { parts } = await source.load(resolve(modality === 'images' ? { pictureSize: side } : {}, { data: source }).config)
+  const { parts } = await source.load(
+    resolve(modality === 'images' ? { pictureSize: side, imageStatistics: 'cifar10' } : {}, { data: source }).config,
+  )
   const all = concatBytes(...parts.map(({ images }) => images))
   if (modality === 'text') return { modality, notes, passages: all }
   const labels = parts.flatMap((part) => Array.from(part.labels, (label) => classNames[label]))

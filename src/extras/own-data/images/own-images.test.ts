@@ -21,5 +21,5 @@ it('only own images are scaled, and the trained start knows those of 32 x 32 pix
     /^startFrom: got cifar10, but .*; allowed: scratch/,
   )
   expect(() => parseRunConfig({ dataset: 'cifar10', pictureSize: 64 })).toThrow(/^pictureSize: got 64, but .*; allowed: 32/)
-  expect(() => parseRunConfig({ ...own, pictureSize: 48 })).toThrow('pictureSize: got 48; allowed: 32, 64')
+  expect(() => parseRunConfig({ ...own, pictureSize: 225 })).toThrow(/pictureSize: got 225; .*224/)
 })

@@ -1,4 +1,4 @@
-import type { ImageShape, ImageSize } from '../../../engine/index.ts'
+import type { ImageShape } from '../../../engine/index.ts'
 
 /** red, green and blue */
 const CHANNELS = 3
@@ -19,7 +19,7 @@ export function shapeOf(picture: Uint8Array): ImageShape {
 }
 
 /** Returns a picture of any of the sizes in this one: pixels are averaged, or repeated if the picture is smaller. */
-export function atSize(picture: Uint8Array, size: ImageSize): Uint8Array {
+export function atSize(picture: Uint8Array, size: number): Uint8Array {
   const [own] = shapeOf(picture)
   if (own === size) return picture
   const scaled = new Uint8Array(size * size * CHANNELS)

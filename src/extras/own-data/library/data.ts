@@ -145,7 +145,7 @@ export function examplesFor(data: OwnData, config: RunConfig): Examples | undefi
     return all
   }
   return {
-    images: scaled(ownFormatOf(config.pictureSize).imageShape),
+    images: scaled(ownFormatOf(config).imageShape),
     labels: Uint8Array.from(known, (i) => classes.indexOf(foldedName(data.labels[i]))),
     ...(modalityOf(config).needsBackbone && !isLegacy && { detailed: scaled(backbone.input.imageShape) }),
   }

@@ -100,7 +100,7 @@ async function embedded(data: WorkerData, { config, onProgress }: DataRequest, e
     clients: data.clients && clientsInMemory(shard, data.clients.starts),
     test,
     // With feature skew, each worker would have to embed all test images again.
-    local: data.local?.test ? undefined : data.local,
+    local: data.local?.test || data.local?.split ? undefined : data.local,
     shown: { shard: data.shard, test: data.test },
   }
 }

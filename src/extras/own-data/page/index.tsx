@@ -43,6 +43,16 @@ const connected =
 
 const textsCard = connected(() => import('./text/OwnTextsCard.tsx'))
 const openTables = async (files: File[]) => (await connected(() => import('./tables/own-table.ts'))()).openTables(files)
+/** A checkpoint is an .npz file too, but begins with `short.npy` or a folder. The name of a ZIP file's first entry begins at byte 30. */
+async function hasPacked(files: File[]) {
+  const npz = files.find(({ name }) => /\.npz$/i.test(name))
+  return npz ? /^(?!short\.)\w+\.npy/.test(await npz.slice(30, 130).text()) : files.some(({ name }) => /\.parquet$/i.test(name))
+}
+async function openPacked(files: File[]) {
+  const { waitingFiles } = await import('./images/folder-classes.ts')
+  waitingFiles.push(...files)
+  showScreen('teach')
+}
 const collectsTexts = ({ draft }: LabState) => draft.dataset === 'own-texts'
 const isOfUse = (dataset: unknown) => userDataOf({ dataset }) !== undefined || isText(dataset)
 
@@ -102,6 +112,7 @@ export const ownDataPage: PageExtra = {
     { priority: 100, takes: (_, { screen }) => screen === 'teach', open() {} },
     { priority: 80, takes: (_, { screen }) => screen === 'table', open: openTables },
     { priority: 60, takes: (_, state) => collectsTexts(state), open: async (files) => (await textsCard()).takeTextFiles(files) },
+    { priority: 75, takes: hasPacked, open: openPacked },
     { priority: 10, takes: (files) => files.every(({ name }) => /\.(csv|tsv|xlsx?|ods)$/i.test(name)), open: openTables },
   ],
   hasBegun: (state) => state.room.classes.length > 0 || collectsTexts(state),

@@ -12,9 +12,12 @@ import {
   type UserData,
   userDataOf,
 } from '../../../engine/index.ts'
+import { shapeOf } from '../images/own-images.ts'
 import { deal } from '../pipeline/deal.ts'
+import { measuredStatistics, sampleOf } from '../pipeline/statistics.ts'
 import { picturesOfFriends } from './images/friends.ts'
-import { ownPicturesFor } from './images/own-images.ts'
+import { inShape, isUsualSize, ownerOf, ownPicturesFor, picturesOf } from './images/own-images.ts'
+import { teachTexts } from './images/texts.ts'
 import { ownRowsFor } from './tables/own-table.ts'
 import { layoutFor, tablesIn } from './tables/room-tables.ts'
 import { ownPassages } from './text/own-texts.ts'
@@ -56,12 +59,30 @@ export function dealtShards(config: RunConfig): Examples[] | undefined {
   if (!userDataOf(config)) return undefined
   const owned = kindOf(config).ownedShards(config)
   if (owned) return owned
+  const owners = config.dataset === 'own' ? ownersOfPictures(config) : undefined
   const { shards, notes } = deal(
-    { parts: [ownExamplesFor(config)], areShards: false },
-    config.partition === 'owners' ? { ...config, partition: 'iid' } : config,
+    { parts: [ownExamplesFor(config)], areShards: false, owners },
+    config.partition === 'owners' && !owners ? { ...config, partition: 'iid' } : config,
   )
   for (const note of notes) addToLog('warning', note)
   return shards
+}
+
+function ownersOfPictures({ classNames }: RunConfig): Uint32Array | undefined {
+  const names = picturesOf(classNames).map(({ bytes }) => ownerOf.get(bytes))
+  const numbers = new Map([...new Set(names)].map((name, number) => [name, number]))
+  return numbers.size > 1 ? Uint32Array.from(names, (name) => numbers.get(name) ?? 0) : undefined
+}
+
+/** Settings go to everybody in a room, so only a simulation measures this tab's pictures. */
+async function formatOfPictures({ classNames = [], pictureSize = 32, imageStatistics }: Launch['config'], simulated: boolean) {
+  const pictures = picturesOf(classNames).map(({ bytes }) => bytes)
+  const others = isUsualSize(pictureSize) ? 0 : pictures.filter((bytes) => shapeOf(bytes)[0] !== pictureSize).length
+  if (others > 0) addToLog('warning', teachTexts.scaledTwice(others, pictureSize))
+  if (imageStatistics !== 'auto') return {}
+  if (!simulated) addToLog('info', teachTexts.notMeasured)
+  const measured = simulated ? sampleOf(pictures) : []
+  return { imageStatistics: await measuredStatistics((shape) => measured.map((bytes) => inShape(bytes, shape)), pictureSize) }
 }
 
 /** As `beforeRun` of a PageExtra, for a run with own data. @throws RunRefused, LabError `dataset` */
@@ -70,6 +91,7 @@ export async function withOwnData(launch: Launch, tab: Tab): Promise<Launch> {
   let { config } = launch
   if (config.dataset === 'own-table' && kind === 'new' && (simulated || !tab.haveShards))
     config = { ...config, table: JSON.stringify(await layoutFor(tab, simulated ? parseRunConfig(config).workers : null)) }
+  if (config.dataset === 'own' && kind === 'new' && !tab.haveShards) config = { ...config, ...(await formatOfPictures(config, simulated)) }
   if (!simulated) return { ...launch, config }
   const whole = parseRunConfig(config)
   if (earlierShards) refuseOtherData(whole, sum(earlierShards.flat()))

@@ -6,6 +6,7 @@ import {
   differentialPrivacyOf,
   type Examples,
   examplesAt,
+  isOnnxFile,
   LabError,
   MIN_EXAMPLES,
   nounsOf,
@@ -17,7 +18,6 @@ import {
   readProvenance,
   shownImagesOf,
   splitOf,
-  sum,
 } from '../../../engine/index.ts'
 import { firstCopies } from './duplicates.ts'
 import { fingerprintOf } from './fingerprint.ts'
@@ -63,7 +63,14 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
 
   const toDeal = [...all.labels.keys()].filter((position) => !uses || uses[position] === USE.train)
   const dealt = areShards ? byPart(parts, toDeal) : drawn(pool, all, toDeal, firsts, config)
-  const given = uses && dealtTests(dealt, uses, all.labels, areShards ? ranksOf(parts) : pool.owners)
+  const listed = ownIndicesOf(config)?.tests
+  const given = listed
+    ? indexedPositions(
+        listed,
+        toDeal.map((position, i) => pool.indices?.[position] ?? i),
+        1,
+      ).map((own) => own.map((i) => toDeal[i]))
+    : uses && dealtTests(dealt, uses, all.labels, areShards ? ranksOf(parts) : pool.owners)
   const positions = given ? dealt.map((own, rank) => [...own, ...given[rank]]) : dealt
   const shards = positions.map((own, rank): Examples => {
     if (given) return { ...examplesAt(all, own), isTest: new Uint8Array(own.length).fill(1, dealt[rank].length) }
@@ -71,9 +78,13 @@ export function deal(pool: Pool, config: RunConfig): Dealt {
   })
 
   const testPositions = testsAmong(shards, compact(positions), config)
-  const rest = toDeal.length - sum(dealt.map(({ length }) => length))
+  const rest = toDeal.length - new Set((listed ? positions : dealt).flat()).size
   const notes = [
     rest > 0 && `Left out ${rest} of the ${examples}, which the partition gives to no worker.`,
+    listed && uses && 'The partition gives each worker a test split, so the test set of the files is not used.',
+    !given &&
+      Number(ownIndicesOf(config)?.shared) > 0 &&
+      `One worker may be tested on ${examples} from which another learns. Give each shard a test split.`,
     firsts && aboutCopies(firsts, positions, testPositions(), examples),
     parent && aboutParent(parent, tests !== null, config),
   ].filter((note) => typeof note === 'string')
@@ -127,7 +138,7 @@ const compact = (lists: number[][]) => lists.map((own) => Uint32Array.from(own))
 function aboutParent(parent: Provenance, keepsTests: boolean, { dataset }: RunConfig): string | null {
   const { examples } = nounsOf(dataset)
   if (keepsTests) return `The model has learned from these ${examples} before, so its test ${examples} stay the same.`
-  if ((parent.dataset ?? dataset) !== dataset) return null
+  if ((parent.dataset ?? dataset) !== dataset || isOnnxFile(parent.from?.file)) return null
   const why = parent.fingerprint
     ? `These ${examples}${parent.split?.indicesHash ? ', or their indices,' : ''} differ from those of the model’s own run`
     : 'The model does not record its data'
@@ -217,7 +228,7 @@ function dealtPositions(labels: Uint8Array, config: RunConfig, { owners, indices
       `partition: got owners, but nothing says whose these ${things} are. Name their owners, or choose another partition`,
     )
   const total = labels.length
-  if (scheme === 'own-indices') return indexedPositions(config, indices ?? labels.keys())
+  if (scheme === 'own-indices') return indexedPositions(ownIndicesOf(config)?.shards ?? [], indices ?? labels.keys(), MIN_EXAMPLES)
   if (total < MIN_EXAMPLES * workers)
     throw new LabError(
       'dataset',
@@ -246,13 +257,13 @@ function dealtPositions(labels: Uint8Array, config: RunConfig, { owners, indices
 }
 
 /** @param indices of all examples, by position */
-function indexedPositions(config: RunConfig, indices: Iterable<number>): number[][] {
+function indexedPositions(lists: readonly (readonly number[])[], indices: Iterable<number>, fewest: number): number[][] {
   const positionOf = new Map(Array.from(indices, (index, position) => [index, position]))
-  return (ownIndicesOf(config)?.shards ?? []).map((shard, rank) => {
+  return lists.map((shard, rank) => {
     const refuse = (what: string): never => {
       throw new LabError('partition', `partition: shard ${rank} has ${what}`)
     }
-    if (shard.length < MIN_EXAMPLES) refuse(`${shard.length} indices; allowed: at least ${MIN_EXAMPLES}`)
+    if (shard.length < fewest) refuse(`${shard.length} indices; allowed: at least ${fewest}`)
     return shard.map(
       (index) =>
         positionOf.get(index) ??

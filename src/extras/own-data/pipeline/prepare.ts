@@ -23,6 +23,7 @@ import {
 } from '../../../engine/index.ts'
 import { addedSums } from '../tables/sums.ts'
 import { type Dealt, deal, type Pool } from './deal.ts'
+import { aboutStatistics, measuredStatistics, type Sampler } from './statistics.ts'
 import { validatedModel, validationSums } from './validation.ts'
 
 /** Data that is all here. */
@@ -31,6 +32,7 @@ export type Source = DataFacts & {
   notes: string[]
   /** Images are scaled only for a run, whose settings say to which size. */
   load(config: RunConfig): Pool | Promise<Pool>
+  sample?: Sampler
 }
 
 export type Prepared = Dealt & { config: RunConfig }
@@ -48,7 +50,10 @@ export async function prepare(source: Source, chosen: object, options?: ResolveO
     for (const [rank, shard] of (await dealtFor(config)).shards.entries()) parts.push(await validationSums(shard, config, rank))
     return addedSums(parts)
   }
-  const { config, notes, resolved } = await configure(source, chosen, options, validate)
+  const { config: asked, notes, resolved } = await configure(source, chosen, options, validate)
+  const measured = asked.imageStatistics === 'auto' && source.sample && (await measuredStatistics(source.sample, asked.pictureSize))
+  const config = measured ? { ...asked, imageStatistics: measured } : asked
+  if (measured) notes.unshift(aboutStatistics(config))
   const own = await dealtFor(config)
   return { ...own, config, resolved, notes: [...source.notes, ...own.notes, ...notes] }
 }

@@ -13,7 +13,7 @@ export interface Pixels {
 /** Cuts out the central square and scales it: down by the mean over each pixel's area, and up by bicubic interpolation. What is transparent is white. */
 export function scaledImage(pixels: Pixels, [side, , channels]: ImageShape): Uint8Array {
   const reduced = Math.min(side, pixels.width, pixels.height)
-  const means = areaMeans(pixels, reduced)
+  const means = pixels.data.length === 3 * reduced * reduced ? pixels.data : areaMeans(pixels, reduced)
   const colors = reduced < side ? resized(means, [reduced, reduced, 3], side) : means
   const valueAt = (i: number) =>
     channels === 1 ? 0.299 * colors[3 * i] + 0.587 * colors[3 * i + 1] + 0.114 * colors[3 * i + 2] : colors[i]
@@ -55,6 +55,12 @@ export function keptImage(pixels: Pixels): Uint8Array {
 export function imageFor(pixels: Pixels, shape: ImageShape): Uint8Array {
   const size = pictureSizes.find((size) => String(shape) === `${size},${size},3`)
   return size ? atSize(keptImage(pixels), size) : scaledImage(pixels, shape)
+}
+
+export function hasColor({ width, height, data }: Pixels): boolean {
+  const each = data.length / (width * height)
+  for (let i = 0; i < data.length; i += each) if (data[i] !== data[i + 1] || data[i] !== data[i + 2]) return true
+  return false
 }
 
 /** Says how much the central squares leave out, if that is more than a sliver. */

@@ -38,8 +38,8 @@ describe('the classes that a room teaches', () => {
       ['x'.repeat(101), 'The name of a class has at most 100 characters; this one has 101.'],
     ]
     for (const [name, reason] of refused) await expect(nameClass(a.coordinator, 'new', name)).rejects.toThrow(reason)
-    for (let i = 1; i < 20; i++) await nameClass(a.coordinator, `c${i}`, `c${i}`)
-    await expect(nameClass(a.coordinator, 'new', 'new')).rejects.toThrow('A model can be taught 20 classes at most.')
+    for (let i = 1; i < 64; i++) await nameClass(a.coordinator, `c${i}`, `c${i}`)
+    await expect(nameClass(a.coordinator, 'new', 'new')).rejects.toThrow('A model can be taught 64 classes at most.')
   })
 
   it('belong to the host in a locked room, and to the run while it is on', async () => {

@@ -4,7 +4,7 @@ import { foldedName, MAX_CLASS_NAME_LENGTH } from '../../../engine/index.ts'
 import { legible } from '../../../p2p/index.ts'
 
 /** The largest number of classes that a room can be taught, each with a card on the screen. */
-export const MAX_TAUGHT = 20
+export const MAX_TAUGHT = 64
 
 /** The first name of a class. Pictures are stored under it, so they stay with the class when it is renamed. */
 export const classKey = z.string().min(1).max(MAX_CLASS_NAME_LENGTH)

@@ -38,6 +38,13 @@ export function div(a: usize, b: usize, y: usize, count: i32): void {
   }
 }
 
+export function overRoot(a: usize, b: usize, y: usize, count: i32): void {
+  for (let i = 0; i < count; i += 4) {
+    const at = (<usize>i) << 2
+    storeLanes(y + at, f32x4.div(v128.load(a + at), f32x4.sqrt(v128.load(b + at))), count - i)
+  }
+}
+
 export function minimum(a: usize, b: usize, y: usize, count: i32): void {
   // @widen
   for (let i = 0; i < count; i += 4) {

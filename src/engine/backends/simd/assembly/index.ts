@@ -1,4 +1,4 @@
-export { above, add, broadcast, div, maximum as max, minimum as min, mul, sub, sumPositions } from './arithmetic'
+export { above, add, broadcast, div, maximum as max, minimum as min, mul, overRoot, sub, sumPositions } from './arithmetic'
 export { attention, attentionGradient, attentionScratch } from './attention'
 export { addInDoubles, dequantize, quantize } from './codes'
 export { conv, convFilterGradient, convInputGradient, convScratch } from './conv'

@@ -39,3 +39,14 @@ ${lines(axes.length, (k) => `let j${last - k} = rest % g.count${last - k};\nrest
 store_y(${place('to')}, load_x(${place('from')}));`,
   }
 }
+
+export const tiedGradient = ({ parameter: { offset, size }, aside, adds }: OperationOf<'tied-gradient'>): Kernel => ({
+  name: 'tied gradient',
+  buffers: {
+    own: { at: 'gradient', as: 'f32', ...(adds && { writes: true }) },
+    aside: { at: aside, as: 'f32', ...(!adds && { writes: true }) },
+  },
+  integers: { offset },
+  threads: size,
+  body: adds ? 'store_own(g.offset + i, load_own(g.offset + i) + load_aside(i));' : 'store_aside(i, load_own(g.offset + i));',
+})

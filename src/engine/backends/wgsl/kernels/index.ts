@@ -1,5 +1,6 @@
 /* Which program of the GPU computes which operation. There may be two: one that runs everywhere, and a faster one for real GPUs. */
 
+import { parametersIn } from '../../../models/groups.ts'
 import { type ConvShape, isPlain, type Operation, type OperationOf, regionsOf, sourceOf } from '../../../plan/operations.ts'
 import { pairUp } from '../../../plan/pairs.ts'
 import type { Kernel } from '../kernel.ts'
@@ -10,7 +11,7 @@ import { attention, attentionGradient } from './attention.ts'
 import { batchNorm, batchNormGradient } from './batch-norm.ts'
 import { broadcast, broadcastGradient } from './broadcast.ts'
 import { conv, convInputGradient } from './conv.ts'
-import { copy } from './copy.ts'
+import { copy, tiedGradient } from './copy.ts'
 import { crossEntropy } from './cross-entropy.ts'
 import { embedding, embeddingGradient } from './embedding.ts'
 import { convFilterGradient, sharedFilterGradient, sumsBias } from './filter-gradient.ts'
@@ -50,6 +51,7 @@ const makers: { [K in Operation['op']]: Maker<K> } = {
   'batch-norm-gradient': (operation, tiles) => batchNormGradient(operation, tiles.chunk),
   fold: (operation) => [fold(operation)],
   'fold-gradient': foldGradient,
+  'tied-gradient': (operation) => [tiedGradient(operation)],
   'layer-norm': (operation) => [layerNorm(operation)],
   'layer-norm-gradient': (operation, tiles) => layerNormGradient(operation, tiles.chunk),
   gelu: (operation) => [gelu(operation)],
@@ -130,13 +132,15 @@ export interface Work {
  */
 export function kernelsOf(operations: Operation[], tiles: Tiles, lossScale = 1): { work: Work[]; slices: Slices } {
   const slices = new Slices(tiles.lanes)
+  // Slices are added up at the end, and tied gradients on the way.
+  const mayShare = (...all: Operation[]) => tiles.workgroups && !all.flatMap(parametersIn).some(({ isTied }) => isTied)
   const kernelsOfOne = (operation: Operation): Kernel[] => {
     const { op } = operation
-    const shared = tiles.workgroups ? (byWorkgroups[op] as Maker<typeof op>)?.(operation as never, tiles, slices) : null
+    const shared = mayShare(operation) ? (byWorkgroups[op] as Maker<typeof op>)?.(operation as never, tiles, slices) : null
     return (shared ?? (makers[op] as Maker<typeof op>)(operation as never, tiles, slices)).map((kernel) => withRelu(kernel, operation))
   }
   const work = pairUp(operations).flatMap(([first, second]): Work[] => {
-    const both = second && tiles.workgroups ? pairByWorkgroups(first, second, operations, tiles, slices) : null
+    const both = second && mayShare(first, second) ? pairByWorkgroups(first, second, operations, tiles, slices) : null
     if (both) return both.map((kernel) => ({ kernel, operation: first }))
     return [first, second].flatMap((operation) => (operation ? kernelsOfOne(operation).map((kernel) => ({ kernel, operation })) : []))
   })

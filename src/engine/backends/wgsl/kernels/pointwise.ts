@@ -20,6 +20,7 @@ export function activation(operation: OperationOf<'activation' | 'activation-gra
       (name, ...operands) => {
         const [a, b] = operands.map((operand) => (typeof operand === 'number' ? `${type}(${operand.toExponential()})` : operand))
         if (name === 'above') return `select(${type}(), ${type}(1.0), ${a} > ${b})`
+        if (name === 'overRoot') return `(${a} * inverseSqrt(${b}))`
         return name in symbols ? `(${a} ${symbols[name]} ${b})` : `${name}(${a}, ${b})`
       },
       (a) => `exp(${a})`,

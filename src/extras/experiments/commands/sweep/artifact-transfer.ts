@@ -1,14 +1,18 @@
-import { createReadStream } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
 import { appendFile, open, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
+import { concatBytes } from '@noble/hashes/utils.js'
 import { CHECKPOINT_FILE, MODEL_FILE } from '../../../../cli/runs/results.ts'
+import { hashOfWeights } from '../../../../cluster/index.ts'
+import { STATE_DICT_FILE } from '../../../models/export/state-dict.ts'
 import type { Database, Query } from './database.ts'
 
 const METRICS = 'metrics.jsonl'
 /** Only files with these names are written, because others who can write to the database must not choose where files go. */
-const FILES = [MODEL_FILE, METRICS, CHECKPOINT_FILE, 'config.json', 'summary.json']
+const FILES = [MODEL_FILE, STATE_DICT_FILE, METRICS, CHECKPOINT_FILE, 'config.json', 'summary.json']
+const WEIGHTS = 'imported weights'
 const PART_BYTES = 16 * 2 ** 20
 
 /**
@@ -32,7 +36,7 @@ export class ArtifactTransfer {
   /** Sends the results of a run that is over. A run that failed early has no files. */
   async sendResults(key: string, folder: string): Promise<void> {
     const metrics = await stat(path.join(folder, METRICS)).catch(() => null)
-    const model = (await stat(path.join(folder, MODEL_FILE)).catch(() => null)) ? [MODEL_FILE] : []
+    const model = [MODEL_FILE, STATE_DICT_FILE].filter((name) => existsSync(path.join(folder, name)))
     if (metrics) await this.send(key, folder, metrics.size, [...model, 'config.json', 'summary.json'])
   }
 
@@ -57,6 +61,28 @@ export class ArtifactTransfer {
       this.sent.set(key, { bytes: size, parts: parts.filter(({ name }) => name === METRICS).length })
     } else this.sent.delete(key)
     return names.length > 0
+  }
+
+  /** Leaves the weights of an imported model for all machines, under their hash. */
+  async sendWeights(values: Float32Array): Promise<void> {
+    const [key, bytes] = [hashOfWeights(values).slice(0, 32), new Uint8Array(values.buffer, values.byteOffset, values.byteLength)]
+    for (let at = 0; at < bytes.length; at += PART_BYTES)
+      await this.database.query('insert into tabswarm.file (run, name, part, data) values ($1, $2, $3, $4) on conflict do nothing', [
+        key,
+        WEIGHTS,
+        at / PART_BYTES,
+        bytes.subarray(at, at + PART_BYTES),
+      ])
+  }
+
+  /** Null unless the database has exactly these. */
+  async fetchWeights(sha256: string): Promise<Float32Array | null> {
+    const parts = await this.database.query<{ data: Uint8Array }>(
+      'select data from tabswarm.file where run = $1 and name = $2 order by part',
+      [sha256.slice(0, 32), WEIGHTS],
+    )
+    const values = new Float32Array(concatBytes(...parts.map(({ data }) => data)).buffer)
+    return hashOfWeights(values) === sha256 ? values : null
   }
 
   private async send(key: string, folder: string, bytes: number, names: string[]): Promise<void> {

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { meantInput } from '../../../../cli/system/user-paths.ts'
-import { behaviorOf, ConfigError, modalities, type RunConfig, valuesWhere } from '../../../../engine/index.ts'
+import { behaviorOf, ConfigError, modalities, ownFormatOf, type RunConfig, valuesWhere } from '../../../../engine/index.ts'
 import { asFlag, chosenIn, type Draft } from '../../../../library/index.ts'
 import { findUserFiles } from '../../../own-data/commands/user-data.ts'
 import { deal } from '../../../own-data/pipeline/deal.ts'
@@ -60,7 +60,10 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
       .update(targets ?? '')
   const ofExamples = hash.digest('hex')
   const data: DataOfSweep = {
-    options: { data: source, found: { ...found, ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }) } },
+    options: {
+      data: { ...source, imageStatistics: config.imageStatistics },
+      found: { ...found, ...(!isModelFixed && source.modality === 'tabular' && { model: config.model }) },
+    },
     keyOf: (config) => keyOf(config, ofExamples),
     dealtFor: async (config) => deal(await source.load(config), config),
   }
@@ -71,7 +74,7 @@ export async function withUserData(sweep: SweepFile, defaults = sweep.defaults):
 function remembering(source: Source): Source {
   let last: { key: string; pool: ReturnType<Source['load']> } | undefined
   const load = (config: RunConfig) => {
-    const key = String([config.pictureSize, config.startFrom, config.partition, config.workers, config.pipelineVersion])
+    const key = String([ownFormatOf(config).imageShape, config.startFrom, config.partition, config.workers, config.pipelineVersion])
     if (last?.key !== key) last = { key, pool: source.load(config) }
     return last.pool
   }

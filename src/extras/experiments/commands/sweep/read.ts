@@ -4,7 +4,7 @@ import { meantInput } from '../../../../cli/system/user-paths.ts'
 import { readOnnx } from '../../../models/commands/read-onnx.ts'
 import { MAX_SWEEP_BYTES } from '../../sweep/bounded-yaml.ts'
 import { noSweep, readSweep } from '../../sweep/read-sweep.ts'
-import type { SweepFile } from '../../sweep/sweep-file.ts'
+import { type SweepFile, withModel } from '../../sweep/sweep-file.ts'
 
 /** Reads a sweep from a file, with the files that it names as settings. @throws ConfigError naming the places in the file, their values and what is allowed */
 export async function readSweepFile(file: string): Promise<SweepFile> {
@@ -16,7 +16,5 @@ export async function readSweepFile(file: string): Promise<SweepFile> {
     const draft = await withNamedFiles(entry.draft, () => entry.place)
     if (draft !== entry.draft) Object.assign(entry, { draft, written: entry.draft })
   }
-  if (!sweep.onnx) return sweep
-  const imported = await readOnnx(meantInput(sweep.onnx.file), sweep.onnx.normalization)
-  return { ...sweep, imported, base: [{ place: sweep.onnx.place, draft: imported.settings }, ...sweep.base] }
+  return sweep.onnx ? withModel(sweep, await readOnnx(meantInput(sweep.onnx.file), sweep.onnx.normalization)) : sweep
 }

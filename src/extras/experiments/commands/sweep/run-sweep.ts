@@ -79,6 +79,7 @@ export async function runSweep(options: RunSweepOptions): Promise<SweepSummary> 
     const plan = (sweep && (await begunIn(queue, sweep, options.plan))) ?? options.plan
     // An earlier start may have left runs that are no longer wanted. On a server, they could be those of another sweep.
     if (!url) await queue.keepOnly(keysIn(plan))
+    if (sweep?.imported) await artifacts?.sendWeights(sweep.imported.values)
     const note = sweep && defaultsNote(sweep, plan)
     if (note) progress.say(note)
     const [working, collecting] = await Promise.allSettled([

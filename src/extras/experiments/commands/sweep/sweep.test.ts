@@ -165,3 +165,23 @@ it.skipIf(!postgres)('gives the same on two machines of which one dies (needs Po
     await stop()
   }
 })
+
+it.skipIf(!postgres)('a machine without the file of an imported model gets its weights from the queue', async () => {
+  const model = path.join(import.meta.dirname, '../../../models/import/kinds/fine-tuned.onnx')
+  await writeFile(file, sweep.replace('steps: 60', `steps: 900, model: ${JSON.stringify(model)}`))
+  const { url, stop } = await startPostgres(postgres as string)
+  try {
+    const queue = ['--queue', url, '--threads', '1']
+    const helper = lab('work', ...queue, '--scratch', path.join(folder, 'scratch'))
+    await says(helper, /ready/)
+    const [line] = await Promise.all([says(helper, /^run /), says(lab(file, '--out', path.join(folder, 'shared'), ...queue), /results in/)])
+    await says(lab(file, '--out', path.join(folder, 'alone')), /results in/)
+    const key = String(/[0-9a-f]{32}/.exec(line))
+    const [shared, alone] = await Promise.all(
+      ['shared', 'alone'].map((out) => readFile(path.join(folder, out, 'runs', key, 'state_dict.safetensors'))),
+    )
+    expect(shared).toEqual(alone)
+  } finally {
+    await stop()
+  }
+})

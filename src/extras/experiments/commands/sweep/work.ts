@@ -9,7 +9,7 @@ import { savedIn } from '../../../../cli/runs/interrupted-run.ts'
 import { ResultsError, recordRun, summaryIn } from '../../../../cli/runs/results.ts'
 import { machineMemory } from '../../../../cli/system/memory.ts'
 import { startThread } from '../../../../cli/threads/start-thread.ts'
-import { MemoryRefusal, placeSimulation, withLast, workersFrom } from '../../../../cluster/index.ts'
+import { importedIn, MemoryRefusal, placeSimulation, withLast, workersFrom } from '../../../../cluster/index.ts'
 import {
   BackendSelector,
   countedIn,
@@ -22,6 +22,7 @@ import {
   messageOf,
   type Provenance,
   type RunConfig,
+  readProvenance,
   userDataOf,
   usesBackbone,
 } from '../../../../engine/index.ts'
@@ -138,6 +139,15 @@ async function renewRegularly(queue: SweepQueue, running: ReadonlyMap<string, Ru
   }
 }
 
+/** The workers with which a run of an imported model begins; undefined for other runs. @throws LabError `model` */
+async function importedWorkers(config: RunConfig, { imported, artifacts }: Pick<WorkOptions, 'imported' | 'artifacts'>) {
+  const from = isImported(config) && readProvenance(config.parent)?.from
+  if (!from) return undefined
+  const values = imported?.found.parent === config.parent ? imported.values : await artifacts?.fetchWeights(from.sha256)
+  if (!values) throw new LabError('model', `the queue does not have the weights of ${from.file}`)
+  return workersFrom(importedIn(config, values), config)
+}
+
 async function carryOut(
   job: TakenJob,
   { threads, progress }: Running,
@@ -196,7 +206,7 @@ async function carryOut(
           ...recorder,
           run: saved?.run ?? randomUUID(),
           brought: user && (await shards()),
-          saved: saved?.worker ?? (imported && isImported(config) ? workersFrom(imported.startOf(config), config) : undefined),
+          saved: saved?.worker ?? (await importedWorkers(config, { imported, artifacts })),
           onEvent(event) {
             follow(progress, event)
             recorder.onEvent(event)

@@ -14,7 +14,7 @@ import { useLab } from '../../../../app/lab/store.ts'
 import { freeTabs } from '../../../../app/record/cluster-view.ts'
 import { fieldText } from '../../../../app/record/past-runs/difference.ts'
 import { runTitle } from '../../../../app/record/past-runs/kept-run.ts'
-import { isImported, type RunConfig, userDataOf } from '../../../../engine/index.ts'
+import { type RunConfig, userDataOf } from '../../../../engine/index.ts'
 import { draftOf } from '../../../../library/index.ts'
 import { type ControlId, controlIds } from '../../sweep/controls.ts'
 import { countRuns } from '../../sweep/tuning.ts'
@@ -28,7 +28,7 @@ export function NewComparison({ source }: { source: RunConfig | null }) {
   const shown = useLab(({ run, replay }) => (replay?.example ? undefined : run?.config))
   const planned = useLab((state) => checkRun(state.draft, tabWorkers(state)).config)
   const config = source ?? shown ?? planned
-  const refusal = config ? (userDataOf(config) || isImported(config)) && words.ownData : headerTexts.controls.invalidHint
+  const refusal = config ? userDataOf(config) && words.ownData : headerTexts.controls.invalidHint
   return (
     <Card
       className="new-comparison"

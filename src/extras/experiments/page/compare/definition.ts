@@ -2,11 +2,22 @@
 
 import { algorithmChoices } from '../../../../app/lab/run/algorithm-choices.ts'
 import { isBasicField } from '../../../../app/lab/run/find-fields.ts'
-import { ConfigError, isKept, type RunConfig, readAllowed, userDataOf } from '../../../../engine/index.ts'
-import { askedFields, draftFor, draftOf, type FieldSpec, resolvedDraft, sweepText, without } from '../../../../library/index.ts'
+import { ConfigError, isImported, isKept, LabError, type RunConfig, readAllowed, userDataOf } from '../../../../engine/index.ts'
+import {
+  askedFields,
+  draftFor,
+  draftOf,
+  type FieldSpec,
+  resolvedDraft,
+  sweepText,
+  withOnnxFile,
+  without,
+} from '../../../../library/index.ts'
+import { openedAs } from '../../../models/page/imported-model.ts'
 import type { ControlId } from '../../sweep/controls.ts'
 import { planOfSweep, type SweepPlan } from '../../sweep/plan.ts'
 import { readSweep } from '../../sweep/read-sweep.ts'
+import { withModel } from '../../sweep/sweep-file.ts'
 import { comparisonTexts } from './texts.ts'
 
 /** The browser keeps all of their results. */
@@ -32,7 +43,7 @@ export function sweepTextOf(config: RunConfig, { path, values, seeds, controls }
     (other) => /\.(?!id$)/.test(other) && !controls.includes('iid') && !resolved.some((one) => isKept(one, other)),
   )
   return sweepText(
-    without(base, ...idle),
+    withOnnxFile(without(base, ...idle), { config }),
     { [path]: values, seed: Array.from({ length: seeds }, (_, i) => (config.seed + i) % 2 ** 32) },
     controls,
   )
@@ -42,10 +53,13 @@ export function sweepTextOf(config: RunConfig, { path, values, seeds, controls }
 export function planOfText(text: string): { plan: SweepPlan | null; problems: string[] } {
   try {
     const sweep = readSweep(comparisonTexts.title, text)
-    if (sweep.source || sweep.onnx) return { plan: null, problems: [comparisonTexts.ownData] }
-    const plan = planOfSweep(sweep, undefined, MAX_COMPARED_RUNS)
+    if (sweep.source) return { plan: null, problems: [comparisonTexts.ownData] }
+    const imported = sweep.onnx && openedAs(sweep.onnx.file, sweep.onnx.normalization)
+    if (sweep.onnx && !imported) return { plan: null, problems: [comparisonTexts.needsModel(sweep.onnx.file)] }
+    const plan = planOfSweep(imported ? withModel(sweep, imported) : sweep, undefined, MAX_COMPARED_RUNS)
     return { plan: { ...plan, notes: [...sweep.notes, ...(plan.notes ?? [])] }, problems: [] }
   } catch (error) {
+    if (error instanceof LabError) return { plan: null, problems: [error.message] }
     if (!(error instanceof ConfigError)) throw error
     // Nobody sees the lines of the file.
     return { plan: null, problems: [...new Set(error.issues.map(({ field, message }) => `${field.replace(/^\S+ /, '')}: ${message}`))] }
@@ -59,7 +73,9 @@ export const tabsOf = ({ rows }: SweepPlan): number => rows[0].choices[0].trial.
 export function variableFields(config: RunConfig, simulated: boolean): FieldSpec[] {
   const order = ({ path }: FieldSpec) => (path === 'algorithm.id' ? 0 : isBasicField(path) ? 1 : 2)
   return askedFields(draftOf(config), simulated)
-    .filter(({ path, kind }) => !['seed', 'links'].includes(path) && !['lines', 'names', 'text'].includes(kind))
+    .filter(
+      ({ path, kind }) => !['seed', 'links', isImported(config) && 'model'].includes(path) && !['lines', 'names', 'text'].includes(kind),
+    )
     .sort((a, b) => order(a) - order(b))
 }
 

@@ -14,7 +14,8 @@ export const comparisonTexts = {
   start: (runs: number) => `Start ${runs} ${runs === 1 ? 'run' : 'runs'}`,
   noValue: 'Tick at least one value.',
   ownData:
-    'A comparison cannot tell whether your own data or imported model has changed between its runs. “Copy as sweep” under “Export” gives a file for lab sweep, which can.',
+    'A comparison cannot tell whether your own data has changed between its runs. “Copy as sweep” under “Export” gives a file for lab sweep, which can.',
+  needsModel: (file: string) => `These runs begin from the weights in ${file}. Drop that file onto this page.`,
   title: 'Comparison',
   done: (done: number, all: number) => `${done} of ${all} runs done`,
   needsTabs: (wanted: number, free: number) =>

@@ -6,10 +6,11 @@ import { openPieces, readTextFile } from '../../../../cli/system/read-files.ts'
 import { LabError, MAX_CLASS_NAME_LENGTH, MAX_CLASSES, MAX_WORKERS, unpackZip } from '../../../../engine/index.ts'
 import { alikeNames, classesOfOwners, type FolderOfClasses, isSplit, type LeftOut, type PictureClass } from '../../images/image-folder.ts'
 import { findClasses, mayNameClasses, type SideFile } from '../../images/image-labels.ts'
+import { isPacked } from '../../images/packed/index.ts'
 import { type ClassOrder, inOrder } from './class-order.ts'
 import { listFiles } from './list-files.ts'
+import { listPacked } from './list-packed.ts'
 import { joinedOwners, type Owner, readOwners } from './owners.ts'
-import { isPacked, listPacked } from './packed/index.ts'
 import { areImages, type Picture } from './read-images.ts'
 
 /** A folder with one subfolder of pictures for each class. */
@@ -48,7 +49,7 @@ const MAX_TABLE_BYTES = 100_000_000
 const IMAGE_NAME = /\.(?:jpe?g|jfif|png|webp|gif|avif|tiff?|svg|bmp|hei[cf])$/i
 
 interface OwnersChoice {
-  /** the table that says who owns which picture, if it is not in the folder */
+  /** the table that says who owns which picture, if it is not in the folder; or the column of files with many images */
   table?: string
   /** Whether owners are dealt to the workers. If there is no table, each owner has a folder. Otherwise each owner is a worker. */
   areDealt: boolean
@@ -66,12 +67,14 @@ export async function listFolder(
     throw error instanceof LabError ? error : new LabError('dataset', `${folder} cannot be read (${error.message}); ${EXPECTED}`)
   }
   const isFile = (await stat(folder).catch(cannotBeRead)).isFile()
+  const opened = async (place: string, file: string) => ({ path: file, content: await openPieces(path.join(place, file)) })
+  const isPackedIn = (place: string, file: string) => opened(place, file).then(isPacked).catch(cannotBeRead)
   const ofPacked = async (place: string, packed: string[], leftOut: LeftOut[]) => {
-    if (given !== undefined)
-      throw new LabError('dataset', `--owners: got ${given}; allowed only if each image is a file, and ${packed[0]} has many`)
-    return { ...(await listPacked(folder, place, packed, order)), leftOut }
+    const files = await Promise.all(packed.map((file) => opened(place, file)))
+    return { ...(await listPacked(folder, files, { ownersColumn: given, areFilesOwners: areDealt }, order)), leftOut }
   }
-  if (isFile && (await isPacked(folder).catch(cannotBeRead))) return ofPacked(path.dirname(folder), [path.basename(folder)], [])
+  const [around, name] = [path.dirname(folder), path.basename(folder)]
+  if (isFile && (await isPackedIn(around, name))) return ofPacked(around, [name], [])
   const place = isFile ? await unpacked(folder).catch(cannotBeRead) : folder
   const listed = await listFiles(place).catch(cannotBeRead)
   const { images, others } = await sorted(place, listed.files)
@@ -84,7 +87,7 @@ export async function listFolder(
   // Files with many images count only if the single ones are no data set, as the figures of a README are not.
   if (((await finding.catch(() => null))?.classes.length ?? 0) < 2) {
     const packed = new Set<string>()
-    for (const file of others) if (await isPacked(path.join(place, file)).catch(cannotBeRead)) packed.add(file)
+    for (const file of others) if (await isPackedIn(place, file)) packed.add(file)
     const unused = [
       ...others.filter((file) => !packed.has(file)).map((file): LeftOut => ({ file, why: 'no image' })),
       ...images.map((file): LeftOut => ({ file, why: 'no label' })),

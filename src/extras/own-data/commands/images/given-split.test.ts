@@ -36,7 +36,7 @@ const flags = { dataset: `folder:${root}/pets`, workers: '2', partition: 'iid', 
 function sidesOf({ shards, config }: Pick<Awaited<ReturnType<typeof preparedBy>>, 'shards' | 'config'>) {
   const sides = shards.map((shard, rank) => splitExamples(shard, config, rank))
   const [learned, tested] = (['shard', 'test'] as const).map((side) =>
-    sides.map(({ [side]: { labels, images } }) => Array.from(labels, (_, i) => images[i * 3_072])),
+    sides.map(({ [side]: { labels, images } }) => Array.from(labels, (_, i) => images[(i * images.length) / labels.length])),
   )
   const sorted = (lists: number[][]) => lists.flat().sort((a, b) => a - b)
   return { learned, tested, allLearned: sorted(learned), allTested: sorted(tested) }
@@ -45,7 +45,7 @@ function sidesOf({ shards, config }: Pick<Awaited<ReturnType<typeof preparedBy>>
 it.each(['pets', 'saved', 'saved/mnist'])('the split of %s is kept', async (place) => {
   const run = await preparedBy({ ...flags, dataset: `folder:${root}/${place}` })
   expect(sidesOf(run)).toMatchObject({ allLearned: of('train'), allTested: of('test') })
-  expect(storedConfig(run.config)).toMatchObject({ version: 7, pipelineVersion: 7, trainImages: 20 })
+  expect(storedConfig(run.config)).toMatchObject({ version: 8, pipelineVersion: 7, trainImages: 20 })
   expect(run.config.classNames).toEqual(place === 'pets' ? ['cat', 'dog'] : ['0', '1'])
   expect(run.notes.join()).toMatch(/20 images of train to train, and 6 images of test to test; 4 images of val(idation)? are not used/i)
 })
@@ -68,7 +68,11 @@ it('earlier versions and their stored runs mix all parts, and so does a model th
   writeFileSync(config, JSON.stringify({ version: 7, workers: 2, partition: 'iid' }))
   const today = await preparedBy({ dataset: flags.dataset, config })
   expect(sidesOf(today).allTested).toEqual(of('test'))
-  const continued = await prepare(today.source, { workers: 2, partition: 'iid' }, { found: { parent: JSON.stringify(old.provenance) } })
+  const continued = await prepare(
+    today.source,
+    { workers: 2, partition: 'iid' },
+    { found: { parent: JSON.stringify(old.provenance), imageStatistics: 'cifar10' } },
+  )
   expect(sidesOf(continued).allTested).toEqual(sidesOf(old).allTested)
 })
 

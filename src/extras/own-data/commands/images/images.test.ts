@@ -100,8 +100,11 @@ describe('folders 1, 2 and 10', () => {
     await expect(read(resume, await saved('one, two, ten', fewer))).rejects.toThrow(
       'has the classes 1, 2, 10, but the run that goes on has 1, 2',
     )
-    const trained = { classNames: ['2', '10', '1'] } as TrainedModel
-    expect((await read({ dataset, workers: '1' }, { trained })).config.classNames).toEqual(trained.classNames)
+    const trained = { classNames: ['2', '10', '1'], imageShape: [32, 32, 1], mean: [0.5], std: [0.25] } as TrainedModel
+    expect((await read({ dataset, workers: '1' }, { trained })).config).toMatchObject({
+      classNames: trained.classNames,
+      imageStatistics: '0.5/0.25',
+    })
   })
 })
 

@@ -4,7 +4,8 @@ import type { Sharp } from 'sharp'
 import { type ImageShape, imageBytes } from '../../../../engine/index.ts'
 import { HEIC_BYTES, isHeic, type LeftOut } from '../../images/image-folder.ts'
 import { isMostlyMissing } from '../../images/own-images.ts'
-import { imageFor, type Pixels } from '../../pipeline/scale.ts'
+import { smallPng } from '../../images/small-png.ts'
+import { hasColor, imageFor, type Pixels } from '../../pipeline/scale.ts'
 
 export interface DecodedPictures {
   /** bytes, [files, height, width, channels]; 0 for unreadable files */
@@ -15,6 +16,8 @@ export interface DecodedPictures {
   cutOff: number[]
   /** of the images that were read, before they were cropped */
   sizes: Size[]
+  /** how many have lost their colors */
+  turnedGray: number
 }
 
 /** The path of an image, or a function that takes one out of a file with many: decoded, as the bytes of a file, or why there is none. */
@@ -38,15 +41,18 @@ export async function readPictures(
   const unreadable: DecodedPictures['unreadable'] = new Map()
   const cutOff: number[] = []
   const sizes: Size[] = []
-  let done = 0
+  let [done, turnedGray] = [0, 0]
   await onAllCores(files, async (file, i) => {
-    const read = await readPicture(file, shape, isLegacy, (size) => sizes.push(size))
+    const read = await readPicture(file, shape, isLegacy, ({ width, height }, pixels) => {
+      sizes.push({ width, height })
+      if (shape[2] === 1 && hasColor(pixels)) turnedGray++
+    })
     if (typeof read === 'string') unreadable.set(i, read)
     else images.set(read.picture, i * size)
     if (typeof read !== 'string' && read.isCutOff) cutOff.push(i)
     onProgress?.(++done)
   })
-  return { images, unreadable, sizes, cutOff: cutOff.sort((a, b) => a - b) }
+  return { images, unreadable, sizes, turnedGray, cutOff: cutOff.sort((a, b) => a - b) }
 }
 
 /** Returns a picture in this shape, or why there is none. */
@@ -54,14 +60,17 @@ async function readPicture(
   picture: Picture,
   shape: ImageShape,
   isLegacy: boolean,
-  onSize: (size: Size) => void,
+  onRead: (size: Size, pixels: Pixels) => void,
 ): Promise<{ picture: Uint8Array; isCutOff: boolean } | LeftOut['why']> {
   const file = typeof picture === 'string' ? picture : await picture()
   if (typeof picture !== 'string' && typeof file === 'string') return file as LeftOut['why']
-  if (typeof file === 'object' && 'data' in file) {
-    onSize({ width: file.width, height: file.height })
-    return { picture: imageFor(file, shape), isCutOff: false }
+  const taken = (pixels: Pixels) => {
+    onRead(pixels, pixels)
+    return { picture: imageFor(pixels, shape), isCutOff: false }
   }
+  if (typeof file === 'object' && 'data' in file) return taken(file)
+  const small = typeof file === 'object' && !isLegacy && smallPng(file)
+  if (small) return taken(small)
   // Loaded here, because only runs with own pictures need it, and it may not be installed.
   const { default: sharp } = await import('sharp')
   const decoded = async (source: Sharp): Promise<Uint8Array> => {
@@ -71,7 +80,7 @@ async function readPicture(
     if (isLegacy) source.resize(shape[1], shape[0], { fit: 'cover' }).flatten({ background: 'white' })
     else if (format === 'jpeg') source.resize(JPEG_SIDE, JPEG_SIDE, { fit: 'outside', withoutEnlargement: true })
     const { data, info } = await source.toColorspace('srgb').raw().toBuffer({ resolveWithObject: true })
-    onSize({ width, height })
+    onRead({ width, height }, { ...info, data })
     return isLegacy ? data : imageFor({ ...info, data }, shape)
   }
   const scaled = (source: Sharp) => decoded(source).catch(() => null)

@@ -9,6 +9,8 @@ import {
   didYouMean,
   epochOf,
   examplesAt,
+  frontEndBehaviorOf,
+  imageBytes,
   joinNames,
   LabError,
   MAX_WORKERS,
@@ -18,6 +20,7 @@ import {
   ownFormatOf,
   type RunConfig,
   readsAsIn5,
+  settingsForFormat,
   shortened,
   type TrainedModel,
   type Values,
@@ -28,6 +31,7 @@ import type { Pool } from '../../pipeline/deal.ts'
 import { type GivenSplit, givenSplitOf, USE } from '../../pipeline/given-split.ts'
 import type { Prepared, Source } from '../../pipeline/prepare.ts'
 import { cropNotes } from '../../pipeline/scale.ts'
+import { type Sampler, sampleOf } from '../../pipeline/statistics.ts'
 import { CLASSES_FILE, classLine, classTable, orderFor } from './class-order.ts'
 import { embedFiles } from './embedding.ts'
 import { listFolder, type PictureFolder } from './folder.ts'
@@ -35,6 +39,8 @@ import type { Owner } from './owners.ts'
 import { readPictures } from './read-images.ts'
 
 const FOLDER = modalities.images.user.prefix
+/** Node 20 has no longer arrays. */
+const MAX_SCALED_BYTES = 2 ** 32
 
 /** The files that --dataset names, and what follows from them for the run. */
 export interface UserFiles {
@@ -92,9 +98,17 @@ export async function runOfFolder(flags: Record<string, unknown>, earlier: Earli
   const classNames = classes.map(({ name }) => name)
   const notes: string[] = []
   const load = (config: RunConfig) => readFolder(folder, split, config, notes, flags.threads as number | undefined)
+  const sample: Sampler = async (shape) => {
+    const some = sampleOf(folder.pictures.filter((_, position) => !hasTestSet || split.uses[position] === USE.train))
+    const [{ images, unreadable }, each] = [await readPictures(some, shape), imageBytes(shape)]
+    return some.flatMap((_, i) => (unreadable.has(i) ? [] : [images.subarray(i * each, (i + 1) * each)]))
+  }
+  const { trained } = earlier
+  const { takesFormatFromModel } = frontEndBehaviorOf(Number(flags.defaults ?? CONFIG_VERSION))
+  const ofModel = trained && !trained.kind && takesFormatFromModel && settingsForFormat(trained)
   return {
-    source: { modality: 'images', classNames, count, hasTestSet, ownerCount: trainers?.length ?? 0, notes, load },
-    found: { ...ofOwners, classNames, workers, trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet) },
+    source: { modality: 'images', classNames, count, hasTestSet, ownerCount: trainers?.length ?? 0, notes, load, sample },
+    found: { ...ofOwners, ...ofModel, classNames, workers, trainImages: epochOf(count, workers, numberOf('batchSize'), hasTestSet) },
     filesOf: ({ classNames }) => ({ [CLASSES_FILE]: classTable(classes, classNames) }),
   }
 }
@@ -136,7 +150,15 @@ async function readFolder(
   else if (splits.length > 1) tell(`The images in ${splits.join(' and ')} are used together; a fifth of all is set aside to test`)
   const count = files.length.toLocaleString('en-US')
   const report = (done: number) => progress.update('reading images', done / files.length, `${done.toLocaleString('en-US')} of ${count}`)
-  const { images, unreadable, cutOff, sizes } = await readPictures(paths, ownFormatOf(config.pictureSize).imageShape, report, isLegacy)
+  const { imageShape } = ownFormatOf(config)
+  const bytes = files.length * imageBytes(imageShape)
+  if (bytes > MAX_SCALED_BYTES)
+    throw new LabError(
+      'dataset',
+      `${count} images of ${imageShape.join(' x ')} take ${bytes} bytes; allowed: ${MAX_SCALED_BYTES}. Take a smaller --image-size`,
+    )
+  const { images, unreadable, cutOff, sizes, turnedGray } = await readPictures(paths, imageShape, report, isLegacy)
+  if (turnedGray > 0) tell(`${turnedGray} color images were turned gray, because the model or --image-statistics has one channel`)
   for (const note of cropNotes(sizes)) tell(note)
   const rows = modalityOf(config).needsBackbone ? await embedFiles(paths, { threads, tell: progress.tell }, report, isLegacy) : undefined
   const refused = [...unreadable].map(([position, why]): LeftOut => ({ file: path.posix.join(base, files[position]), why }))

@@ -9,7 +9,7 @@ import { keyFor } from '../../room/taught-classes.ts'
 import { useDataActions } from '../actions.ts'
 import { tableTexts } from '../tables/texts.ts'
 import { ClassCard } from './ClassCard.tsx'
-import { folderClasses } from './folder-classes.ts'
+import { folderClasses, waitingFiles } from './folder-classes.ts'
 import { readPictures, tellLeftOut, withoutZips } from './image-files.ts'
 import { OpenModel } from './OpenModel.tsx'
 import { addPictures } from './own-images.ts'
@@ -145,11 +145,10 @@ function FolderZone() {
     try {
       setOutcome(null)
       setProgress(words.unpacking)
-      const files = await withoutZips(dropped).catch((error: Error) => {
+      const read = await readFolder(dropped, (done, total) => setProgress(words.reading(done, total))).catch((error: Error) => {
         addToLog('warning', error.message)
         throw error
       })
-      const read = await readPictures(files, (done) => setProgress(words.reading(done, files.length)))
       const found = await folderClasses(useLab.getState().room.classes, read)
       if (typeof found === 'string') return addToLog('warning', found)
       for (const { key, name, pictures } of found.classes) {
@@ -165,6 +164,9 @@ function FolderZone() {
       setProgress(null)
     }
   }
+  useEffect(() => {
+    if (waitingFiles.length > 0) void take(waitingFiles.splice(0)).catch(() => {})
+  })
   return (
     <>
       <Dropzone
@@ -184,6 +186,11 @@ function FolderZone() {
       </p>
     </>
   )
+}
+
+async function readFolder(dropped: File[], onProgress: (done: number, total: number) => void) {
+  const [files, { readPackedFiles }] = await Promise.all([withoutZips(dropped), import('./packed-files.ts')])
+  return (await readPackedFiles(files, onProgress)) ?? readPictures(files, (done) => onProgress(done, files.length))
 }
 
 async function takeFiles(files: readonly File[], key: string): Promise<void> {

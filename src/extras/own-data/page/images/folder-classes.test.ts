@@ -22,8 +22,8 @@ it('each subfolder of a dropped folder is a class, under its whole name', async 
 })
 
 it('nothing is taken from a folder that cannot be taken as a whole', async () => {
-  const many = Array.from({ length: 20 }, (_, i) => `pets/${i}/1.png`)
-  expect(await folderClasses(known, read(...many))).toBe('With this folder there would be 21 classes, and a model can learn 20 at most.')
+  const many = Array.from({ length: 64 }, (_, i) => `pets/${i}/1.png`)
+  expect(await folderClasses(known, read(...many))).toBe('With this folder there would be 65 classes, and a model can learn 64 at most.')
   expect(await folderClasses([], read('pets/Dog/1.png', 'pets/dog/1.png'))).toContain(
     'Dog and dog differ only in letter case. Rename one folder',
   )

@@ -5,6 +5,9 @@ import { MAX_TAUGHT, nameProblem, type TaughtClass } from '../../room/taught-cla
 import type { DroppedPictures } from './image-files.ts'
 import { teachTexts as words } from './texts.ts'
 
+/** What was dropped on another screen, until that of the pictures is there to take it. */
+export const waitingFiles: File[] = []
+
 interface FolderClasses {
   /** `key` is null for classes that the room does not have yet */
   classes: { key: string | null; name: string; folder: string; pictures: Uint8Array[] }[]
@@ -19,12 +22,14 @@ interface FolderClasses {
  */
 export async function folderClasses(
   known: readonly TaughtClass[],
-  { pictures, leftOut, beside }: Pick<DroppedPictures, 'pictures' | 'leftOut' | 'beside'>,
+  { pictures, leftOut, beside, folders: given }: Pick<DroppedPictures, 'pictures' | 'leftOut' | 'beside'> & { folders?: FolderOfClasses },
 ): Promise<FolderClasses | string> {
-  const folders = await foldersOf(
-    pictures.map(({ path }) => path),
-    beside,
-  )
+  const folders =
+    given ??
+    (await foldersOf(
+      pictures.map(({ path }) => path),
+      beside,
+    ))
   if (typeof folders === 'string') return folders
   if (folders.classes.length === 0) return pictures.length > 0 ? words.noFolders : words.noPictures
   const classes = folders.classes.map(({ name, folder, pictures: positions }) => ({

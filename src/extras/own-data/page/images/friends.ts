@@ -1,7 +1,8 @@
 import type { ShownRoom, ShownTab } from '../../../../app/base/state.ts'
 import type { Examples, RunConfig } from '../../../../engine/index.ts'
-import { atSize } from '../../images/own-images.ts'
+import { ownFormatOf } from '../../../../engine/index.ts'
 import { drawingsOf } from './drawings.ts'
+import { inShape } from './own-images.ts'
 import { teachTexts } from './texts.ts'
 
 /** What a room needs to know of somebody who brings pictures. */
@@ -39,9 +40,9 @@ export function friendsIn({ tabs, classes }: Pick<ShownRoom, 'tabs' | 'classes'>
 }
 
 /** The pictures of the friends in a run, one after the other. */
-export const picturesOfFriends = (room: Pick<ShownRoom, 'tabs' | 'classes'>, { classNames, pictureSize }: RunConfig): Examples[] =>
+export const picturesOfFriends = (room: Pick<ShownRoom, 'tabs' | 'classes'>, { classNames, ...format }: RunConfig): Examples[] =>
   friendsIn(room).map(({ draws }) => {
-    const drawings = drawingsOf(draws, DRAWINGS).map((picture) => atSize(picture, pictureSize))
+    const drawings = drawingsOf(draws, DRAWINGS).map((picture) => inShape(picture, ownFormatOf(format).imageShape))
     const images = new Uint8Array(drawings.length * drawings[0].length)
     drawings.forEach((drawing, i) => images.set(drawing, i * drawing.length))
     return { images, labels: new Uint8Array(drawings.length).fill(classNames.indexOf(draws)) }

@@ -20,7 +20,7 @@ export interface DroppedPictures {
 const END_OF_JPEG = Uint8Array.of(0xff, 0xd9)
 
 /** Of more pictures, the versions for the backbone would take too much memory: 29 KB each. */
-const MAX_SHARPER = 1_000
+export const MAX_SHARPER = 1_000
 
 type Shrink = (source: CanvasImageSource, width: number, height: number) => Uint8Array
 
@@ -107,4 +107,4 @@ export function tellLeftOut(leftOut: readonly LeftOut[], cutOff: readonly string
 }
 
 /** Files from a dropped folder have a `path`, files from a folder input a `webkitRelativePath`. */
-const pathOf = (file: File & { path?: string }) => (file.webkitRelativePath || file.path || file.name).replace(/^\.?\/+/, '')
+export const pathOf = (file: File & { path?: string }) => (file.webkitRelativePath || file.path || file.name).replace(/^\.?\/+/, '')

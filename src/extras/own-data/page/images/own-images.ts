@@ -1,15 +1,31 @@
 import { create } from 'zustand'
 import { removeWithUndo } from '../../../../app/lab/page-actions.ts'
 import { useLab } from '../../../../app/lab/store.ts'
-import { backbone, type Examples, imageBytes, ownFormatOf, pictureSizes, type RunConfig } from '../../../../engine/index.ts'
-import { atSize } from '../../images/own-images.ts'
-import { imageFor, keptImage } from '../../pipeline/scale.ts'
+import {
+  backbone,
+  type Examples,
+  type ImageShape,
+  imageBytes,
+  importedInputOf,
+  MAX_IMAGE_SIZE,
+  MIN_IMAGE_SIZE,
+  ownFormatOf,
+  pictureSizes,
+  type RunConfig,
+} from '../../../../engine/index.ts'
+import { shapeOf } from '../../images/own-images.ts'
+import { imageFor, keptImage, type Pixels } from '../../pipeline/scale.ts'
 import type { PictureCounts, TaughtClass } from '../../room/taught-classes.ts'
 import { sharper, withRowsOf } from './embeddings.ts'
 import { pixelsOf } from './shrink.ts'
 
 /** Width and height of the largest pictures from which a run can learn. */
 export const largestPicture = pictureSizes[1]
+
+export const isUsualSize = (side: number): boolean => pictureSizes.some((size) => size === side)
+
+/** Whose a picture is, if its file has said so. */
+export const ownerOf = new WeakMap<Uint8Array, string>()
 
 /** One of this tab's own pictures, in the form that models use. */
 export interface OwnPicture {
@@ -22,8 +38,15 @@ export interface OwnPicture {
 
 /** Returns an image as this tab keeps it. The backbone sees more than that, so a sharper version waits for it, unless there are too many. */
 export function keptForm(source: CanvasImageSource, width: number, height: number, withSharper = true): Uint8Array {
-  const pixels = pixelsOf(source, width, height)
-  const kept = keptImage(pixels)
+  return keptPixels(pixelsOf(source, width, height), withSharper)
+}
+
+export function keptPixels(pixels: Pixels, withSharper: boolean): Uint8Array {
+  // If the form asks for an unusual size, as an imported model does, images are kept in that.
+  const { layers, pictureSize } = useLab.getState().draft
+  const side = Math.min(MAX_IMAGE_SIZE, Number(pictureSize ?? importedInputOf(String(layers))?.[0]))
+  const isUnusual = Number.isInteger(side) && side >= MIN_IMAGE_SIZE && !isUsualSize(side)
+  const kept = isUnusual ? imageFor(pixels, [side, side, 3]) : keptImage(pixels)
   if (withSharper) sharper.set(kept, imageFor(pixels, backbone.input.imageShape))
   return kept
 }
@@ -34,8 +57,10 @@ export const useOwnPictures = create<{ pictures: readonly OwnPicture[] }>()(() =
 let lastId = 0
 
 /** @param added as `keptForm` returns them */
-export function addPictures(key: string, added: readonly Uint8Array[]): void {
-  const fresh = added.map((bytes): OwnPicture => ({ id: ++lastId, key, bytes }))
+export const addPictures = (key: string, added: readonly Uint8Array[]): void => restorePictures(added.map((bytes) => ({ key, bytes })))
+
+export function restorePictures(added: readonly Omit<OwnPicture, 'id'>[]): void {
+  const fresh = added.map(({ key, bytes }): OwnPicture => ({ id: ++lastId, key, bytes }))
   useOwnPictures.setState(({ pictures }) => ({ pictures: [...pictures, ...fresh] }))
 }
 
@@ -46,13 +71,24 @@ export function countsOf(pictures: readonly OwnPicture[], classes: readonly Taug
   return classes.map(({ key }) => ({ key, count: pictures.reduce((count, picture) => count + Number(picture.key === key), 0) }))
 }
 
-/** The images and labels from which this tab's worker learns in a run with these classes. */
-export function ownPicturesFor({ classNames, pictureSize }: Pick<RunConfig, 'classNames' | 'pictureSize'>): Examples {
-  const { classes } = useLab.getState().room
-  const labels = new Map(classes.map(({ key, name }) => [key, classNames.indexOf(name)]))
-  const pictures = useOwnPictures.getState().pictures.filter(({ key }) => (labels.get(key) ?? -1) >= 0)
-  const each = imageBytes(ownFormatOf(pictureSize).imageShape)
-  const images = new Uint8Array(pictures.length * each)
-  pictures.forEach(({ bytes }, i) => images.set(atSize(bytes, pictureSize), i * each))
-  return { images, labels: Uint8Array.from(pictures, ({ key }) => labels.get(key) ?? 0), ...withRowsOf(pictures.map(({ bytes }) => bytes)) }
+export function inShape(data: Uint8Array, shape: ImageShape): Uint8Array {
+  const [width, height] = shapeOf(data)
+  return String(shapeOf(data)) === String(shape) ? data : imageFor({ width, height, data }, shape)
+}
+
+/** This tab's pictures of these classes, with their labels. */
+export function picturesOf(classNames: readonly string[]): { bytes: Uint8Array; label: number }[] {
+  const labels = new Map(useLab.getState().room.classes.map(({ key, name }) => [key, classNames.indexOf(name)]))
+  return useOwnPictures
+    .getState()
+    .pictures.map(({ key, bytes }) => ({ bytes, label: labels.get(key) ?? -1 }))
+    .filter(({ label }) => label >= 0)
+}
+
+/** The images and labels from which this tab's worker learns in a run. */
+export function ownPicturesFor(config: Pick<RunConfig, 'classNames' | 'pictureSize'>): Examples {
+  const [pictures, { imageShape }] = [picturesOf(config.classNames), ownFormatOf(config)]
+  const images = new Uint8Array(pictures.length * imageBytes(imageShape))
+  for (const [i, { bytes }] of pictures.entries()) images.set(inShape(bytes, imageShape), i * imageBytes(imageShape))
+  return { images, labels: Uint8Array.from(pictures, ({ label }) => label), ...withRowsOf(pictures.map(({ bytes }) => bytes)) }
 }

@@ -3,9 +3,9 @@ import {
   epochOf,
   loraOf,
   MIN_EXAMPLES,
-  pictureSizes,
   type RunConfig,
   type RunConfigInput,
+  settingsForFormat,
   type TrainedModel,
 } from '../../../../engine/index.ts'
 import { friendsIn, type Person } from './friends.ts'
@@ -158,15 +158,18 @@ export type Way = { from: 'pixels'; size: RunConfig['pictureSize'] } | { from: '
 /** The settings of the room's next run. @param opened a model from a file, which goes on with its own layers, and with images of the size that it knows */
 export function nextRunIn(room: LabState['room'], way: Way, opened?: TrainedModel): RunConfigInput {
   const about = [room.classes.map(({ name }) => name), learners(room).length, picturesIn(room)] as const
-  const knownSize = opened && (pictureSizes.find((size) => size === opened.imageShape[0]) ?? 32)
   const config =
-    way.from === 'pixels'
-      ? teachingRun(...about, knownSize ?? way.size)
-      : way.from === 'embeddings'
-        ? photoRun(...about)
-        : { ...fineTuningRun(...about), pictureSize: knownSize ?? 64 }
+    way.from === 'pixels' ? teachingRun(...about, way.size) : way.from === 'embeddings' ? photoRun(...about) : fineTuningRun(...about)
   const [, workers] = about
   return opened
-    ? { startFrom: 'scratch', ...config, model: opened.model, layers: opened.layers, ...loraOf(opened), workers }
+    ? {
+        startFrom: 'scratch',
+        ...config,
+        model: opened.model,
+        layers: opened.layers,
+        ...loraOf(opened),
+        ...(!opened.kind && settingsForFormat(opened)),
+        workers,
+      }
     : { ...config, workers }
 }

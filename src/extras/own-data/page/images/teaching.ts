@@ -15,7 +15,7 @@ import { mayBeTakenAlong } from '../taken-along.ts'
 import { keepLooking, photosSaid } from './embedding.ts'
 import { rows, usePhotos } from './embeddings.ts'
 import { friendsIn } from './friends.ts'
-import { addPictures, countsOf, ownPicturesFor, useOwnPictures } from './own-images.ts'
+import { countsOf, ownerOf, ownPicturesFor, restorePictures, useOwnPictures } from './own-images.ts'
 import { type KeptModels, packModels, unpackModels, useTaught } from './taught-models.ts'
 import { teachingRun } from './teaching-run.ts'
 import { teachTexts } from './texts.ts'
@@ -42,10 +42,11 @@ export async function keepTeaching(tab: Tab, solo: SimulatedRun): Promise<void> 
   })
 
   const kept = await keptPictures().catch(() => undefined)
-  for (const { key, bytes, row } of kept?.pictures ?? []) {
+  for (const { bytes, row, owner } of kept?.pictures ?? []) {
     if (row) rows.set(bytes, row)
-    addPictures(key, [bytes])
+    if (owner) ownerOf.set(bytes, owner)
   }
+  restorePictures(kept?.pictures ?? [])
   // Earlier releases led every browser to the lobby.
   const isHere = ({ name, isHome }: ShownRoom) => kept?.room === name || (isHome && kept?.room === DEFAULT_ROOM)
   if (kept && isHere(useLab.getState().room)) {
@@ -60,7 +61,7 @@ export async function keepTeaching(tab: Tab, solo: SimulatedRun): Promise<void> 
     const { name, classes } = useLab.getState().room
     const { pictures } = useOwnPictures.getState()
     const { models } = useTaught.getState()
-    const own = pictures.map(({ key, bytes }) => ({ key, bytes, row: rows.get(bytes) }))
+    const own = pictures.map(({ key, bytes }) => ({ key, bytes, row: rows.get(bytes), owner: ownerOf.get(bytes) }))
     void keepPictures({ room: name, classes, pictures: own, ...(models && { models: packModels(models) }) })
   }
   let pause: ReturnType<typeof setTimeout> | undefined
@@ -181,7 +182,7 @@ interface KeptPictures {
   room: string
   classes: readonly TaughtClass[]
   /** `row` is absent until the backbone has seen the picture */
-  pictures: readonly { key: string; bytes: Uint8Array; row?: Uint8Array }[]
+  pictures: readonly { key: string; bytes: Uint8Array; row?: Uint8Array; owner?: string }[]
   /** undefined before the first model */
   models?: KeptModels
 }

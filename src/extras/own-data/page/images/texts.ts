@@ -62,7 +62,12 @@ export const teachTexts = {
   filesOf: (name: string) => `Picture files of ${name}`,
   dropHint: 'You can also drop or paste pictures here.',
   folder: 'Folder',
-  folderHint: 'Drop or choose a folder that has one subfolder for each class. You can also drop a ZIP file of it.',
+  folderHint:
+    'Drop or choose a folder that has one subfolder for each class. You can also drop a ZIP file of it, or a data set as .npz, Parquet, .mat or LEAF’s JSON.',
+  usedTogether: 'Training and test images are used together here, and a fifth of all is set aside to test',
+  scaledTwice: (count: number, side: number) =>
+    `This page has kept ${pictures(count)} in another size than ${side} x ${side} pixels, and scales them again. For full detail, choose the model or the size first, and then add them.`,
+  notMeasured: 'Real tabs tell each other nothing about their images, so these are normalized with the statistics of CIFAR-10.',
   unpacking: 'Opening the files',
   reading: (done: number, total: number) => `Reading file ${done.toLocaleString('en-US')} of ${total.toLocaleString('en-US')}…`,
   added: (classes: readonly { name: string; folder: string; pictures: readonly unknown[] }[]) =>

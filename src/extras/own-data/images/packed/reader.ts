@@ -1,7 +1,16 @@
 /* What a reader of a file with many images returns, and what all readers share. */
 
-import { shown, TextError } from '../../../../../engine/index.ts'
-import type { Pixels } from '../../../pipeline/scale.ts'
+import { type PieceReader, shown, TextError } from '../../../../engine/index.ts'
+import type { Pixels } from '../../pipeline/scale.ts'
+import { type Extent, extentOf, type PixelRange } from './pixel-range.ts'
+
+export interface PackedFile {
+  /** within its data set, with / between names */
+  path: string
+  content: PieceReader
+}
+
+export const bytesOf = async ({ content }: PackedFile, most = content.size) => new Uint8Array(await content.slice(0, most).arrayBuffer())
 
 /** Some images of a file, in their order. */
 export interface PackedImages {
@@ -10,8 +19,10 @@ export interface PackedImages {
   /** the class of each image; null if it has none */
   labels: (string | null)[]
   owners?: string[]
+  /** of its pixels, if they are an array */
+  extent?: Extent
   /** Returns an image, decoded or as the bytes of a file; null if it is missing. It is asked for them in ascending order. */
-  imageAt(position: number): Pixels | Promise<Uint8Array | null>
+  imageAt(position: number, range: PixelRange): Pixels | Promise<Uint8Array | null>
   /** the order of the classes, if the file has one */
   classNames?: readonly string[]
   /** sentences that tell the user how the file was understood */
@@ -22,18 +33,17 @@ export interface PackedImages {
 export type Reserve = (amount: { images?: number; bytes?: number }) => void
 
 /** @throws TextError whose message continues a sentence that begins with the file's name */
-export type Reader = (file: string, reserve: Reserve) => Promise<PackedImages[]>
+export type Reader = (file: PackedFile, reserve: Reserve, ownersColumn?: string) => Promise<PackedImages[]>
 
-const MAX_IMAGES = 1_000_000
-const MAX_BYTES = 2_000_000_000
+export const PACKED_LIMITS = { images: 1_000_000, bytes: 3_000_000_000 }
 
-export function newReserve(): Reserve {
+export function newReserve(limits: typeof PACKED_LIMITS): Reserve {
   const used = { images: 0, bytes: 0 }
   return ({ images = 0, bytes = 0 }) => {
     used.images += images
     used.bytes += bytes
-    const over = used.images > MAX_IMAGES ? `${used.images} images` : used.bytes > MAX_BYTES && `${used.bytes} bytes when unpacked`
-    if (over) throw new TextError(`makes ${over}; allowed: ${MAX_IMAGES} images and ${MAX_BYTES} bytes in all files together`)
+    const over = used.images > limits.images ? `${used.images} images` : used.bytes > limits.bytes && `${used.bytes} bytes when unpacked`
+    if (over) throw new TextError(`makes ${over}; allowed: ${limits.images} images and ${limits.bytes} bytes in all files together`)
   }
 }
 
@@ -44,20 +54,6 @@ export interface NumberArray {
   shape: readonly number[]
   /** whether the first index changes fastest */
   isFortranOrder: boolean
-}
-
-/** What the values must be multiplied by to be bytes. @throws TextError if they are no pixels */
-export function pixelFactor(name: string, rows: Iterable<ArrayLike<number>>): { factor: number; notes: string[] } {
-  let most = 0
-  for (const values of rows) {
-    if (values instanceof Uint8Array) return { factor: 1, notes: [] }
-    for (let i = 0; i < values.length; i++) {
-      if (!(typeof values[i] === 'number' && values[i] >= 0 && values[i] <= 255))
-        throw new TextError(`has the value ${values[i]} in ${name}; allowed: pixels from 0 to 1 or from 0 to 255, not standardized`)
-      most = Math.max(most, values[i])
-    }
-  }
-  return most > 1 ? { factor: 1, notes: [] } : { factor: 255, notes: ['Pixels are from 0 to 1, so 1 is white'] }
 }
 
 /**
@@ -77,23 +73,23 @@ export function imagesInArray({ name, values, shape, isFortranOrder }: NumberArr
     const at = axes.indexOf(axis)
     return sizeOf(axis) === 1 ? 0 : product(isFortranOrder ? shape.slice(0, at) : shape.slice(at + 1))
   })
-  const { factor, notes } = pixelFactor(name, [values])
   const each = Math.max(3, channels)
-  const imageAt = (position: number): Pixels => {
+  const imageAt = (position: number, [black, white]: PixelRange): Pixels => {
+    const factor = 255 / (white - black)
     const data = new Uint8ClampedArray(height * width * each)
     for (let y = 0, to = 0; y < height; y++)
       for (let x = 0; x < width; x++)
         for (let channel = 0; channel < each; channel++)
-          data[to++] = factor * values[position * ofImage + y * ofRow + x * ofColumn + channel * ofChannel]
+          data[to++] = factor * (values[position * ofImage + y * ofRow + x * ofColumn + channel * ofChannel] - black)
     return { width, height, data }
   }
-  return { count, imageAt, notes }
+  return { count, imageAt, extent: extentOf(name, values) }
 }
 
 /** @throws TextError unless there is a whole number or a name for each image */
 export function labelsFor(count: number, name: string, values: ArrayLike<unknown>): string[] {
   if (values.length !== count)
-    throw new TextError(`has ${values.length} values in ${name} for ${count} images; allowed: one class for each, not one-hot or several`)
+    throw new TextError(`has ${values.length} values in ${name} for ${count} images; allowed: one class for each`)
   return Array.from(values, (value) => {
     if (Number.isInteger(value) || typeof value === 'bigint' || typeof value === 'boolean') return String(value)
     if (typeof value === 'string' && value.trim() !== '') return value.trim()

@@ -3,33 +3,20 @@
  * `huggingface` has the names of the classes.
  */
 
-import zlib from 'node:zlib'
-import { type Compressors, type FileMetaData, parquetMetadataAsync, parquetReadObjects, parquetSchema } from 'hyparquet'
+import { type FileMetaData, parquetMetadataAsync, parquetReadObjects, parquetSchema } from 'hyparquet'
+import { compressors } from 'hyparquet-compressors'
 import { z } from 'zod'
-import { openPieces } from '../../../../../cli/system/read-files.ts'
-import { LabError, messageOf, named, shown, TextError } from '../../../../../engine/index.ts'
+import { LabError, messageOf, named, shown, TextError } from '../../../../engine/index.ts'
 import { labelsFor, type Reader } from './reader.ts'
 
 /** A row group is in memory at once. `datasets` writes about 100 images into one. */
 const MAX_GROUP_BYTES = 1_000_000_000
 const LABEL_COLUMNS = ['label', 'labels', 'fine_label', 'character', 'class', 'target']
 
-/** hyparquet has Snappy itself. */
-const compressors: Compressors = {
-  GZIP: (bytes, maxOutputLength) => zlib.gunzipSync(bytes, { maxOutputLength }),
-  BROTLI: (bytes, maxOutputLength) => zlib.brotliDecompressSync(bytes, { maxOutputLength }),
-  ZSTD(bytes, maxOutputLength) {
-    const { zstdDecompressSync } = zlib as { zstdDecompressSync?: typeof zlib.gunzipSync }
-    if (!zstdDecompressSync) throw new TextError('is compressed with Zstandard, which needs Node 22.15 or newer')
-    return zstdDecompressSync(bytes, { maxOutputLength })
-  },
-}
-
 const described = z.object({ info: z.object({ features: z.record(z.string(), z.unknown()) }) })
 const classLabel = z.object({ names: z.array(z.string()) })
 
-export const readParquet: Reader = async (name, reserve) => {
-  const pieces = await openPieces(name)
+export const readParquet: Reader = async ({ path: name, content: pieces }, reserve, ownersColumn) => {
   const file = { byteLength: pieces.size, slice: (start: number, end = pieces.size) => pieces.slice(start, end).arrayBuffer() }
   const metadata = await parquetMetadataAsync(file)
   const starts = [0]
@@ -41,7 +28,10 @@ export const readParquet: Reader = async (name, reserve) => {
   const read = async (column: string, rowStart = 0, rowEnd = starts.at(-1)): Promise<unknown[]> =>
     (await parquetReadObjects({ file, metadata, compressors, columns: [column], rowStart, rowEnd, utf8: false })).map((row) => row[column])
 
-  const { image, label, classNames } = columnsOf(metadata)
+  const { image, label, classNames, others } = columnsOf(metadata)
+  if (ownersColumn !== undefined && ![...others, label].includes(ownersColumn))
+    throw new TextError(`has no column ${shown(ownersColumn)} for the owners; allowed: ${named([...others, label])}`)
+  const owners = ownersColumn === undefined ? undefined : labelsFor(starts[starts.length - 1], ownersColumn, await read(ownersColumn))
   const cells = await read(label)
   // `datasets` writes -1 where the labels of a test set are kept secret.
   const isMissing = (cell: unknown) => cell === null || cell === undefined || (classNames && Number(cell) === -1)
@@ -70,7 +60,16 @@ export const readParquet: Reader = async (name, reserve) => {
     const bytes = cell instanceof Uint8Array ? cell : cell?.bytes
     return bytes instanceof Uint8Array ? bytes : null
   }
-  return [{ labels, classNames, imageAt, notes: [`The column ${image} has the images, and ${label} their classes`] }]
+  const unused = others.filter((name) => name !== ownersColumn)
+  return [
+    {
+      labels,
+      owners,
+      classNames,
+      imageAt,
+      notes: [`The column ${image} has the images, and ${label} their classes${unused.length > 0 ? `; not used: ${named(unused)}` : ''}`],
+    },
+  ]
 }
 
 function columnsOf(metadata: FileMetaData) {
@@ -91,5 +90,5 @@ function columnsOf(metadata: FileMetaData) {
     throw new TextError(
       `has the columns ${named(names)}; allowed: one with the bytes of images, and one called label or of the type ClassLabel`,
     )
-  return { image, label, classNames: classesIn(label) }
+  return { image, label, classNames: classesIn(label), others: names.filter((name) => name !== image && name !== label) }
 }

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -6,10 +6,10 @@ import { zipSync } from 'fflate'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import sharp from 'sharp'
 import { afterAll, describe, expect, it } from 'vitest'
-import { matFile } from '../../../../../engine/data/sets/mat.fixture.ts'
-import { imageFor } from '../../../pipeline/scale.ts'
-import { splitExamples } from '../../../pipeline/split.ts'
-import { preparedBy } from '../../user-data.fixture.ts'
+import { matFile } from '../../../../engine/data/sets/mat.fixture.ts'
+import { imageFor } from '../../pipeline/scale.ts'
+import { splitExamples } from '../../pipeline/split.ts'
+import { preparedBy } from '../user-data.fixture.ts'
 
 const root = mkdtempSync(path.join(tmpdir(), 'tabswarm-packed-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -48,7 +48,7 @@ function expectImages({ sides: [sides], config }: Awaited<ReturnType<typeof read
   ] as const) {
     const scaled = images.map((image) => {
       const data = Uint8Array.from(isGray ? valuesOf([image], 'NHW').flatMap((gray) => [gray, gray, gray]) : valuesOf([image], 'NHWC'))
-      return imageFor({ width: SIDE, height: SIDE, data }, [32, 32, 3])
+      return imageFor({ width: SIDE, height: SIDE, data }, [32, 32, isGray ? 1 : 3])
     })
     // Test images are sorted by class.
     const order = images === train ? [...images.keys()] : Array.from(found.labels, (label) => names.indexOf(config.classNames[label]))
@@ -74,6 +74,19 @@ describe('.npz', () => {
 
   it.each<[string, (images: number[]) => Uint8Array, boolean?]>([
     ['gray', (images) => bytes(images, 'NHW'), true],
+    ['flat and gray', (images) => npy('|u1', [images.length, 25], Uint8Array.from(valuesOf(images, 'NHW'))), true],
+    ['flat with channels first', (images) => npy('|u1', [images.length, 75], Uint8Array.from(valuesOf(images, 'NCHW')))],
+    ['flat with channels last', (images) => npy('|u1', [images.length, 75], Uint8Array.from(valuesOf(images, 'NHWC')))],
+    [
+      'from -1 to 1',
+      (images) =>
+        npy(
+          '<f4',
+          shapeOf(images, 'NHW'),
+          Float32Array.from(valuesOf(images, 'NHW'), (value) => value / 127.5 - 1),
+        ),
+      true,
+    ],
     ['with channels last', (images) => bytes(images, 'NHWC')],
     ['with channels first', (images) => bytes(images, 'NCHW')],
     ['in the order of Fortran', (images) => npy('|u1', shapeOf(images, 'NHWC'), Uint8Array.from(valuesOf(images, 'CWHN')), true)],
@@ -88,6 +101,43 @@ describe('.npz', () => {
     ],
   ])('images may be %s', async (_, x, isGray) => {
     expectImages(await read(keras(x), inOrder, 'set.npz'), isGray)
+  })
+
+  const gray = keras((images) => bytes(images, 'NHW'))
+
+  it('labels may be one-hot', async () => {
+    const oneHot = (images: number[]) =>
+      npy('<f4', [images.length, 3], Float32Array.from(labelsOf(images).flatMap((label) => upTo(3).map((k) => +(k === label)))))
+    expectImages(
+      await read(
+        keras((images) => bytes(images, 'NHW'), oneHot),
+        inOrder,
+      ),
+      true,
+    )
+  })
+
+  it('new runs measure the training images at their size, unless they must not', async () => {
+    const { config, shards } = await read(gray, { ...inOrder, pictureSize: '5' })
+    expect([...shards[0].images.subarray(0, 150)]).toEqual(valuesOf(train, 'NHW'))
+    // 71 / 255, and the root of 100 · 35 / 12 + 400 · 2 + 9 · 2 over 255
+    expect(config.imageStatistics).toBe('0.2784/0.1306')
+    const others: Record<string, string>[] = [{ defaults: '7' }, { model: 'cnn' }, { privacy: 'noise', algorithm: 'fedavg' }]
+    for (const flags of others) expect((await read(gray, { workers: '1', ...flags })).config.imageStatistics).toBe('cifar10')
+    const colored = await read(
+      keras((images) => bytes(images, 'NHWC')),
+      { ...inOrder, imageStatistics: '0.5/0.5' },
+    )
+    expect(colored.notes.join()).toContain('9 color images were turned gray')
+  })
+
+  it('each file may be an owner’s, also as the pickled dict of PFLlib', async () => {
+    const file = (images: number[]) => npz({ x: bytes(images, 'NHW'), y: labels(images) })
+    const dict = readFileSync(new URL('client.fixture.npz', import.meta.url))
+    const files = { 'train/ada.npz': dict, 'train/ben.npz': file(upTo(7, 6)), 'test/ada.npz': file([13]), 'test/ben.npz': file([14, 15]) }
+    const { sides } = await read(files, { partition: 'owners' })
+    expect(sides.map(({ shard, test }) => `${shard.labels.length} ${test.labels.length}`).sort()).toEqual(['6 1', '7 2'])
+    expectImages(await read({ 'train.npz': dict, 'test.npz': file(test) }, inOrder), true)
   })
 
   it('MedMNIST’s names are understood, labels may be strings, and other arrays get a note', async () => {
@@ -113,13 +163,16 @@ describe('.npz', () => {
     [npz({ x, y: npy('|O', [6], new Uint8Array(6)) }), 'has y.npy of the type "|O"'],
     [npz({ x, y: npy('|u1', [6], new Uint8Array(6)) }), 'has 1 classes (0); allowed: 2 to 256'],
     [npz({ x: npy('|u1', [6, 5, 5, 5], new Uint8Array(750)), y: labels(train) }), 'has x.npy of the shape (6, 5, 5, 5); allowed'],
-    [npz({ x: npy('<f4', [6, 1, 1], new Float32Array(6).fill(-1)), y: labels(train) }), 'has the value -1 in x.npy; allowed: pixels'],
+    [
+      npz({ x: npy('<f4', [6, 1, 1], new Float32Array(6).fill(Number.NaN)), y: labels(train) }),
+      'has the value NaN in x.npy; allowed: pixels',
+    ],
     [
       npz({ x: npy('|u1', [1e9, 28, 28], new Uint8Array(9)), y: labels(train) }),
       'x.npy has 9 bytes, and its shape (1000000000, 28, 28) needs',
     ],
     [npz({ x: Buffer.from('\x93NUMPY\x02\x00\xff\xff\xff\xff', 'latin1'), y: labels(train) }), 'has x.npy, which is no array of NumPy'],
-    [bomb, 'makes 4000000000 bytes when unpacked; allowed: 1000000 images and 2000000000 bytes'],
+    [bomb, 'bytes when unpacked; allowed: 1000000 images and 3000000000 bytes'],
     [Buffer.from('no archive'), 'set.npz: no ZIP file'],
   ])('wrong file %# is refused', async (file, message) => {
     await expect(read({ 'set.npz': file })).rejects.toThrow(message)
@@ -146,15 +199,17 @@ describe('Parquet', () => {
     const features = { img: { _type: 'Image' }, [column]: { names, _type: 'ClassLabel' } }
     const buffer = parquetWriteBuffer({
       columnData: [
-        { name: 'img', data: await Promise.all(images.map(async (image) => ({ bytes: await png(image), path: `${image}.png` }))) },
+        { name: 'img', data: await Promise.all(images.map(async (image) => ({ bytes: await png(image), path: null }))) },
         { name: column, data: labels.map(BigInt) },
+        { name: 'writer', data: images.map((image) => (image < 5 ? 'ada' : 'ben')) },
       ],
       schema: [
-        { name: 'schema', num_children: 2 },
+        { name: 'schema', num_children: 3 },
         { name: 'img', repetition_type: 'OPTIONAL', num_children: 2 },
         { name: 'bytes', repetition_type: 'OPTIONAL', type: 'BYTE_ARRAY' },
         { name: 'path', repetition_type: 'OPTIONAL', type: 'BYTE_ARRAY', converted_type: 'UTF8' },
         { name: column, repetition_type: 'OPTIONAL', type: 'INT64' },
+        { name: 'writer', repetition_type: 'OPTIONAL', type: 'BYTE_ARRAY', converted_type: 'UTF8' },
       ],
       kvMetadata: [{ key: 'huggingface', value: JSON.stringify({ info: { features } }) }],
       rowGroupSize: 3,
@@ -175,6 +230,12 @@ describe('Parquet', () => {
     const run = await read(files, inOrder)
     expectImages(run, false, names)
     expect(run.config.classNames).toEqual(names)
+  })
+
+  it('a column may name the owners', async () => {
+    const files = { 'a.parquet': await parquet(upTo(11)) }
+    expect((await read(files, { owners: 'writer' })).shards.map(({ labels }) => labels.length).sort()).toEqual([5, 6])
+    await expect(read(files, { owners: 'user' })).rejects.toThrow('a.parquet has no column "user" for the owners; allowed: writer, label')
   })
 
   it('a test set without labels gives way to the validation set, and a row without one keeps its index', async () => {
@@ -219,7 +280,7 @@ describe('.mat', () => {
 
   it('wrong files are refused', async () => {
     await expect(read({ 'a.mat': await matFile({ y: { rows: 1, numbers: Uint8Array.of(1) } }) })).rejects.toThrow('a.mat has no variable X')
-    await expect(read({ 'a.mat': 'MATLAB 7.3 MAT-file' })).rejects.toThrow('a.mat: no MATLAB file of level 5')
+    await expect(read({ 'a.mat': 'MATLAB 7.3 MAT-file' })).rejects.toThrow('allowed: files saved with -v7')
     await expect(read({ 'a.mat': (await svhn(train)).subarray(0, 200) })).rejects.toThrow('a.mat: cut short')
   })
 })

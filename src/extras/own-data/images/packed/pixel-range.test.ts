@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest'
+import { extentOf, rangeOf } from './pixel-range.ts'
+
+const ramp = (from: number, to: number) => Array.from({ length: 1_001 }, (_, i) => from + ((to - from) * i) / 1_000)
+
+it.each<[string, number[][], number[]]>([
+  ['a rounding error', [[...ramp(0, 1), 1.0000001], ramp(0, 1)], [0, 1]],
+  ['an outlier', [[...ramp(0, 1), 200]], [0, 1]],
+  ['a dark test set', [ramp(0, 255), ramp(0, 1)], [0, 255]],
+  ['a few strokes on black', [[...new Array(50_000).fill(0), 255, 128]], [0, 255]],
+  ['black and white', [[0, 1, 1, 0]], [0, 1]],
+  ['standardized pixels', [ramp(-0.5, 2.5), ramp(-0.5, 2)], [-0.5, 2.5]],
+  ['12 bits', [ramp(0, 4_095)], [0, 4_095]],
+])('the range with %s', (_, arrays, range) => {
+  expect(rangeOf(arrays.map((values) => extentOf('x', values))).range).toEqual(range)
+})
+
+it('what lies outside is named', () => {
+  expect(rangeOf([extentOf('x', [...ramp(0, 1), 200])]).note).toMatch(/from 0 to 1 are read.*from 0 to 200, and are clipped/)
+})
