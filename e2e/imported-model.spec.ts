@@ -35,7 +35,7 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
     `folder:${data}`,
     '--out',
     out,
-    ...'--steps 30 --augment false --batch-size 4 --backend simd --json'.split(' '),
+    ...'--algorithm fedavg --learning-rate 0.1 --steps 30 --augment false --batch-size 4 --backend simd --json'.split(' '),
   ]
   const inTabs = await summaryOf('run', ...own, '--owners', 'writer_id')
   expect([inTabs.workers.length, inTabs.accuracy.averaged]).toEqual([3, 1])
@@ -43,7 +43,7 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
 
   const [tab] = await openTabs(
     1,
-    '?dataset=own&classNames=0,1&trainImages=48&workers=2&simulated=true&steps=30&augment=false&batchSize=4&backend=simd&v=8',
+    '?algorithm.id=fedavg&learningRate=0.1&dataset=own&classNames=0,1&trainImages=48&workers=2&simulated=true&steps=30&augment=false&batchSize=4&backend=simd&v=8',
   )
   const { page } = tab
   await page.getByRole('tab', { name: 'Runs' }).click()

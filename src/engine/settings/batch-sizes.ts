@@ -1,6 +1,6 @@
 /*
  * Every round waits for its slowest worker, so a straggler gets a smaller batch. Its mean gradient counts like any other, because its classes would
- * otherwise be underrepresented. The setting `batchSizes` is `equal`, `by-speed` until a room has decided, or a list such as `36,36,9`.
+ * otherwise be underrepresented. The setting `batchSizes` is `equal`, `by-speed` until a room has decided, or a list such as `36,36,12`.
  */
 
 import { z } from 'zod'
@@ -8,7 +8,7 @@ import { z } from 'zod'
 /** Measurements of equal devices differ by less. */
 const CLEARLY_SLOWER = 1.8
 /** Smaller batches are too noisy. */
-const MIN = { share: 1 / 4, examples: 4 }
+const MIN = { share: 1 / 3, examples: 4 }
 
 type Batched = { batchSize: number; batchSizes: string }
 
