@@ -51,7 +51,7 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   await expectChoicesInForcedColors(page)
   await page.getByRole('tab', { name: 'Charts' }).click()
   await page.getByRole('button', { name: 'Details' }).click()
-  for (const name of ['Lessons', 'Export', 'Log', 'Why can’t we connect?']) {
+  for (const name of ['Lessons', 'Export', 'Log', 'Connections']) {
     await page.getByRole('button', { name, exact: true }).click()
     await expectNothingSerious(name, '[role=menu], [role=dialog]')
     await page.keyboard.press('Escape')
@@ -71,9 +71,12 @@ test('axe finds nothing serious on the dashboard: before a run, in every view, i
   await expectNothingSerious('lesson with an assignment')
   await page.setViewportSize({ width: 390, height: 844 })
   // The lab's own styles place them. Those of Mantine would put them below the page.
-  for (const name of ['Lessons', /color scheme/]) {
+  for (const [name, row] of [
+    [/color scheme/, 1],
+    ['Lessons', 2],
+  ] as const) {
     const box = await page.getByRole('banner').getByRole('button', { name }).boundingBox()
-    expect.soft(box?.y, `${name} is at the top of a phone`).toBeLessThan(60)
+    expect.soft(box?.y, `${name} is at the top of a phone`).toBeLessThan(60 * row)
   }
   for (const area of ['Run', 'Views']) {
     await page.getByRole('navigation').getByRole('button', { name: area }).click()

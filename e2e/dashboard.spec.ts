@@ -149,6 +149,7 @@ test('three clicks compare two algorithms with three seeds in real tabs; it surv
   const zipped = Object.keys(unzipSync(await readFile(await shared(page, /TensorBoard/)))).map((file) => file.split('/')[0])
   expect(zipped).toHaveLength(6)
   expect(zipped.sort()).toEqual((await readdir(events)).sort())
+  await button(page, 'Sort and filter').click()
   await page.getByRole('searchbox', { name: 'Filter the rows' }).fill('gt-')
   await expect(rows).toHaveText([/GT-DSUM/])
 })
@@ -171,7 +172,7 @@ test('a comparison with controls is made by keyboard, cancelled, and finished by
   await button(page, 'Start 10 runs').press('Enter')
   await button(page, 'Cancel').press('Enter')
   await expect(page.getByRole('button', { name: /^Start \d+ runs/ })).toBeFocused()
-  await expect(button(page, 'Start')).toBeEnabled()
+  await expect(button(page, 'Stop')).toBeHidden()
 
   await context.grantPermissions(['clipboard-read', 'clipboard-write'])
   await button(page, 'Share').press('Enter')
@@ -179,13 +180,14 @@ test('a comparison with controls is made by keyboard, cancelled, and finished by
   await expect(page.getByRole('menuitem', { name: 'Link copied' })).toBeVisible()
   const other = await browser.newPage()
   await other.goto(await page.evaluate(() => navigator.clipboard.readText()))
-  await button(other, 'Start 10 runs').press('Enter')
+  // The first run may have finished before it was cancelled.
+  await other.getByRole('button', { name: /^Start 10 runs|^Run it again/ }).press('Enter')
   await expect(other.getByText(/^[1-9] of 10 runs done/)).toBeVisible()
   await other.reload()
   await expect(other.getByText('10 of 10 runs done')).toBeVisible({ timeout: 120_000 })
   await expect(other.getByRole('rowheader')).toHaveText([
-    'alpha 0.5',
-    'alpha 0.2',
+    'Dirichlet α 0.5',
+    'Dirichlet α 0.2',
     'Control: IID',
     'Control: centralized',
     'Control: no communication',

@@ -51,7 +51,7 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
   await expect(page.getByText(/matches PyTorch/)).toBeVisible()
   await page.locator('input[type=file][accept*=onnx]').setInputFiles(data)
   await expect(page.getByText(/Added 30 pictures of 0/)).toBeVisible()
-  await page.getByRole('button', { name: 'Dashboard' }).click()
+  await page.getByRole('button', { name: 'Lab', exact: true }).click()
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await tab.waitForPhase('finished')
   expect((await tab.summary())?.parametersSha256).toBe((await summaryOf('simulate', ...own, '--workers', '2')).parametersSha256)

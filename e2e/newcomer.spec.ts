@@ -115,8 +115,8 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   expect((await tab.state()).run?.step, 'nothing that was on screen is lost').toBeGreaterThanOrEqual(run?.step ?? 1)
   await second.keyboard.press('Tab')
   await expect(second.getByRole('button', { name: 'Skip to the charts' }), 'the keyboard starts at the top').toBeFocused()
-  // The page has written its settings into the address. A reload does not make them a choice, so tabs that come are still the workers.
-  await expect(second).toHaveURL(/simulated=true/)
+  // A reload does not make these settings a choice, so tabs that come are still the workers.
+  await expect(second).not.toHaveURL(/simulated=true/)
   await second.reload()
   const third = await context.newPage()
   await third.goto(server.url)

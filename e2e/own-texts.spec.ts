@@ -112,7 +112,7 @@ test('two tabs teach a model to write from their own texts, of which nothing lea
   await ada.page.getByRole('button', { name: 'Export' }).click()
   const [saved] = await Promise.all([
     ada.page.waitForEvent('download'),
-    ada.page.getByRole('menuitem', { name: 'For programs (.safetensors)' }).click(),
+    ada.page.getByRole('menuitem', { name: 'Model (.safetensors)' }).click(),
   ])
   const file = { name: 'ours.safetensors', mimeType: '', buffer: await readFile(await saved.path()) }
   await ben.page.getByRole('tab', { name: 'Writing' }).click()

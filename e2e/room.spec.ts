@@ -27,12 +27,12 @@ async function allFinish(): Promise<void> {
 const labAddress = () => new URL('/', tabs[0].page.url()).href
 
 // This test comes first, because later on all tabs have channels to each other anyway.
-test('where all is well, “Why can’t we connect?” says how each tab is reached, by keyboard too', async () => {
+test('where all is well, “Connections” says how each tab is reached, by keyboard too', async () => {
   const [, second, third] = tabs
   const question = 'Why can’t we connect?'
   await second.page.bringToFront()
   await second.page.getByRole('button', { name: 'Details' }).press('Enter')
-  const why = second.page.getByRole('region', { name: 'Swarm' }).getByRole('button', { name: question })
+  const why = second.page.getByRole('region', { name: 'Swarm' }).getByRole('button', { name: 'Connections' })
   await why.focus()
   await second.page.keyboard.press('Enter')
   const dialog = second.page.getByRole('dialog', { name: question })

@@ -24,8 +24,9 @@ test('the tutorial ends in a difference that its seeds decide, and its command r
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await tab.waitForPhase('finished')
   await page.getByRole('tab', { name: 'Compare' }).click()
+  await page.getByText('Simulated here').click()
   const form = page.getByRole('region', { name: 'New comparison' })
-  for (const label of ['QG-GUTm', '5', 'Simulated here', 'Start 10 runs']) await form.getByText(label, { exact: true }).click()
+  for (const label of ['QG-GUTm', '5', 'Start 10 runs']) await form.getByText(label, { exact: true }).click()
   await expect(page.getByText('10 of 10 runs done')).toBeVisible({ timeout: 10 * 60_000 })
   await expect(page.getByText(/over 5 paired seeds/)).toContainText('“QG-GUTm” is ahead of “D-SUM”')
   // The tutorial's figure.

@@ -52,7 +52,7 @@ test('two tabs learn to write together, and continue what somebody types', async
     const [saved] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).click()])
     return readFile(await saved.path())
   }
-  const trained = readSafetensors(await save('For programs (.safetensors)'))
+  const trained = readSafetensors(await save('Model (.safetensors)'))
   expect(createHash('sha256').update(trained.weights).digest('hex')).toBe(own?.parametersSha256)
   const offline = await save('Page that writes offline (.html)')
   expect(offline.toString()).toContain(base64Of(new Uint8Array(trained.weights.buffer)))

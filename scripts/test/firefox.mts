@@ -1,5 +1,6 @@
 // Lets the distribution's Firefox and Chromium train together in one room, and compares the result with that of `lab simulate`:
 //   npm run test:firefox [-- TIMES]
+
 import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
 import { expect, int16Runs, quickRun, Tab } from '../../e2e/lab-fixture.ts'
@@ -8,6 +9,7 @@ import type { RunConfigInput } from '../../src/engine/index.ts'
 import { serveLab } from '../harness.mts'
 import { runScript } from '../setup.mjs'
 import { launchFirefox } from './launch-firefox.mts'
+import { shareComparison } from './share-comparison.mts'
 
 const config: RunConfigInput = { ...quickRun, workers: 2, backend: 'simd' }
 const times = Number(process.argv[2] ?? 1)
@@ -19,6 +21,8 @@ await runScript(async () => {
   const address = `${server.url}?simulated=false#room=both`
   for (let time = 1; time <= times; time++) {
     const firefox = await launchFirefox()
+    await shareComparison(firefox, server.url)
+    console.log('ok: from the first screen to a shared comparison')
     const chromium = await launchChromium({ softwareGpu: true })
     const tab = new Tab(await chromium.newPage())
     await tab.page.goto(address)

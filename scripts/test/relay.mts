@@ -80,7 +80,10 @@ async function end(lab: ChildProcess): Promise<void> {
 /** Opens “Why can’t we connect?”, and waits until it shows this text. */
 async function showReason({ page }: Tab, text: string): Promise<void> {
   for (const details of await page.getByRole('button', { name: 'Details', expanded: false }).all()) await details.click()
-  await page.getByRole('button', { name: 'Why can’t we connect?' }).first().click()
+  await page
+    .getByRole('button', { name: /^Why can’t we connect|^Connections$/ })
+    .first()
+    .click()
   await expect(page.getByRole('dialog').getByText(text).first()).toBeVisible({ timeout: 120_000 })
   await page.screenshot({ path: path.join(pictures, `${text.replace(/\W+/g, '-')}.png`) })
   await page.keyboard.press('Escape')

@@ -1,5 +1,6 @@
 // Uses the lab in the distribution's WebKitGTK, which has the engine of Safari:
 //   npm run test:webkit
+
 import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
 import { expect, int16Runs, quickRun } from '../../e2e/lab-fixture.ts'
@@ -8,6 +9,7 @@ import type { AutomationState } from '../../src/cluster/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
 import { runScript, setUp } from '../setup.mjs'
 import { launchWebKit } from './launch-webkit.mts'
+import { shareComparison } from './share-comparison.mts'
 
 const config: RunConfigInput = { ...quickRun, workers: 3, backend: 'simd' }
 /** A page that waits for storage that does not answer may take this long to draw. */
@@ -42,9 +44,10 @@ await runScript(async () => {
   const out = path.join(root, 'test-results/webkit')
   const { parametersSha256: expected } = await simulate(config, '--algorithm d-sum --local-steps 1', out)
 
+  await shareComparison(webkit, server.url)
+  ok('leads from the first screen to a shared comparison')
   await webkit.open(server.url)
-  await expect.poll(() => webkit.evaluate(`document.querySelector('h1')?.innerText`)).toMatch(/^Many tabs learn together/)
-  ok('shows the first screen to a first visitor')
+  await expect.poll(isDrawn).toBe(true)
 
   await train()
   ok(`trains simulated workers: ${expected?.slice(0, 12)}…, as on the command line`)

@@ -3,8 +3,7 @@
 import type { PageExtra } from '../app/lab/extras.ts'
 import { classroomPage } from './classroom/page.tsx'
 import { experimentsPage } from './experiments/page/index.tsx'
-import { measurePage } from './measure/page.tsx'
 import { modelsPage } from './models/page/index.tsx'
 import { ownDataPage } from './own-data/page/index.tsx'
 
-export const pageExtras: readonly PageExtra[] = [ownDataPage, modelsPage, experimentsPage, measurePage, classroomPage]
+export const pageExtras: readonly PageExtra[] = [ownDataPage, modelsPage, experimentsPage, classroomPage]

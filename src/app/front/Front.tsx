@@ -1,11 +1,7 @@
 import { Box, Button, Slider } from '@mantine/core'
 import { BookOpenIcon, ChartSplineIcon, PlayIcon, SquareIcon } from 'lucide-react'
 import { isEmbedded } from '../base/embedded.ts'
-import { headerTexts } from '../base/texts/header.ts'
-import { pageTexts } from '../base/texts/page.ts'
 import { Door } from '../base/widgets/Door.tsx'
-import { Logo } from '../base/widgets/Logo.tsx'
-import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { editionOf, storyLesson } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
@@ -43,14 +39,6 @@ export default function Front() {
   const voice = dealt && voiceOf(recording.whole, race.together.at(-1), dealt, asked)
   return (
     <main className="front">
-      {!isEmbedded && (
-        <header>
-          <Logo />
-          <span>{headerTexts.brand}</span>
-          <Slot name="frontButtons" />
-          <SchemeButton />
-        </header>
-      )}
       <h1>
         {words.claim.map((sentence) => (
           <span key={sentence}>{sentence} </span>
@@ -116,10 +104,7 @@ export default function Front() {
       )}
       {!isEmbedded && (
         <Box component="p" className="dim" ta="center">
-          {words.term} <Slot name="frontLinks" />
-          <a href={pageTexts.manual.href} target="_blank" rel="noopener">
-            {pageTexts.manual.label}
-          </a>
+          {words.term}
         </Box>
       )}
     </main>

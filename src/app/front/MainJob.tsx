@@ -47,7 +47,7 @@ export function MainJob() {
     }
   }, [recipe, onCifar])
   const configOf = (length: RunLength) => checkRun(drafts[length], isAlone ? null : tabs.length).config ?? plannedIn(drafts[length])
-  const { pace, secondsOf } = useEstimate(configOf('full'), isAlone, isAlone)
+  const { pace, secondsOf } = useEstimate(configOf('full'), isAlone)
   const labelOf = (length: RunLength) =>
     `${words.lengths[length]}${typeof pace === 'object' ? `: ${roughly(secondsOf(configOf(length), pace))}` : ''}`
 

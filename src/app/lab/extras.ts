@@ -72,8 +72,6 @@ export interface ExtraPart<Props> {
 export interface Places {
   belowHeader: object
   headerButtons: object
-  frontButtons: object
-  frontLinks: object
   firstDoors: object
   lastDoors: object
   dialogs: object
@@ -85,7 +83,7 @@ export interface Places {
   runLength: { config: RunConfig }
   aboveViews: object
   belowCharts: object
-  runButtons: { config: RunConfig; name: string }
+  runButtons: { run: KeptRun }
   lessonMenu: object
   lessonStep: { place: LessonPlace }
   /** in place of the button that ends a lesson */

@@ -24,6 +24,8 @@ export const showArea = (area: 'run' | 'views'): void => set({ area })
 /** On a phone, which shows one area at a time, brings the views to the screen. */
 export const revealViews = (): void => set(isOneArea() ? { area: 'views' } : {})
 export const showAllControls = (allControls: boolean): void => set({ allControls })
+export const setSearch = (search: string | null): void => set({ search })
+export const openSearch = (): void => set(({ search }) => ({ screen: 'dashboard', area: 'run', search: search ?? '' }))
 export const showWhy = (asksWhy: boolean): void => set({ asksWhy })
 export const dismissNotice = (): void => set({ notice: null })
 export const dismissUrlProblems = (): void => set({ urlProblems: [] })

@@ -82,6 +82,8 @@ export interface LabState {
   area: 'run' | 'views' | null
   /** runs follow each other by themselves, so that their start does not change the area */
   isQueueRunning: boolean
+  /** what has been typed into the search; null while nobody searches */
+  search: string | null
   /** the training worker has a run that the dashboard does not show */
   trainsAside: boolean
   xAxis: XAxis
@@ -169,6 +171,7 @@ const initialState = (): LabState => ({
   view: 'charts',
   area: null,
   isQueueRunning: false,
+  search: null,
   trainsAside: false,
   xAxis: 'steps',
   smoothing: 'off',

@@ -1,27 +1,31 @@
-import { Button, Menu } from '@mantine/core'
-import { BookOpenIcon } from 'lucide-react'
+import { Menu } from '@mantine/core'
 import type { ReactElement } from 'react'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { allLessons, editionOf } from '../lab/lessons/library/index.ts'
 import { type Lesson, minutesOf } from '../lab/lessons/schema.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
+import { showScreen } from '../lab/page-actions.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
 
 /** Class name of the button that gets the focus when the user leaves a lesson. */
 export const LESSONS_BUTTON = 'lessons-button'
 
+/** The other pages lead here with this fragment. */
+const isAskedFor = location.hash === '#lessons'
+if (isAskedFor) history.replaceState(history.state, '', location.pathname + location.search)
+
 /** The menu of lessons. */
 export function LessonMenu() {
   return (
-    <Menu position="bottom-end" width={340} returnFocus={false}>
+    <Menu position="bottom-end" width={340} returnFocus={false} defaultOpened={isAskedFor}>
       <Menu.Target>
-        <Button className={LESSONS_BUTTON} variant="subtle" color="gray" leftSection={<BookOpenIcon />}>
+        <button type="button" className={LESSONS_BUTTON}>
           {lessonTexts.lessons.menu}
-        </Button>
+        </button>
       </Menu.Target>
-      <Menu.Dropdown className="lesson-menu">
+      <Menu.Dropdown className="lesson-menu" onClick={() => showScreen('dashboard')}>
         <Lessons onOpen={openLesson} />
         <Menu.Divider />
         <Slot name="lessonMenu" />

@@ -3,6 +3,7 @@ import { mendedLink } from '../../p2p/index.ts'
 import type { LessonPlace } from '../lab/lessons/place.ts'
 import { enterStep } from '../lab/lessons/visit.ts'
 import { roomOf } from '../lab/room/home.ts'
+import { isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { type LabState, type ScreenName, useLab } from '../lab/store.ts'
 import { parseUrl, separateBadFields, type UrlState, writeUrl } from '../lab/url-state.ts'
 
@@ -18,6 +19,8 @@ interface EntryState {
   /** fields with invalid values */
   typed: Draft
   screen?: ScreenName
+  /** the form had the settings with which the page greets */
+  greets?: boolean
 }
 
 /** Invalid values that were in the form before the page was reloaded. They stay in it, so that the user can correct them. */
@@ -46,8 +49,10 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     due = () => {
       const now = { draft, simulated, lesson, screen }
       const { good, bad } = separateBadFields(draft)
-      const url = writeUrl(new URL(location.href), { ...now, draft: good, room, secret })
-      const state: EntryState = { typed: bad, screen }
+      // What nobody has chosen stays out of the address, so that a copy of it is one more worker.
+      const chosen = isGreeting(draft) ? { draft: {}, simulated: false } : { draft: good }
+      const url = writeUrl(new URL(location.href), { ...now, ...chosen, room, secret })
+      const state: EntryState = { typed: bad, screen, greets: isGreeting(draft) && simulated }
       const change = changeBetween(written, now)
       const isSame = change === last.change && Date.now() - last.atMs < SAME_CHANGE_MS
       // Other tabs also change the form, when they start a run or lead a lesson. Going back should not undo what they did.
@@ -79,6 +84,7 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
     lastUrl = location.href
     if (lesson && !isSamePlace) enterStep(lesson)
     useLab.setState(isSamePlace ? { screen } : written)
+    if (!isSamePlace && (history.state as EntryState | null)?.greets) simulateWhileAlone()
   }
   window.addEventListener('popstate', goBack)
   return () => {

@@ -4,7 +4,7 @@ import { browserStorage, keepsData, tabStorage } from '../base/storage.ts'
 import { leaveFront, showScreen, showView } from '../lab/page-actions.ts'
 import { keptRuns, recordingOf, useKeptRuns } from '../lab/past-runs/kept-runs.ts'
 import { leaveReplay, openReplay } from '../lab/past-runs/replay.ts'
-import { areUnchosen, greetWith, isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
+import { greetWith, isGreeting, simulateWhileAlone } from '../lab/run/first-settings.ts'
 import { isRace } from '../lab/run/race.ts'
 import { addToLog, hasExtraBegun, hasOwnData, type LabState, useLab } from '../lab/store.ts'
 import type { ArchivedRun } from '../record/past-runs/archive.ts'
@@ -40,7 +40,7 @@ export async function greet(address: URL): Promise<void> {
     else tabStorage.removeItem(SHOWN_KEY)
   })
   const fragment = new URLSearchParams(address.hash.slice(1))
-  const asksForNothing = !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && areUnchosen(address.search)
+  const asksForNothing = !['room', 'lesson', 'sweep'].some((name) => fragment.has(name)) && address.search === ''
   const goOnWith = (kept: readonly ArchivedRun[]) => {
     const shown = kept.find(({ id }) => id === shownId)
     // A room that teaches or writes with people's own data opens the screen for that.

@@ -1,3 +1,5 @@
+import { useWindowEvent } from '@mantine/hooks'
+import { flushSync } from 'react-dom'
 import { isOneArea } from '../base/phone.ts'
 import { isActive } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
@@ -8,7 +10,7 @@ import { RemovedDialog } from '../dashboard/room/RemovedDialog.tsx'
 import { RunForm } from '../dashboard/run/RunForm.tsx'
 import { ActionsProvider, type LabActions } from '../lab/actions.ts'
 import { lessonTexts } from '../lab/lessons/texts.ts'
-import { leaveFront, revealViews, showArea, showScreen } from '../lab/page-actions.ts'
+import { openSearch, revealViews, showArea, showScreen } from '../lab/page-actions.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { addToLog, hasOwnData, screensOf, useLab } from '../lab/store.ts'
 import { LessonPanel } from '../lessons/LessonPanel.tsx'
@@ -25,6 +27,8 @@ import { lazy, Suspense, useEffect, useState } from 'react'
 
 const Front = lazy(() => import('../front/Front.tsx'))
 
+const FoundElsewhere = lazy(() => import('./FoundElsewhere.tsx'))
+
 const areas = ['run', 'views'] as const
 type Area = (typeof areas)[number]
 
@@ -39,29 +43,29 @@ export function App({ actions }: { actions: LabActions }) {
   )
 }
 
-/** The first screen; or the header, then another screen, then the footer. */
+/** The header, then a screen, then the footer. */
 function Screen({ actions }: { actions: LabActions }) {
   const area = useArea()
   const dropping = useFileDrop(actions)
   const screen = useLab((state) => state.screen)
   const ofExtra = useLab((state) => screensOf(state).find(({ name }) => name === screen))
   const isDashboard = screen === 'dashboard'
-  if (screen === 'front')
-    return (
-      <DashboardPart name={headerTexts.brand} way={{ label: headerTexts.toDashboard, go: leaveFront }}>
-        <Suspense>
-          <Front />
-        </Suspense>
-        <Notices />
-      </DashboardPart>
-    )
+  const searches = useLab(({ search }) => search !== null)
+  useSearchKeys()
   return (
-    <div className="app" data-area={area} data-dropping={dropping || undefined}>
+    <div className="app" data-area={area} data-searches={searches} data-dropping={dropping || undefined}>
       {isDashboard && <SkipButton />}
       <DashboardPart name={pageTexts.failedPart.header}>
         <Header />
-        <Slot name="belowHeader" />
+        {screen !== 'front' && <Slot name="belowHeader" />}
       </DashboardPart>
+      {screen === 'front' && (
+        <DashboardPart name={headerTexts.brand} way={toDashboard}>
+          <Suspense>
+            <Front />
+          </Suspense>
+        </DashboardPart>
+      )}
       {ofExtra && (
         <DashboardPart key={screen} name={ofExtra.title} way={toDashboard}>
           <Suspense fallback={<main className="empty">{pageTexts.views.loading}</main>}>
@@ -85,6 +89,19 @@ function Screen({ actions }: { actions: LabActions }) {
   )
 }
 
+/** Opens the search with Ctrl+K, and with a slash unless somebody is typing. Many keyboards need Shift for the slash. */
+function useSearchKeys(): void {
+  useWindowEvent('keydown', (event) => {
+    const { key, ctrlKey, metaKey, target } = event
+    const isIn = (selector: string) => target instanceof Element && target.closest(selector)
+    const isAsked = ctrlKey || metaKey ? key === 'k' : key === '/' && !isIn('input:read-write, textarea, [contenteditable]')
+    if (!isAsked || isIn('[role=dialog]')) return
+    event.preventDefault()
+    flushSync(openSearch)
+    document.querySelector<HTMLElement>('.run-form [type=search]')?.focus()
+  })
+}
+
 /** For the keyboard: leads past the form, which has some fifty controls. Hidden until it has the focus. */
 function SkipButton() {
   const skip = () => document.querySelector<HTMLElement>('.views-column [role=tab][aria-selected=true]')?.focus()
@@ -99,6 +116,7 @@ const toDashboard = { label: headerTexts.toDashboard, go: () => showScreen('dash
 
 /** The form and the views. On a phone, buttons choose one of them. */
 function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
+  const search = useLab((state) => state.search?.trim())
   return (
     <>
       <nav className="area-tabs" aria-label={pageTexts.regions.areas}>
@@ -116,7 +134,13 @@ function Dashboard({ area, onArea }: { area: Area; onArea(area: Area): void }) {
           </DashboardPart>
           <DashboardPart name={pageTexts.regions.form}>
             <RunForm />
-            <Slot name="belowForm" />
+            {search ? (
+              <Suspense>
+                <FoundElsewhere search={search} />
+              </Suspense>
+            ) : (
+              <Slot name="belowForm" />
+            )}
           </DashboardPart>
         </div>
         <div className="column views-column">

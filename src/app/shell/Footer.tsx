@@ -1,10 +1,8 @@
 import { Box, Button, Drawer, Group, Menu } from '@mantine/core'
-import { writeSafetensors } from '../../cluster/index.ts'
 import { isPersonalized } from '../../engine/index.ts'
-import { download } from '../base/download.ts'
 import { isActive, isHost, type ShownRun } from '../base/state.ts'
 import { pageTexts } from '../base/texts/page.ts'
-import { ExportItems, ModelItem } from '../dashboard/past-runs/ExportItems.tsx'
+import { ExportItems } from '../dashboard/past-runs/ExportItems.tsx'
 import { exportTexts } from '../dashboard/past-runs/texts.ts'
 import { useActions } from '../lab/actions.ts'
 import type { Exportable } from '../lab/extras.ts'
@@ -21,18 +19,15 @@ import { MetricsStore } from '../record/metrics/metrics-store.ts'
 import { keptRunOf } from '../record/past-runs/kept-run.ts'
 import './footer.css'
 import { useDisclosure } from '@mantine/hooks'
-import { CircleHelpIcon, DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
+import { DownloadIcon, NetworkIcon, TextAlignStartIcon } from 'lucide-react'
 import { useEffect, useState } from 'react'
 
-/** What is happening and what to try next, with buttons for the manual, the log and the export. */
+/** What is happening and what to try next, with buttons for the log and the export. */
 export function Footer() {
   return (
     <Group component="footer" className="bottom" gap={8} wrap="nowrap">
       <Sentence />
       <TogetherButton />
-      <Button variant="subtle" color="gray" component="a" href={pageTexts.manual.href} target="_blank" leftSection={<CircleHelpIcon />}>
-        {pageTexts.manual.label}
-      </Button>
       <LogButton />
       <ExportButton />
     </Group>
@@ -118,9 +113,6 @@ function LogButton() {
 function ExportButton() {
   const run = useLab((state) => state.run)
   const nothing = useLab(({ metrics }) => metrics.isEmpty)
-  const { saveRun } = useActions()
-  const hosts = useLab(({ room }) => isHost(room))
-  const saveable = isActive(run) && run.phase !== 'preparing' && (run.simulation !== null || hosts)
   return (
     <Menu position="top-end">
       <Menu.Target>
@@ -129,17 +121,7 @@ function ExportButton() {
         </Button>
       </Menu.Target>
       <Menu.Dropdown mah="calc(100dvh - 60px)" style={{ overflowY: 'auto' }}>
-        <ExportItems find={() => runOnScreen().run} load={async () => runOnScreen()}>
-          <Menu.Label>{pastRunTexts.checkpoint.section}</Menu.Label>
-          <Menu.Item
-            disabled={!saveable}
-            title={saveable ? undefined : pastRunTexts.checkpoint.unsaveable}
-            onClick={() => void saveRun().catch(() => {})}
-          >
-            {pastRunTexts.checkpoint.save}
-          </Menu.Item>
-          {run && <ModelItems run={run} />}
-        </ExportItems>
+        {run && <Exports run={run} />}
       </Menu.Dropdown>
     </Menu>
   )
@@ -154,18 +136,20 @@ function runOnScreen(): Exportable {
   return { run: kept ?? keptRunOf(run, metrics, room, Date.now()), metrics }
 }
 
-/** Menu items that save what a run has taught: everyone's model of the last evaluation. */
-function ModelItems({ run }: { run: ShownRun }) {
+/** Besides its metrics, the run on screen has the model of its last evaluation, and a checkpoint while it trains. */
+function Exports({ run }: { run: ShownRun }) {
+  const { saveRun } = useActions()
+  const hosts = useLab(({ room }) => isHost(room))
   const model = useTrained(run)
+  const owner = isPersonalized(run.config) && model ? run.workers[model.rank].name : undefined
+  const saveable = run.phase !== 'preparing' && (run.simulation !== null || hosts) && isActive(run)
+  const { save, unsaveable } = pastRunTexts.checkpoint
   return (
-    <>
-      <Menu.Label>
-        {isPersonalized(run.config) && model ? exportTexts.ownModel(run.workers[model.rank].name) : exportTexts.model}
-      </Menu.Label>
+    <ExportItems find={() => runOnScreen().run} load={async () => runOnScreen()} model={model} owner={owner}>
+      <Menu.Item disabled={!saveable} title={saveable ? undefined : unsaveable} onClick={() => void saveRun().catch(() => {})}>
+        {save}
+      </Menu.Item>
       <Slot name="modelExports" given={{ config: run.config, model }} />
-      <ModelItem model={model} save={(name, trained) => download(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))}>
-        {exportTexts.safetensors}
-      </ModelItem>
-    </>
+    </ExportItems>
   )
 }

@@ -1,7 +1,9 @@
+import { useDebouncedState } from '@mantine/hooks'
 import { isSteered } from '../base/state.ts'
 import { headerTexts } from '../base/texts/header.ts'
 import { Logo } from '../base/widgets/Logo.tsx'
 import { SchemeButton } from '../base/widgets/SchemeButton.tsx'
+import { SiteNav } from '../base/widgets/SiteNav.tsx'
 import { WhyButton } from '../dashboard/room/WhyButton.tsx'
 import { Controls } from '../dashboard/run/Controls.tsx'
 import { RunProgress } from '../dashboard/run/RunProgress.tsx'
@@ -10,10 +12,10 @@ import { enterRoom } from '../lab/room/home.ts'
 import { canReachOthers } from '../lab/room/room-on-screen.ts'
 import { swarmTexts } from '../lab/room/texts.ts'
 import { Slot } from '../lab/Slot.tsx'
-import { hasOwnData, useLab } from '../lab/store.ts'
+import { useLab } from '../lab/store.ts'
 import { LessonMenu } from '../lessons/LessonMenu.tsx'
 import './header.css'
-import { Button, UnstyledButton } from '@mantine/core'
+import { UnstyledButton } from '@mantine/core'
 import { useEffect, useRef } from 'react'
 
 export function Header() {
@@ -25,15 +27,22 @@ export function Header() {
     if (shown.current !== screen && document.activeElement === document.body) heading.current?.focus()
     shown.current = screen
   }, [screen])
+  const toDashboard = (
+    <button type="button" aria-current={screen === 'dashboard' && 'page'} onClick={() => showScreen('dashboard')}>
+      Lab
+    </button>
+  )
+  // The first screen has a heading of its own.
+  const Title = screen === 'front' ? 'p' : 'h1'
   return (
     <header className="top">
       <div className="brand">
         <HomeButton />
         <div>
-          <h1 ref={heading} tabIndex={-1}>
+          <Title className="brand-name" ref={heading} tabIndex={-1}>
             {headerTexts.brand}
-          </h1>
-          <RoomLine />
+          </Title>
+          {screen !== 'front' && <RoomLine />}
         </div>
       </div>
       {/* Other screens have a start button of their own. */}
@@ -45,10 +54,9 @@ export function Header() {
       )}
       <div className="top-buttons">
         <Slot name="headerButtons" />
-        {hasOwnData(screen) && <BackButton />}
-        {screen === 'dashboard' && <LessonMenu />}
-        <SchemeButton />
       </div>
+      <SiteNav inLab={{ Lab: toDashboard, Lessons: <LessonMenu /> }} />
+      <SchemeButton />
     </header>
   )
 }
@@ -65,18 +73,21 @@ function HomeButton() {
   )
 }
 
-function BackButton() {
-  return (
-    <Button variant="subtle" color="gray" onClick={() => showScreen('dashboard')}>
-      {headerTexts.toDashboard}
-    </Button>
-  )
+/** Connecting always takes a moment. */
+const FAILING_AFTER_MS = 3_000
+
+function useLasting(isSo: boolean): boolean {
+  const [hasLasted, setHasLasted] = useDebouncedState(false, FAILING_AFTER_MS)
+  useEffect(() => setHasLasted(isSo), [isSo, setHasLasted])
+  return isSo && hasLasted
 }
 
 function RoomLine() {
   const room = useLab((state) => state.room)
   const self = room.tabs.find((tab) => tab.self)
   const count = room.tabs.length
+  const isTrying = room.phase === 'connecting' || room.phase === 'offline'
+  const isFailing = useLasting(isTrying)
   if (!canReachOthers)
     return (
       <p className="room-line">
@@ -95,7 +106,7 @@ function RoomLine() {
             ...(room.isHome ? [] : ['']),
           ].join(' · ')
         : `${headerTexts.inRoom(room.name)} · ${headerTexts.roomPhase[room.phase]}`}{' '}
-      {(room.phase === 'connecting' || room.phase === 'offline') && <WhyButton plain />}
+      {isFailing && <WhyButton plain />}
       {room.phase === 'open' && !room.isHome && (
         <button type="button" className="plain" onClick={() => enterRoom('')}>
           {swarmTexts.room.leave}

@@ -113,3 +113,10 @@ it('fewer bits ask for compression even if the compressor has a quantizer of its
   const { config } = resolve({ algorithm: 'fedavg', compressor: 'sign', valueBits: 1 }, { frontEnd: 'form' })
   expect(config).toMatchObject({ compressUpdates: true, compressor: { id: 'sign' }, valueBits: 32 })
 })
+
+it.each([
+  { algorithm: 'd-psgd', maxStaleRounds: 2 },
+  { algorithm: 'fedavg', secureAggregation: true },
+])('fewer bits with %j are refused under their own name', (others) => {
+  expect(() => resolve({ ...others, valueBits: 4 }, { frontEnd: 'flags' })).toThrow(/valueBits: got 4; allowed.* 32/)
+})

@@ -7,7 +7,7 @@ import { stepAt } from '../../app/lab/lessons/place.ts'
 import { isAssignment } from '../../app/lab/lessons/schema.ts'
 import { lazyOf } from '../../app/lab/Slot.tsx'
 import { type LabState, untilLab } from '../../app/lab/store.ts'
-import { CodeButton, HeaderCode, LeadDoor } from './class/ClassDoor.tsx'
+import { HeaderCode, LeadDoor } from './class/ClassDoor.tsx'
 import { isPupilIn, keepClass, leadsClass } from './class/leading.ts'
 import { openComposer } from './composer/open-composer.ts'
 
@@ -41,7 +41,6 @@ export const classroomPage: PageExtra = {
     },
   ],
   parts: {
-    frontButtons: { Content: CodeButton },
     lastDoors: { Content: LeadDoor },
     headerButtons: { Content: HeaderCode },
     belowHeader: { Content: lazyOf(classStart, 'CodeBar'), when: ({ room, screen }) => leadsClass(room) && screen !== 'class' },

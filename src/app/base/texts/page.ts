@@ -93,7 +93,6 @@ export const pageTexts = {
   goneOn: 'The others went on without it meanwhile.',
   hiddenWarning: 'Browsers throttle hidden tabs, and this one was hidden. Training continued in the background.',
   log: 'Log',
-  manual: { label: 'Manual', href: 'manual/docs/index.html' },
   undo: 'Undo',
   noThread: 'A part of the lab could not be loaded, or memory ran out. Reload the page and try again.',
   notDropped: 'What you dropped cannot be read here. Save it as a file first.',

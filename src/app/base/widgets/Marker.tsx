@@ -5,12 +5,22 @@ import { type MarkerShape, workerColor, workerMarker } from '../theme.ts'
 type MarkerPoint = readonly [x: number, y: number]
 
 /** Draws a worker's mark, in its shape and color, at each of these points. All marks are one path. */
-export function Marks({ rank, points, scale = 1 }: { rank: number; points: readonly MarkerPoint[]; scale?: number }) {
+export function Marks({
+  rank,
+  points,
+  scale = 1,
+  color = workerColor(rank),
+}: {
+  rank: number
+  color?: string
+  points: readonly MarkerPoint[]
+  scale?: number
+}) {
   return (
     <path
       d={marksPath(workerMarker(rank), points, scale)}
       transform={scale === 1 ? undefined : `scale(${scale})`}
-      fill={workerColor(rank)}
+      fill={color}
       stroke="var(--card)"
       strokeWidth={0.6}
     />
@@ -20,10 +30,10 @@ export function Marks({ rank, points, scale = 1 }: { rank: number; points: reado
 const origin: MarkerPoint[] = [[0, 0]]
 
 /** A worker's mark within text. Screen readers skip it, because the worker's name is always beside it. */
-export function Marker({ rank, size = 12 }: { rank: number; size?: number }) {
+export function Marker({ rank, size = 12, color }: { rank: number; color?: string; size?: number }) {
   return (
     <svg className="marker" width={size} height={size} viewBox="-6 -6 12 12" aria-hidden="true">
-      <Marks rank={rank} points={origin} />
+      <Marks rank={rank} points={origin} color={color} />
     </svg>
   )
 }

@@ -1,3 +1,4 @@
+import { SiteNav } from './SiteNav.tsx'
 import '../styles/mantine.css'
 import '../styles/styles.css'
 import './card.css'
@@ -12,8 +13,6 @@ import { SchemeButton } from './SchemeButton.tsx'
 interface Props {
   title: string
   subtitle: string
-  /** text of the link to the dashboard */
-  back: string
   /** as wide as the window, for charts side by side */
   wide?: boolean
   className?: string
@@ -21,7 +20,7 @@ interface Props {
 }
 
 /** A page outside of the dashboard: its header, and its cards below each other. */
-export function Page({ title, subtitle, back, wide, className = '', children }: Props) {
+export function Page({ title, subtitle, wide, className = '', children }: Props) {
   return (
     <div className={`page ${className}`} data-wide={wide}>
       <header className="top">
@@ -32,9 +31,7 @@ export function Page({ title, subtitle, back, wide, className = '', children }: 
             <p className="room-line">{subtitle}</p>
           </div>
         </div>
-        <nav>
-          <a href="./">{back}</a>
-        </nav>
+        <SiteNav />
         <SchemeButton />
       </header>
       <main>{children}</main>

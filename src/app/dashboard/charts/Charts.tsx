@@ -170,12 +170,16 @@ function Conclusion() {
   )
 }
 
-/** The earlier runs that have the same charts, each named by its difference from the run on screen. */
+/** The earlier runs that have the same charts. */
 function useEarlierRuns(task: Task): NamedRun[] {
   const earlier = useLab((state) => state.earlier)
   const id = useLab((state) => state.run?.id)
   const config = useLab((state) => state.run?.config)
-  return useMemo(() => namedRuns(earlier, id !== undefined && config ? { id, config } : null, task), [earlier, id, config, task])
+  const kept = useKeptRuns(({ runs }) => runs)
+  return useMemo(
+    () => namedRuns(earlier, id !== undefined && config ? { id, config } : null, task, kept),
+    [earlier, id, config, task, kept],
+  )
 }
 
 /** Legend for the lines of earlier runs. */

@@ -1,8 +1,9 @@
 import { Box, Menu } from '@mantine/core'
 import { type ReactNode, useState } from 'react'
+import { writeSafetensors } from '../../../cluster/index.ts'
 import { hasClients, isPersonalized, messageOf, type TrainedModel, taskOf } from '../../../engine/index.ts'
 import { commandOf, repetitionOf, sweepOf } from '../../../library/index.ts'
-import { fileNameOf } from '../../base/download.ts'
+import { download, fileNameOf } from '../../base/download.ts'
 import { CopyButton } from '../../base/widgets/CopyButton.tsx'
 import type { Exportable, Places, RunExports } from '../../lab/extras.ts'
 import { Slot } from '../../lab/Slot.tsx'
@@ -17,12 +18,15 @@ interface ExportItemsProps {
   find(): KeptRun
   /** Called when a format is chosen. If it rejects, the error is logged for the user. */
   load(): Promise<Exportable>
+  model?: Places['modelExports']['model']
+  /** whose model it is, if it is a personal one */
+  owner?: string
   /** more items, which stand before the files */
   children?: ReactNode
 }
 
 /** Menu items with the formats for exporting a run. */
-export function ExportItems({ find, load, children }: ExportItemsProps) {
+export function ExportItems({ find, load, model = null, owner, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
   const titles = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(({ title }) => title)
   const save: RunExports['save'] = async (write) => {
@@ -33,33 +37,41 @@ export function ExportItems({ find, load, children }: ExportItemsProps) {
       addToLog('error', messageOf(error))
     }
   }
-  const saveAs = (format: keyof typeof import('./export-files.ts'), title: string | null = null) =>
+  const saveAs = (format: Exclude<keyof typeof import('./export-files.ts'), 'saveAll'>, title: string | null = null) =>
     save(async (exported, name) => (await import('./export-files.ts'))[format](exported, name, title))
   return (
     <>
-      <Menu.Label>{exportTexts.commandLine}</Menu.Label>
-      <CopyItems find={find} />
-      {children}
-      <Menu.Label>{exportTexts.data}</Menu.Label>
+      <Menu.Item onClick={() => void saveAs('saveSvg')}>{exportTexts.figure}</Menu.Item>
       <Menu.Item onClick={() => void saveAs('saveSpreadsheet')}>{exportTexts.spreadsheet}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveWorkers')}>{exportTexts.workers}</Menu.Item>
-      <Menu.Sub floatingStrategy="fixed">
-        <Menu.Sub.Target>
-          <Menu.Sub.Item>{exportTexts.sheetForm}</Menu.Sub.Item>
-        </Menu.Sub.Target>
-        <Menu.Sub.Dropdown>
-          <SheetForms />
-        </Menu.Sub.Dropdown>
-      </Menu.Sub>
-      <Menu.Item onClick={() => void saveAs('saveLines')}>{exportTexts.lines}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveCsv')}>{exportTexts.csv}</Menu.Item>
-      <Slot name="dataExports" given={{ save }} />
-      <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
-      <Menu.Item onClick={() => void saveAs('saveEvents')}>{exportTexts.tensorBoard}</Menu.Item>
-      <Menu.Label>{exportTexts.pictures}</Menu.Label>
-      <Pictures titles={titles} label={exportTexts.svg} save={(title) => void saveAs('saveSvg', title)} />
-      <Pictures titles={titles} label={exportTexts.png} save={(title) => void saveAs('savePng', title)} />
-      <Slot name="reportExports" given={{ save }} />
+      <ModelItem model={model} save={(name, trained) => download(`${name}.safetensors`, new Blob([writeSafetensors(trained)]))}>
+        {exportTexts.safetensors(owner)}
+      </ModelItem>
+      <Menu.Item onClick={() => void save(async (...run) => (await import('./export-files.ts')).saveAll(...run, model?.trained))}>
+        {exportTexts.everything}
+      </Menu.Item>
+      <Menu.Divider />
+      <Menu.Label>{exportTexts.more}</Menu.Label>
+      <div className="more-exports">
+        <CopyItems find={find} />
+        {children}
+        <Menu.Item onClick={() => void saveAs('saveWorkers')}>{exportTexts.workers}</Menu.Item>
+        <Menu.Sub floatingStrategy="fixed">
+          <Menu.Sub.Target>
+            <Menu.Sub.Item>{exportTexts.sheetForm}</Menu.Sub.Item>
+          </Menu.Sub.Target>
+          <Menu.Sub.Dropdown>
+            <SheetForms />
+          </Menu.Sub.Dropdown>
+        </Menu.Sub>
+        <Menu.Item onClick={() => void saveAs('saveLines')}>{exportTexts.lines}</Menu.Item>
+        <Menu.Item onClick={() => void saveAs('saveCsv')}>{exportTexts.csv}</Menu.Item>
+        <Slot name="dataExports" given={{ save }} />
+        <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
+        <Menu.Item onClick={() => void saveAs('saveEvents')}>{exportTexts.tensorBoard}</Menu.Item>
+        <Pictures titles={titles} label={exportTexts.svg} save={(title) => void saveAs('saveSvg', title)} />
+        <Pictures titles={titles} label={exportTexts.png} save={(title) => void saveAs('savePng', title)} />
+        <Slot name="reportExports" given={{ save }} />
+      </div>
     </>
   )
 }

@@ -19,17 +19,22 @@ import type { ArchivedRun } from '../../record/past-runs/archive.ts'
 import { MAX_COMPARED } from '../../record/past-runs/earlier-runs.ts'
 import { resultText } from '../../record/past-runs/kept-run.ts'
 import { showOpening } from '../../record/past-runs/opening.ts'
+import { RunSample } from '../../record/past-runs/RunSample.tsx'
 import { ExportItems } from './ExportItems.tsx'
 
 export function RunRow({ run, difference }: { run: ArchivedRun; difference?: string }) {
   const { name, endedAtMs, end, config, simulated, figures } = run
-  const facts = [difference, `seed ${config.seed}`, headerTexts.runPhase[end].toLowerCase(), stepsText(config, figures.steps)]
+  const facts = [difference, headerTexts.runPhase[end].toLowerCase(), stepsText(config, figures.steps)]
   if (simulated) facts.push(pageTexts.simulated)
+  if (figures.workersChanged || run.seats.some(({ lost }) => lost)) facts.push(chartTexts.runs.workersChanged)
+  const look = useLab(({ earlier }) => earlier.find(({ id }) => id === run.id)?.look)
   return (
     <tr>
       <th scope="row">
         <RunName key={name} run={run} />
-        <div className="dim small run-facts">{facts.join(' · ')}</div>
+        <div className="dim small run-facts">
+          {look && <RunSample look={look} />} {facts.join(' · ')}
+        </div>
       </th>
       <td className="when">
         <time dateTime={new Date(endedAtMs).toISOString()}>{formatDateTime(endedAtMs)}</time>
@@ -104,7 +109,7 @@ function Buttons({ run }: { run: ArchivedRun }) {
       >
         <ChartSplineIcon size={15} />
       </RunAction>
-      <Slot name="runButtons" given={{ config: run.config, name }} />
+      <Slot name="runButtons" given={{ run }} />
       <Menu position="bottom-end">
         <Menu.Target>
           <ActionIcon variant="subtle" color="gray" size="sm" aria-label={pastRunTexts.keptRuns.export(name)}>

@@ -1,6 +1,5 @@
 import { useMemo, useState } from 'react'
 import { namesAmong } from '../../record/past-runs/difference.ts'
-import type { KeptRun } from '../../record/past-runs/kept-run.ts'
 import './runs.css'
 import { Button, FileButton, Group, Stack, Tooltip } from '@mantine/core'
 import { FileUpIcon } from 'lucide-react'
@@ -28,7 +27,7 @@ export function Runs({ onOpen }: Opening) {
   const refusal = useKeptRuns((state) => state.refusal)
   const [count, setCount] = useState(PAGE)
   const listed = useMemo(() => runs?.slice(0, count) ?? [], [runs, count])
-  const differences = useMemo(() => differencesOfNamesakes(listed), [listed])
+  const differences = useMemo(() => namesAmong(listed.map(({ config }) => config)), [listed])
   return (
     <Stack className="runs" gap={10}>
       <Card title={pastRunTexts.keptRuns.title} help={pastRunTexts.keptRuns.help} legend={<OpenButtons onOpen={onOpen} />}>
@@ -56,14 +55,14 @@ export function Runs({ onOpen }: Opening) {
               </tr>
             </thead>
             <tbody>
-              {listed.map((run) => (
+              {listed.map((run, i) => (
                 <Part
                   key={run.id}
                   name={run.name}
                   way={{ label: pastRunTexts.keptRuns.delete(run.name), go: () => void deleteRun(run) }}
                   wrap={inRow}
                 >
-                  <RunRow run={run} difference={differences.get(run.id)} />
+                  <RunRow run={run} difference={differences[i]} />
                 </Part>
               ))}
             </tbody>
@@ -79,12 +78,6 @@ export function Runs({ onOpen }: Opening) {
       </Card>
     </Stack>
   )
-}
-
-/** What tells runs with the same name apart, by their ids. */
-function differencesOfNamesakes(runs: readonly KeptRun[]): Map<string, string> {
-  const groups = [...new Set(runs.map(({ name }) => name))].map((name) => runs.filter((run) => run.name === name))
-  return new Map(groups.flatMap((group) => namesAmong(group.map(({ config }) => config)).map((difference, i) => [group[i].id, difference])))
 }
 
 const inRow = (problem: ReactNode) => (

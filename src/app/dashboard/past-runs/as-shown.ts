@@ -1,5 +1,6 @@
 import { taskOf } from '../../../engine/index.ts'
 import type { Exportable } from '../../lab/extras.ts'
+import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
 import { useLab } from '../../lab/store.ts'
 import { chartPicturesOf } from '../../record/past-runs/chart-images.ts'
 import { namedRuns } from '../../record/past-runs/earlier-runs.ts'
@@ -13,6 +14,6 @@ export function picturesAsShown({ run, metrics }: Exportable) {
   return chartPicturesOf(run, metrics, {
     axis,
     smoothing,
-    earlier: onScreen?.id === run.id ? namedRuns(earlier, run, taskOf(run.config)) : [],
+    earlier: onScreen?.id === run.id ? namedRuns(earlier, run, taskOf(run.config), useKeptRuns.getState().runs) : [],
   })
 }

@@ -1,7 +1,9 @@
 /* Writes a run in each format of the export menu. The menu loads this when one is chosen. */
 
-import { metricLines } from '../../../cluster/index.ts'
-import { eventTable, toCsv, traceOf, workerTable } from '../../../library/index.ts'
+import { strToU8, zipSync } from 'fflate'
+import { metricLines, writeSafetensors } from '../../../cluster/index.ts'
+import { storedConfig, type TrainedModel } from '../../../engine/index.ts'
+import { eventTable, forSpreadsheets, toCsv, traceOf, workerTable } from '../../../library/index.ts'
 import { download } from '../../base/download.ts'
 import type { Exportable } from '../../lab/extras.ts'
 import type { DrawnFile } from '../../record/charts/drawing/chart-file.tsx'
@@ -9,11 +11,25 @@ import { loadDrawing } from '../../record/charts/drawing/LineChartCard.tsx'
 import { headerOf } from '../../record/past-runs/kept-run.ts'
 import { saveTensorBoard } from '../../record/past-runs/tensorboard.ts'
 import { lastingNameOf, picturesAsShown } from './as-shown.ts'
-import { saveSheet } from './SheetForms.tsx'
+import { saveSheet, useSheetForm } from './SheetForms.tsx'
 import { exportTexts } from './texts.ts'
 
 export const saveEvents = ({ run, metrics }: Exportable, name: string): Promise<void> =>
   saveTensorBoard(name, [{ ...run, read: () => metrics }])
+
+/** The files of the menu's first entries, and those with which the run is replayed and repeated. */
+export async function saveAll({ run, metrics }: Exportable, name: string, trained?: TrainedModel): Promise<void> {
+  const events = metrics.sortedEvents()
+  const parts = {
+    'config.json': JSON.stringify(storedConfig(run.config), null, 2),
+    'metrics.jsonl': metricLines(headerOf(run), events),
+    'table.csv': forSpreadsheets(eventTable(events), useSheetForm.getState().form),
+    'figure.svg': (await drawn({ run, metrics }, null)).svg,
+    ...(trained && { 'model.safetensors': writeSafetensors(trained) }),
+  }
+  const files = Object.entries(parts).map(([file, part]) => [file, typeof part === 'string' ? strToU8(part) : part])
+  download(`${name}.zip`, new Blob([new Uint8Array(zipSync(Object.fromEntries(files), { level: 1 }))]))
+}
 
 export function saveLines({ run, metrics }: Exportable, name: string): void {
   download(`${name}.jsonl`, new Blob([metricLines(headerOf(run), metrics.sortedEvents())], { type: 'application/jsonl' }))

@@ -4,7 +4,7 @@ import { reachTexts } from './reach-words.ts'
 
 /**
  * Opens “Why can’t we connect?”.
- * @param plain looks like a link within a sentence
+ * @param plain looks like a link within a sentence. Otherwise it stands where nothing has failed, and asks no question.
  */
 export function WhyButton({ plain = false }: { plain?: boolean }) {
   const ask = () => showWhy(true)
@@ -14,7 +14,7 @@ export function WhyButton({ plain = false }: { plain?: boolean }) {
     </button>
   ) : (
     <UnstyledButton className="more" aria-haspopup="dialog" onClick={ask}>
-      {reachTexts.title}
+      Connections
     </UnstyledButton>
   )
 }

@@ -58,9 +58,6 @@ export function Controls() {
           {headerTexts.controls.step}
         </Button>
       </Tooltip>
-      <Button variant="default" leftSection={<SquareIcon />} disabled={!allowed || !active} onClick={actions.stop}>
-        {headerTexts.controls.stop}
-      </Button>
       <Tooltip label={headerTexts.controls.resetHint}>
         <Button
           className="reset"
@@ -73,6 +70,9 @@ export function Controls() {
           {headerTexts.controls.reset}
         </Button>
       </Tooltip>
+      <Button className="stop" variant="default" leftSection={<SquareIcon />} disabled={!allowed || !active} onClick={actions.stop}>
+        {headerTexts.controls.stop}
+      </Button>
     </div>
   )
 }

@@ -7,9 +7,9 @@ import {
   Switch,
   TextInput,
 } from '@mantine/core'
-import { countedIn, describeRange, isImported, modalities, nounsOf, settings } from '../../../engine/index.ts'
-import { type FieldSpec, fieldAdvice, fieldNote } from '../../../library/index.ts'
-import { fieldLabel, fieldUnit, optionLabel } from '../../base/texts/labels.ts'
+import { countedIn, describeRange, isCompressed, isImported, modalities, nounsOf, type RunConfig, settings } from '../../../engine/index.ts'
+import { type FieldSpec, fieldAdvice, fieldNote, plannedIn } from '../../../library/index.ts'
+import { fieldLabel, fieldUnit, optionLabel, shortLabel } from '../../base/texts/labels.ts'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
 import { setField } from '../../lab/page-actions.ts'
@@ -32,11 +32,15 @@ interface Props {
 /** These share a line, so that the main settings are in sight together. */
 const narrowChoices = new Set(['dataset', 'compressor.id', 'valueBits', 'topology'])
 
+/** The form's one control for compression also names the compressor, which is among the advanced settings. */
+const sparsifierIn = (run: RunConfig) => (isCompressed(run) && run.compressor.id !== 'identity' ? `${shortLabel(run.compressor.id)}, ` : '')
+
 /** One field of a run, with its label, its help and an error if the value is invalid. */
 export const FieldInput = memo(function FieldInput({ field, value, issue }: Props) {
   const { path } = field
   const dataset = useLab(({ draft }) => draft.dataset)
   const counted = useLab(({ draft }) => countedIn({ clients: Number(draft.clients) }))
+  const sparsifier = useLab(({ draft }) => (path === 'valueBits' ? sparsifierIn(plannedIn(draft)) : ''))
   const { help } = field
   const label = fieldLabel(path)
   const range = field.kind === 'number' ? describeRange(field) : ''
@@ -74,7 +78,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
     case 'choice':
     case 'variant':
       return (
-        <div className={!issue && narrowChoices.has(path) ? 'field' : 'field wide'}>
+        <div className={!issue && !sparsifier && narrowChoices.has(path) ? 'field' : 'field wide'}>
           {mark}
           {path === 'algorithm.id' ? (
             <AlgorithmSelect {...choice} />
@@ -83,7 +87,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
               {...choice}
               maxDropdownHeight={320}
               comboboxProps={{ width: 290, position: 'bottom-start' }}
-              data={field.options.map((option) => ({ value: option, label: optionLabel(option, field.path) }))}
+              data={field.options.map((option) => ({ value: option, label: sparsifier + optionLabel(option, field.path) }))}
             />
           )}
           {origin}

@@ -1,6 +1,6 @@
 import { Button, Group, Progress, Stack, TextInput } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon, SearchIcon } from 'lucide-react'
-import { useEffect, useMemo, useState } from 'react'
+import { useEffect, useMemo } from 'react'
 import {
   beforeMeasuring,
   datasetFormats,
@@ -28,9 +28,10 @@ import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
 import { Choice } from '../../base/widgets/Choice.tsx'
 import { HelpMark } from '../../base/widgets/HelpMark.tsx'
 import { LazySelect } from '../../base/widgets/LazySelect.tsx'
+import { typedKey } from '../../base/widgets/typed-key.ts'
 import type { ControlName } from '../../lab/lessons/schema.ts'
 import { lessonTexts } from '../../lab/lessons/texts.ts'
-import { dismissUrlProblems, setCores, setSimulated, showAllControls } from '../../lab/page-actions.ts'
+import { dismissUrlProblems, setCores, setSearch, setSimulated, showAllControls } from '../../lab/page-actions.ts'
 import { checkRun, nextDraft, tabWorkers } from '../../lab/run/check-run.ts'
 import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { runTexts } from '../../lab/run/texts.ts'
@@ -61,14 +62,13 @@ export function RunForm() {
   // They stay open, so that a field does not vanish while somebody corrects it.
   useEffect(() => void (isWrong && showAllControls(true)), [isWrong])
   const changed = others.filter(({ path }) => path in draft).length
-  const [search, setSearch] = useState('')
-  const found =
-    search.trim() === ''
-      ? null
-      : findFields(
-          [...fields, ...[...fieldAt.values()].filter(({ path }) => path !== 'recipe' && !fields.some((field) => field.path === path))],
-          search,
-        )
+  const search = useLab((state) => state.search)
+  const found = !search?.trim()
+    ? null
+    : findFields(
+        [...fields, ...[...fieldAt.values()].filter(({ path }) => path !== 'recipe' && !fields.some((field) => field.path === path))],
+        search,
+      )
   const unused = [...new Set(found?.filter((field) => !fields.includes(field)).map(({ path }) => fieldLabel(path)))]
   const { allControls, fewControls } = lessonTexts.lessons
   return (
@@ -80,14 +80,17 @@ export function RunForm() {
           {fieldLabel(path)}: {fieldAdvice(path, message)}
         </p>
       ))}
-      {(!controls || isOpen || found) && (
+      {(!controls || isOpen || search !== null) && (
         <TextInput
           type="search"
           mb={8}
           leftSection={<SearchIcon size={14} />}
           aria-label={runTexts.search}
-          placeholder={runTexts.search}
-          value={search}
+          placeholder={runTexts.searchHint}
+          aria-keyshortcuts="/ Control+K"
+          value={search ?? ''}
+          onKeyDown={(event) => typedKey(event) === 'Escape' && setSearch(null)}
+          onBlur={() => search || setSearch(null)}
           onChange={({ currentTarget }) => setSearch(currentTarget.value)}
         />
       )}

@@ -2,7 +2,7 @@ import type { ShownRun } from '../../base/state.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import type { ArchivedRun } from '../../record/past-runs/archive.ts'
-import { withChosen, withPrevious } from '../../record/past-runs/earlier-runs.ts'
+import { MAX_COMPARED, withChosen, withPrevious } from '../../record/past-runs/earlier-runs.ts'
 import { runTitle } from '../../record/past-runs/kept-run.ts'
 import { changeWithUndo } from '../page-actions.ts'
 import { addToLog, useLab } from '../store.ts'
@@ -16,6 +16,17 @@ export async function toggleComparison(run: ArchivedRun): Promise<void> {
   const metrics = await metricsOf(run)
   if (metrics.evaluationCount === 0) addToLog('warning', pastRunTexts.keptRuns.notEvaluated(run.name))
   else useLab.setState(({ earlier }) => ({ earlier: withChosen(earlier, run, metrics) }))
+}
+
+/** Makes the charts draw these runs, or as many of the first as fit, and no others. */
+export async function selectRuns(runs: readonly ArchivedRun[]): Promise<void> {
+  const wanted = runs.slice(0, MAX_COMPARED)
+  useLab.setState(({ earlier }) => ({ earlier: earlier.filter(({ id }) => wanted.some((run) => run.id === id)) }))
+  for (const run of wanted.toReversed()) {
+    if (useLab.getState().earlier.some(({ id }) => id === run.id)) continue
+    const metrics = await metricsOf(run)
+    useLab.setState(({ earlier }) => ({ earlier: withPrevious(earlier, run, metrics) }))
+  }
 }
 
 /** Removes the lines of a run from the charts. */

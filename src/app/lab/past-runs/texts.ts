@@ -18,7 +18,7 @@ export const pastRunTexts = {
     refused: (why: string) => `Runs are lost when you close this page; export those you want to keep. They cannot be stored: ${why}.`,
     forgotten:
       'This browser may delete these runs after seven days without a visit to this page. Export those that you want to keep for longer.',
-    columns: { name: 'Name', when: 'Ended', workers: 'Workers', accuracy: 'Accuracy', sent: 'MB', actions: 'Actions' },
+    columns: { name: 'Name', when: 'Ended', workers: 'Workers', accuracy: 'Accuracy', sent: 'MB sent per worker', actions: 'Actions' },
     accuracyHint: 'Accuracy of the averaged model at the last evaluation; for text, how many bits a character it is wrong by',
     sentHint: 'Sent by each worker, on average',
     nameOf: (name: string) => `Name of “${name}”`,
@@ -42,7 +42,6 @@ export const pastRunTexts = {
     notImported: (file: string, why: string) => `${file}: ${why}`,
   },
   checkpoint: {
-    section: 'To continue later',
     save: 'Save checkpoint (.npz)',
     unsaveable: 'You can save a run while it is in progress, if you are the host or if the workers are simulated in this tab',
     opened: (file: string, at: string) => `Continuing ${file} after ${at}.`,

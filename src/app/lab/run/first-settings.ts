@@ -1,27 +1,20 @@
 import type { RunConfig } from '../../../engine/index.ts'
 import { type Draft, draftFor } from '../../../library/index.ts'
 import { isActive, type ShownRun } from '../../base/state.ts'
-import { tabStorage } from '../../base/storage.ts'
 import { leaveReplay } from '../past-runs/replay.ts'
 import { canReachOthers } from '../room/room-on-screen.ts'
 import { useLab } from '../store.ts'
-import { writeUrl } from '../url-state.ts'
 
 /* What Start uses until somebody chooses something else: simulated workers, or the last run, while a tab is alone. */
 
 /** Enough workers to see gossip. */
 const WORKERS = '6'
-/** In the storage of this tab: the settings that the greeting has put into the address. If that is reloaded, the page greets again. */
-const GREETED_KEY = 'tabswarm-greeted'
 
 /** The form's settings while nobody has chosen any. */
 let greeting: Draft = { workers: WORKERS }
 let hasGreeted = false
 
 export const isGreeting = (draft: Draft): boolean => draft === greeting
-
-/** Whether the settings in an address are none, or those that this page has put there itself. */
-export const areUnchosen = (search: string): boolean => search === '' || search === tabStorage.getItem(GREETED_KEY)
 
 /** Begins with the settings of an earlier run. */
 export function greetWith(config: RunConfig): void {
@@ -35,8 +28,6 @@ export function greetWith(config: RunConfig): void {
 export function simulateWhileAlone(): void {
   hasGreeted = true
   useLab.setState({ simulated: true, draft: greeting })
-  const written = writeUrl(new URL(location.href), { draft: greeting, simulated: true, lesson: null, room: '', secret: '' })
-  tabStorage.setItem(GREETED_KEY, written.search)
   stopWaiting()
   stopWaiting = useLab.subscribe(({ simulated, draft, lesson, room, run }) => {
     if (!simulated || lesson || draft.workers !== greeting.workers) return stopWaiting()

@@ -55,7 +55,8 @@ export const runTexts = {
     label: (tabs: number) => `Train in ${tabs} tabs`,
     help: 'Ends the simulated runs in the tabs of this browser, and starts a run with these settings in which every tab is a worker',
   },
-  search: 'Find a setting',
+  search: 'Find a setting, lesson, action or page of the manual',
+  searchHint: 'Find settings, lessons, help ( / )',
   found: (count: number, unused: readonly string[]) =>
     `${count || 'No'} ${count === 1 ? 'setting' : 'settings'} found.${unused.length > 0 ? ` The chosen data, model and algorithm do not use: ${unused.join(', ')}.` : ''}`,
   nextStart: 'Changes apply to the next run.',

@@ -1,4 +1,4 @@
-/* How long a run will take on this device, from a short measurement of its model. */
+/* How long a run will take on this device, from a short measurement of its model and from the runs that it has finished. */
 
 import { useWindowEvent } from '@mantine/hooks'
 import { useEffect, useState } from 'react'
@@ -7,6 +7,7 @@ import { isImported, LARGE_MODEL_SIZE, meanOf, plainModelOf, type RunConfig, spe
 import { usableLocks } from '../../base/locks.ts'
 import { isActive } from '../../base/state.ts'
 import { freeTabs } from '../../record/cluster-view.ts'
+import { useKeptRuns } from '../past-runs/kept-runs.ts'
 import { useLab } from '../store.ts'
 import { inThread } from '../threads/job-thread.ts'
 import type { DevicePace } from '../threads/jobs.ts'
@@ -17,22 +18,35 @@ const MEASURE_AFTER_MS = 600
 const CORES_PER_WORKER = 2
 /** Runs of faster models are over before a second measurement would pay. */
 const SLOW_SECONDS_PER_IMAGE = 0.001
+/** So many of the latest runs with the same model correct an estimate. */
+const LEARNED_FROM = 5
 /** Each has a model of its own in memory. */
 const MAX_MEASURING_THREADS = 8
 
 /** @param waitsForUse The thread's code is a fifth of the page. With this, a class that only opens the address does not load it. */
-export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse: boolean) {
+export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse = false) {
   const cores = useLab((state) => state.cores)
   const inThisBrowser = useLab(({ room }) => freeTabs(room).filter(({ self, browser }) => self || browser === 'this').length)
   const here = isSimulated ? config.workers : Math.min(config.workers, Math.max(1, inThisBrowser))
   const threads = Math.min(cores, CORES_PER_WORKER * here)
+  const kept = useKeptRuns(({ runs }) => runs)
+  const computed = (run: RunConfig, { speed, exchangeSecondsPerStep }: DevicePace) =>
+    (here / config.workers) * (computingSeconds(run, speed) / (speed.isOnGpu ? 1 : threads) + run.steps * exchangeSecondsPerStep)
+  // An imported run has no backends, and may come from any device.
+  const alike = (kept ?? [])
+    .filter(
+      ({ end, simulated, backends, figures }) => end === 'finished' && simulated === isSimulated && backends[0] && figures.seconds > 1,
+    )
+    .filter((run) => run.config.workers === config.workers && speedKeyOf(run.config) === speedKeyOf(config))
+    .slice(0, LEARNED_FROM)
   return {
     pace: usePace(config, isSimulated, waitsForUse, threads),
     hasOtherDevices: here < config.workers,
     /** @param run the same with any length */
-    secondsOf(run: RunConfig, { speed, exchangeSecondsPerStep }: DevicePace): number {
-      const computing = computingSeconds(run, speed) / (speed.isOnGpu ? 1 : threads)
-      return (here / run.workers) * (computing + run.steps * exchangeSecondsPerStep)
+    secondsOf(run: RunConfig, pace: DevicePace): number {
+      const errors = alike.map((past) => past.figures.seconds / computed(past.config, pace)).sort((a, b) => a - b)
+      // The median, because a run may have been paused.
+      return computed(run, pace) * (errors[(errors.length - 1) >> 1] ?? 1)
     },
   }
 }

@@ -180,6 +180,11 @@ export class MetricsStore {
     return Math.max(0, ...[...this.workers.values()].map((worker) => worker.step))
   }
 
+  /** Whether a worker has come or left during the run. */
+  get workersChanged(): boolean {
+    return this.notes.some(({ type }) => type === 'view')
+  }
+
   /** Largest number of seconds that any worker has reported. */
   get seconds(): number {
     return Math.max(

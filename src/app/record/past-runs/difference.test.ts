@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { parseRunConfig, type RunConfigInput } from '../../../engine/index.ts'
+import { parseRunConfig, type RunConfigInput, resolve } from '../../../engine/index.ts'
 import { withRuleName } from '../../../library/index.ts'
-import { changeText, differenceText, differingFields, namesAmong, onlyDifference } from './difference.ts'
+import { changeText, differenceText, differingFields, namesAmong, onlyDifference, runNames } from './difference.ts'
 import { runTitle } from './kept-run.ts'
 
 const difference = (config: RunConfigInput, other: RunConfigInput) => differenceText(parseRunConfig(config), parseRunConfig(other))
@@ -101,4 +101,17 @@ it('calls typed rules by their names, and says what differs where a name is not 
   expect(runTitle(ruleWith(0.5, 'Light'))).toMatch(/^Light, ring/)
   expect(onlyDifference(ruleWith(0.5, 'Light'), ruleWith(0.5, 'Renamed'))).toBeNull()
   expect(withRuleName(withRuleName('x = x - eta g', 'A'), '')).toBe('x = x - eta g')
+})
+
+it('runs are named by what was chosen for them, and no two alike', () => {
+  const config = parseRunConfig({})
+  const [muon, vit] = [{ algorithm: 'gt-muon', seed: 1 }, { model: 'vit' }].map((choices) => resolve(choices).config)
+  expect(runNames([{ config }, { config: muon }])).toEqual(['D-SUM, Seed 42', 'GT-Muon, Seed 1'])
+  expect(runNames([{ config }, { config }, { config, workersChanged: true }, { config, name: 'Mine' }])).toEqual([
+    'D-SUM',
+    'D-SUM (2)',
+    'D-SUM, a worker came or left',
+    'Mine',
+  ])
+  expect(runTitle(vit)).toMatch(/^D-SUM, .*ViT/)
 })

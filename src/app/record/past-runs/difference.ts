@@ -1,6 +1,8 @@
 import { hasClients, modalities, type Nouns, type RunConfig, shortened } from '../../../engine/index.ts'
 import {
   activeFields,
+  type Draft,
+  draftFor,
   draftOf,
   fieldValue,
   isAsked,
@@ -12,8 +14,9 @@ import {
 } from '../../../library/index.ts'
 import { formatCount } from '../../base/format.ts'
 import { fieldLabel, optionLabel } from '../../base/texts/labels.ts'
+import { pageTexts } from '../../base/texts/page.ts'
 import { chartTexts } from '../charts/texts.ts'
-import { methodOf } from './kept-run.ts'
+import { type KeptRun, methodOf, runTitle } from './kept-run.ts'
 
 /** Most differences in the name of a run. More would not be a name anymore. */
 const MAX_DIFFERENCES = 3
@@ -202,20 +205,61 @@ export const comparedFields = (configs: readonly RunConfig[]): ComparedField[] =
 export const differingFields = (configs: readonly RunConfig[]): ComparedField[] =>
   comparedFields(configs).filter(({ values }) => values.some((value) => value !== values[0]))
 
-/** Names each configuration among the others by what differs between them, whatever their seeds: "GT-DSUM, Dirichlet α 0.1". */
+const choices = new WeakMap<RunConfig, Draft>()
+
+/** Whether somebody has chosen a setting for one of these runs. Otherwise it has only followed another choice, as the rate follows the algorithm. */
+const isChosenIn = (configs: readonly RunConfig[], path: string) =>
+  configs.some((config) => {
+    const draft = choices.get(config) ?? draftFor(config)
+    choices.set(config, draft)
+    return path in draft
+  })
+
+/** These are always worth naming, also where a recipe has set them. */
+const ofJob = ['algorithm.id', 'model', 'dataset', 'alpha', 'workers']
+
+/** What all configurations have in common: their job, and whatever else has been chosen. */
+export const commonSettings = (configs: readonly RunConfig[]): string[] =>
+  sideBySide(configs)
+    .filter(({ path, values }) => values.length === configs.length && new Set(values).size === 1 && path !== 'seed' && !ofLooking.has(path))
+    .filter(({ path }) => [...ofJob, 'steps', 'topology'].includes(path) || isChosenIn(configs.slice(0, 1), path))
+    .map(({ path, values }) => `${fieldLabel(path)}: ${fieldText(path, values[0])}`)
+
+/** Names each configuration among the others by what differs between them: "GT-DSUM, Dirichlet α 0.1, Seed 43". */
 export function namesAmong(configs: readonly RunConfig[]): string[] {
-  const named = sideBySide(configs)
-    .filter(({ path, fields, values }) => {
-      if (path === 'seed' || ofLooking.has(path) || ofMachines.has(path)) return false
-      // Algorithms that have the usual hyperparameters are named without them, though these may differ.
-      const areUsual = path.startsWith('algorithm.') && path !== 'algorithm.id' && fields.every((field) => field?.value === field?.usual)
-      return !areUsual && new Set(values).size > 1
-    })
-    .sort((a, b) => Number(b.path === 'algorithm.id') - Number(a.path === 'algorithm.id'))
-  const nameAt = (i: number) =>
-    named.flatMap(({ path, fields, values }) => {
-      const value = fields[i]?.value
-      return value === undefined ? [] : valueText(path, value, values)
-    })
-  return configs.map(({ algorithm }, i) => nameAt(i).join(', ') || methodOf(algorithm))
+  // An uncompressed run has no use for the bits, but they are what people choose.
+  const bits = configs.map(({ valueBits }) => ({ path: 'valueBits', value: `${valueBits}`, usual: '32' }))
+  const differing = sideBySide(configs)
+    .map((field) => (field.path === 'valueBits' ? { ...field, fields: bits, values: bits.map(({ value }) => value) } : field))
+    .filter(({ values }) => new Set(values).size > 1)
+  type Field = (typeof differing)[number]
+  const namesBy = (named: Field[]) =>
+    configs.map((_, i) =>
+      named.flatMap(({ path, fields, values }) => (fields[i] ? valueText(path, fields[i].value, values) : [])).join(', '),
+    )
+  const placeOf = ({ path }: Field) => (path === 'algorithm.id' ? 0 : path === 'seed' ? 2 : 1)
+  const named = differing.filter(
+    ({ path }) =>
+      ofJob.includes(path) || (!ofLooking.has(path) && !ofMachines.has(path) && path !== 'compressUpdates' && isChosenIn(configs, path)),
+  )
+  // Any other setting is named only if it tells more runs apart.
+  for (const field of differing) if (new Set(namesBy([...named, field])).size > new Set(namesBy(named)).size) named.push(field)
+  return namesBy(named.sort((a, b) => placeOf(a) - placeOf(b))).map((name, i) => name || methodOf(configs[i].algorithm))
+}
+
+export type RunToName = Pick<KeptRun, 'config'> & Partial<Pick<KeptRun, 'name' | 'simulated'>> & { workersChanged?: boolean }
+
+/** The names of runs that are shown together, in the charts or in a table. No two are the same. */
+export function runNames(runs: readonly RunToName[]): string[] {
+  const differences = namesAmong(runs.map(({ config }) => config))
+  const hasTabs = runs.some(({ simulated }) => simulated === false)
+  const names = runs.map(({ config, name, simulated, workersChanged }, i) => {
+    // The titles of earlier releases lack the model.
+    const isRenamed = name && name !== runTitle(config) && name !== runTitle({ ...config, model: 'cnn-tiny' })
+    const marks = [hasTabs && simulated && pageTexts.simulated, workersChanged && chartTexts.runs.workersChanged]
+    return [isRenamed ? name : differences[i], ...marks].filter(Boolean).join(', ')
+  })
+  return names.map((name, i) =>
+    names.indexOf(name) === i ? name : `${name} (${names.slice(0, i + 1).filter((one) => one === name).length})`,
+  )
 }

@@ -6,8 +6,8 @@ import { type XAxis, xAxes } from '../charts/rows.ts'
 import { chartTexts } from '../charts/texts.ts'
 import type { MetricsStore } from '../metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../metrics/smoothing.ts'
-import { differenceText } from './difference.ts'
-import { runTitle } from './kept-run.ts'
+import { runNames } from './difference.ts'
+import type { KeptRun } from './kept-run.ts'
 import { byLetter, freeLook, type RunLook, runLooks } from './looks.ts'
 
 /** A point of the line that stands for a whole run in a chart, for every axis and smoothing. */
@@ -40,6 +40,7 @@ export interface EarlierRun {
   look: RunLook
   /** the user has chosen it for comparison; other runs were added when the next one began, and are removed automatically */
   chosen: boolean
+  workersChanged: boolean
   /** by the name of the chart */
   curves: ReadonlyMap<string, KeptPoint[]>
 }
@@ -54,7 +55,7 @@ type Identified = Pick<ShownRun, 'id' | 'config'>
  * @throws Error if there is no room
  */
 export function withChosen(earlier: readonly EarlierRun[], run: Identified, metrics: MetricsStore): readonly EarlierRun[] {
-  const look = freeLook(earlier)
+  const look = freeLook(earlier, run.config)
   if (!look) throw new Error(chartTexts.runs.full)
   return [earlierRun(run, metrics, look, true), ...earlier]
 }
@@ -65,9 +66,9 @@ export function withChosen(earlier: readonly EarlierRun[], run: Identified, metr
  */
 export function withPrevious(earlier: readonly EarlierRun[], run: Identified, metrics: MetricsStore): readonly EarlierRun[] {
   if (metrics.evaluationCount === 0 || earlier.some(({ id }) => id === run.id)) return earlier
-  const leaves = freeLook(earlier) ? undefined : earlier.findLast(({ chosen }) => !chosen)
+  const leaves = earlier.length < MAX_COMPARED ? undefined : earlier.findLast(({ chosen }) => !chosen)
   const stay = earlier.filter((other) => other !== leaves)
-  const look = freeLook(stay)
+  const look = freeLook(stay, run.config)
   return look ? [earlierRun(run, metrics, look, false), ...stay] : earlier
 }
 
@@ -76,6 +77,7 @@ const earlierRun = ({ id, config }: Identified, metrics: MetricsStore, look: Run
   config,
   look,
   chosen,
+  workersChanged: metrics.workersChanged,
   curves: curvesOf(metrics, config),
 })
 
@@ -101,19 +103,13 @@ const mapOf = <K extends string, V>(keys: readonly K[], value: (key: K) => V) =>
   Object.fromEntries(keys.map((key) => [key, value(key)])) as Record<K, V>
 
 /** A compared run with the name that the charts show. */
-export interface NamedRun extends Omit<EarlierRun, 'config' | 'chosen'> {
+export interface NamedRun extends Pick<EarlierRun, 'id' | 'look' | 'curves'> {
   name: string
 }
 
-/**
- * The compared runs by letter, without the run on screen. Each is named by its difference from that run, or by its own settings if there is none.
- * Charts of text and of images have different units, so only runs of one kind are shown at a time.
- */
-export const namedRuns = (earlier: readonly EarlierRun[], run: Pick<ShownRun, 'id' | 'config'> | null, task: Task): NamedRun[] =>
-  earlier
-    .filter(({ id, config }) => id !== run?.id && taskOf(config) === task)
-    .sort(byLetter)
-    .map(({ config, chosen: _, ...other }) => ({
-      ...other,
-      name: run ? differenceText(config, run.config) : runTitle(config),
-    }))
+/** The compared runs by letter, without the run on screen. Charts of text and of images have different units, so only one kind is shown at a time. */
+export function namedRuns(earlier: readonly EarlierRun[], run: Identified | null, task: Task, kept: readonly KeptRun[] | null): NamedRun[] {
+  const drawn = earlier.filter(({ id, config }) => id !== run?.id && taskOf(config) === task).sort(byLetter)
+  const names = runNames([...drawn, ...(run ? [run] : [])].map((one) => ({ ...kept?.find(({ id }) => id === one.id), ...one })))
+  return drawn.map(({ id, look, curves }, i) => ({ id, look, curves, name: names[i] }))
+}

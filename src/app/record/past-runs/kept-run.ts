@@ -53,6 +53,8 @@ export interface RunFigures {
   sentBytes: number
   /** what a server would have received from all workers or clients, known once they have finished; absent in runs that earlier versions have stored */
   serverBytes?: number
+  /** a worker came or left; absent in runs that earlier versions have stored */
+  workersChanged?: boolean
 }
 
 /** A run that has ended: everything but its metrics. */
@@ -77,7 +79,7 @@ export interface KeptRun extends Pick<ShownRun, 'notes'> {
   figures: RunFigures
 }
 
-/** The name of a run until somebody renames it: "D-SUM, ring, 4 workers, Shapes-10, α 0.5". The topology is included only if neighbors gossip. */
+/** The name of a run until somebody renames it: "D-SUM, ring, 4 workers, Shapes-10, α 0.5". The topology is included only if neighbors gossip, and the model if it is not the default. */
 export function runTitle(config: RunConfig): string {
   const { algorithm, topology, workers, clients, partition, alpha, classesPerWorker, dataset } = config
   const shards =
@@ -85,7 +87,15 @@ export function runTitle(config: RunConfig): string {
     `α ${alpha}`
   const gossip = partnersOf({ algorithm }) === 'neighbors' && workers > 1 ? [topology] : []
   const who = hasClients(config) ? `${clients} clients` : `${workers} ${workers === 1 ? 'worker' : 'workers'}`
-  return [methodOf(algorithm), ...gossip, who, shortLabel(dataset), ...(userDataOf(config)?.staysWithOwners ? [] : [shards])].join(', ')
+  const model = config.model === 'cnn-tiny' || userDataOf(config) ? [] : [shortLabel(config.model)]
+  return [
+    methodOf(algorithm),
+    ...model,
+    ...gossip,
+    who,
+    shortLabel(dataset),
+    ...(userDataOf(config)?.staysWithOwners ? [] : [shards]),
+  ].join(', ')
 }
 
 /** The title of an algorithm, or the name that somebody has given a typed rule. */
@@ -104,6 +114,7 @@ export function figuresOf(metrics: MetricsStore): RunFigures {
     loss: result?.loss ?? null,
     ...(result?.regression && { regression: result.regression }),
     sentBytes: metrics.isEmpty ? 0 : meanOf(metrics.ranked().map(({ sentBytes }) => sentBytes)),
+    ...(metrics.workersChanged && { workersChanged: true }),
     ...(serverBytes && { serverBytes }),
   }
 }

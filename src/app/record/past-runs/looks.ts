@@ -1,3 +1,5 @@
+import { isSameConfig, type RunConfig } from '../../../engine/index.ts'
+
 /** How the lines of a compared run look. The letter on the line makes it distinguishable without color or dashes. */
 export interface RunLook {
   letter: string
@@ -18,8 +20,12 @@ export const runLooks: readonly RunLook[] = [
   { letter: 'F', color: 'var(--earlier-5)', dash: '10 2 2 2 2 2 2 2' },
 ]
 
-/** The first look that is not taken; undefined if all are. */
-export const freeLook = (taken: readonly { look: RunLook }[]): RunLook | undefined =>
-  runLooks.find(({ letter }) => taken.every(({ look }) => look.letter !== letter))
+/** The first letter that is not taken; undefined if all are. Other seeds of the same settings share a color, as they share a row in a comparison. */
+export function freeLook(taken: readonly { look: RunLook; config: RunConfig }[], config: RunConfig): RunLook | undefined {
+  const free = (part: keyof RunLook) => runLooks.find((one) => taken.every(({ look }) => look[part] !== one[part]))
+  const sibling = taken.find((other) => other.config.seed !== config.seed && isSameConfig({ ...other.config, seed: config.seed }, config))
+  const look = free('letter')
+  return look && { ...look, color: (sibling?.look ?? free('color') ?? look).color }
+}
 
 export const byLetter = (a: { look: RunLook }, b: { look: RunLook }): number => (a.look.letter < b.look.letter ? -1 : 1)

@@ -26,7 +26,7 @@ export function ReconstructionApp() {
     apply()
   }
   return (
-    <Page title={texts.title} subtitle={texts.subtitle} back={texts.back} className="reconstruction">
+    <Page title={texts.title} subtitle={texts.subtitle} className="reconstruction">
       <div className="card">
         <p>{texts.introduction}</p>
         <Choice

@@ -3,7 +3,6 @@ import { type Protection, WORKERS } from './attack.ts'
 export const texts = {
   title: 'Reconstruction',
   subtitle: 'what a gradient reveals about its picture',
-  back: 'To the lab',
   introduction:
     'In federated learning, pictures stay on their device and only gradients leave it. But gradients are computed from pictures. Here, a worker learns from one picture and sends its gradient. An attacker who has the model and sees the gradient tries to find the picture.',
   kept: 'Stays on the device',

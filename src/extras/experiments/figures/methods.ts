@@ -31,6 +31,8 @@ export interface Method<Run extends { curve: readonly Evaluation[] } = { curve: 
   config: RunConfig | null
   /** all with another seed */
   runs: readonly Run[]
+  /** their bytes are those of one worker, not of all */
+  isPerWorker?: boolean
 }
 
 /** Results of an algorithm at one step, as means over its seeds. */
@@ -133,7 +135,9 @@ export type FigureAxisName = keyof typeof figureAxes
 const ofClients: { [Axis in FigureAxisName]?: string } = { steps: 'Rounds', megabytes: 'MB that clients would send' }
 
 export const axisLabelOf = (axis: FigureAxisName, methods: readonly Method[]): string =>
-  (countedByAll(methods) === 'round' && ofClients[axis]) || figureAxes[axis].label
+  (countedByAll(methods) === 'round' && ofClients[axis]) ||
+  (axis === 'megabytes' && methods[0]?.isPerWorker && 'MB sent per worker') ||
+  figureAxes[axis].label
 
 /** What these algorithms count: rounds if all of them have clients. */
 export const countedByAll = (methods: readonly Method[]): StepOrRound =>

@@ -10,7 +10,6 @@ import { askForRecord, useRecord } from './leaderboard/shown-record.ts'
 
 const words = {
   notebook: 'Notebook for Python (.ipynb)',
-  report: 'Report',
   html: 'Report, one file (.html)',
   record: 'Record that others can check…',
 }
@@ -28,8 +27,8 @@ export const experimentsPage: PageExtra = {
   parts: {
     aboveViews: { Content: ShownRecord },
     runButtons: {
-      Content: ({ config, name }) => (
-        <RunAction label={pastRunTexts.keptRuns.vary(name)} onClick={() => varyRun(config)}>
+      Content: ({ run }) => (
+        <RunAction label={pastRunTexts.keptRuns.vary(run.name)} onClick={() => varyRun(run)}>
           <GitCompareArrowsIcon size={15} />
         </RunAction>
       ),
@@ -42,7 +41,6 @@ export const experimentsPage: PageExtra = {
     reportExports: {
       Content: ({ save }) => (
         <>
-          <Menu.Label>{words.report}</Menu.Label>
           <Menu.Item onClick={() => void save(async (run) => (await saving()).saveReport(run))}>{words.html}</Menu.Item>
           <Menu.Item onClick={() => void save(({ run, metrics }, name) => askForRecord(run, metrics, name))}>{words.record}</Menu.Item>
         </>

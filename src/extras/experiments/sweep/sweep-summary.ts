@@ -37,7 +37,7 @@ const row = z.object({
   config: z.record(z.string(), z.unknown()).nullable().optional(),
 })
 
-const run = z.object({
+export const runRecordSchema = z.object({
   /** Name of the run's folder in `runs`. */
   key: z.string(),
   /** A `trial` only serves to choose tuned values, and is evaluated on held-out images. */
@@ -86,7 +86,7 @@ const summary = z.object({
   machines: z.array(z.object({ name: z.string(), threads: count, runs: count })),
   table: z.array(row),
   /** Runs that are over. */
-  runs: z.array(run),
+  runs: z.array(runRecordSchema),
 })
 
 /** Content of a sweep's summary.json, which `lab sweep` writes and a page shows; documented in docs/guides/sweeps.md. */

@@ -21,7 +21,7 @@ export function DeviceApp() {
   const measurement = useMeasurement(request)
   const { speed, state, start, stop } = measurement
   return (
-    <Page title={texts.title} subtitle={texts.subtitle} back={texts.back} className="device">
+    <Page title={texts.title} subtitle={texts.subtitle} className="device">
       <div className="card">
         <p>{texts.introduction}</p>
         {problems.map((problem) => (

@@ -3,7 +3,6 @@ import type { BackendName } from '../../../engine/index.ts'
 export const texts = {
   title: 'How fast is my device?',
   subtitle: 'with each engine that works here',
-  back: 'To the lab',
   introduction:
     'Each model trains for a few seconds on each engine, in turns, with made-up images. Close other programs first, and keep this page in front. Nothing is sent anywhere.',
   start: 'Measure',

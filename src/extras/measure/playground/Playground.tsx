@@ -29,7 +29,7 @@ export function Playground() {
   const move = (rank: number, [x, y]: PlanePoint) =>
     change({ skew: 1, minima: bowls.minimizer.with(rank, [x, y]).flatMap(([x, y]) => [within(x, EXTENT.x), within(y, EXTENT.y)]) })
   return (
-    <Page title="Playground" subtitle="Each worker’s loss is a bowl. Drag its minimum." back="To the lab" className="playground" wide>
+    <Page title="Playground" subtitle="Each worker’s loss is a bowl. Drag its minimum." className="playground" wide>
       <AddressProblems problems={problems} onDismiss={() => setAddress({ scene, problems: [] })} />
       <section className="card" aria-label="Settings">
         <Choice label="Preset" options={titles} value={scene.show} onChange={choose} />

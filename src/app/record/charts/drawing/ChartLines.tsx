@@ -37,16 +37,16 @@ export function ChartLines({ rows, lines, frame }: Props) {
           strokeOpacity={faint ? 0.5 : undefined}
         />
       ))}
-      {lines.map((line, i) => (line.rank === null ? single(line, points[i]) : marks(line.rank, points[i])))}
+      {lines.map((line, i) => (line.rank === null ? single(line, points[i]) : marks(line.rank, line.color, points[i])))}
     </g>
   )
 }
 
 /** Workers have marks here and there along their lines, at a different offset for each worker. */
-function marks(rank: number, points: (ChartPoint | null)[]) {
+function marks(rank: number, color: string, points: (ChartPoint | null)[]) {
   const marked = isMarked(points.length, rank)
   const places = points.filter((point, i): point is ChartPoint => point !== null && marked(i))
-  return <Marks key={`marks of ${rank}`} rank={rank} points={places} scale={MARK_SCALE} />
+  return <Marks key={`marks of ${rank}`} rank={rank} color={color} points={places} scale={MARK_SCALE} />
 }
 
 /** A line over all workers that has a single value shows it as a dot, because one point draws no line. */

@@ -45,7 +45,7 @@ export function ChartTooltip({ place, lines, earlier, xUnit, counted, format }: 
                     <line x1="0" x2="12" y1="4" y2="4" stroke={color} strokeWidth={width} strokeDasharray={dash} />
                   </svg>
                 ) : (
-                  <Marker rank={rank} size={10} />
+                  <Marker rank={rank} color={color} size={10} />
                 )}
               </td>
               <td dir="auto">{name}</td>

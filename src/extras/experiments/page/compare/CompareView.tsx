@@ -7,7 +7,7 @@ import { useLab } from '../../../../app/lab/store.ts'
 import { SweepResults } from '../results/SweepResults.tsx'
 import { NewComparison } from './NewComparison.tsx'
 import { OpenComparison } from './OpenComparison.tsx'
-import { curvesOfRuns } from './results.ts'
+import { curvesOfRuns, useColors } from './results.ts'
 import { useComparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 import { useAwaited } from './use-awaited.ts'
@@ -15,18 +15,18 @@ import './comparison.css'
 
 /** The comparison of this tab. Without one: a form for it, and the runs that were started by hand, which in a lesson come first. */
 export default function CompareView() {
-  const { comparison, source } = useComparison()
+  const { comparison } = useComparison()
   const hasLesson = useLab(({ lesson }) => lesson !== null)
-  if (comparison && !source && (comparison.isRunning || !hasLesson))
+  if (comparison && (comparison.isRunning || !hasLesson))
     return (
-      <div className="view">
+      <div className="view" data-hides-form={!hasLesson}>
         <OpenComparison comparison={comparison} />
       </div>
     )
   return (
     <div className="view">
       {hasLesson && <RunsByHand />}
-      <NewComparison source={source} />
+      <NewComparison />
       {!hasLesson && <RunsByHand />}
     </div>
   )
@@ -43,13 +43,14 @@ function RunsByHand() {
   const curves = useAwaited(
     useMemo(() => curvesOfRuns(kept?.filter(({ id }) => scope === 'all' || drawn.includes(id)) ?? []), [kept, scope, drawn]),
   )
+  const colored = useColors(curves ?? [])
   return (
     <>
       <Group>
         <Choice label={words.scope} options={words.scopes} value={scope} onChange={setScope} />
       </Group>
       {curves?.length ? (
-        <SweepResults name={words.title} curves={curves} />
+        <SweepResults name={words.title} curves={colored} />
       ) : (
         <p className="empty">{curves ? words.none : words.reading}</p>
       )}

@@ -4,41 +4,38 @@ import { Button, Checkbox, Group, NativeSelect, TextInput } from '@mantine/core'
 import { PlayIcon } from 'lucide-react'
 import { useMemo, useState } from 'react'
 import { headerTexts } from '../../../../app/base/texts/header.ts'
-import { fieldLabel, shortLabel } from '../../../../app/base/texts/labels.ts'
+import { fieldLabel } from '../../../../app/base/texts/labels.ts'
 import { Card } from '../../../../app/base/widgets/Card.tsx'
 import { Choice } from '../../../../app/base/widgets/Choice.tsx'
-import { WhereChoice } from '../../../../app/dashboard/run/RunForm.tsx'
 import { useActions } from '../../../../app/lab/actions.ts'
 import { checkRun, tabWorkers } from '../../../../app/lab/run/check-run.ts'
 import { useLab } from '../../../../app/lab/store.ts'
-import { freeTabs } from '../../../../app/record/cluster-view.ts'
 import { fieldText } from '../../../../app/record/past-runs/difference.ts'
 import { runTitle } from '../../../../app/record/past-runs/kept-run.ts'
 import { type RunConfig, userDataOf } from '../../../../engine/index.ts'
 import { draftOf } from '../../../../library/index.ts'
 import { type ControlId, controlIds } from '../../sweep/controls.ts'
-import { countRuns } from '../../sweep/tuning.ts'
+import { countRuns, expectedRuns } from '../../sweep/tuning.ts'
 import { offeredValues, planOfText, sweepTextOf, variableFields } from './definition.ts'
+import { QueueTime } from './QueueTime.tsx'
 import { runComparison } from './queue.ts'
-import { setComparison, useComparison } from './store.ts'
+import { setComparison } from './store.ts'
 import { comparisonTexts as words } from './texts.ts'
 
-/** Varies the stored run that was chosen, or the run on screen, or else the settings of the form. */
-export function NewComparison({ source }: { source: RunConfig | null }) {
-  const shown = useLab(({ run, replay }) => (replay?.example ? undefined : run?.config))
-  const planned = useLab((state) => checkRun(state.draft, tabWorkers(state)).config)
-  const config = source ?? shown ?? planned
+/** Varies the settings of the form. */
+export function NewComparison() {
+  const config = useLab((state) => checkRun(state.draft, tabWorkers(state)).config)
   const refusal = config ? userDataOf(config) && words.ownData : headerTexts.controls.invalidHint
   return (
     <Card
       className="new-comparison"
       gap={8}
       title={words.create}
-      unit={config && words.of(`${shortLabel(config.model)}, ${runTitle(config)}`)}
+      unit={config && words.of(runTitle(config))}
       help={words.createHelp}
       empty={refusal}
     >
-      {config && <Variations key={JSON.stringify({ ...config, workers: 0 })} config={config} />}
+      {config && <Variations config={config} />}
     </Card>
   )
 }
@@ -49,9 +46,7 @@ const seedCounts = { 1: '1', 2: '2', 3: '3', 5: '5', 10: '10' }
 
 function Variations({ config }: { config: RunConfig }) {
   const actions = useActions()
-  const tabs = useLab(({ room }) => freeTabs(room).length)
-  const isBusy = useComparison(({ comparison }) => comparison?.isRunning)
-  const [simulated, setSimulated] = useState(() => useLab.getState().simulated || tabs !== config.workers)
+  const simulated = useLab((state) => state.simulated)
   const fields = useMemo(() => variableFields(config, simulated), [config, simulated])
   const [path, setPath] = useState('algorithm.id')
   const field = fields.find((one) => one.path === path) ?? fields[0]
@@ -63,16 +58,14 @@ function Variations({ config }: { config: RunConfig }) {
   const [showsAll, setShowsAll] = useState(false)
 
   const own = String(draftOf(config)[field.path])
-  const ticked = ticks[field.path] ?? [own]
+  // Another value in the form has other values around it, and a tick must never be out of sight.
+  const tickKey = `${field.path} ${own}`
+  const ticked = ticks[tickKey] ?? [own]
   const others = field.kind === 'number' ? typed.split(/,?\s+|;/).filter(Boolean) : []
   const values = [...new Set([...ticked, ...others])]
   const text = sweepTextOf(config, { path: field.path, values, seeds: Number(seeds), controls })
   const planned = useMemo(() => planOfText(text), [text])
-  const problems = [
-    ...(values.length === 0 ? [words.noValue] : planned.problems),
-    ...(isBusy ? [words.busy] : []),
-    ...(simulated || tabs === config.workers ? [] : [words.needsTabs(config.workers, tabs)]),
-  ]
+  const problems = values.length === 0 ? [words.noValue] : planned.problems
   const offered = offeredValues(field, config)
   const listed = offered.filter(
     (value, i) => showsAll || offered.length <= FIRST_VALUES + 1 || i < FIRST_VALUES || value === own || ticked.includes(value),
@@ -99,7 +92,7 @@ function Variations({ config }: { config: RunConfig }) {
           <TextInput label={words.otherValues} value={typed} onChange={({ currentTarget }) => setTyped(currentTarget.value)} />
         )}
       </Group>
-      <Checkbox.Group size="xs" label={words.values} value={ticked} onChange={(now) => setTicks({ ...ticks, [field.path]: now })}>
+      <Checkbox.Group size="xs" label={words.values} value={ticked} onChange={(now) => setTicks({ ...ticks, [tickKey]: now })}>
         <div className="compared-values">
           {listed.map((value) => (
             <Checkbox key={value} value={value} label={fieldText(field.path, value)} />
@@ -123,7 +116,7 @@ function Variations({ config }: { config: RunConfig }) {
             ))}
           </Group>
         </Checkbox.Group>
-        <WhereChoice simulated={simulated} onChange={setSimulated} />
+        {planned.plan && <QueueTime runs={expectedRuns(planned.plan).map((run) => run.config)} simulated={simulated} />}
         <Button ml="auto" leftSection={<PlayIcon />} disabled={problems.length > 0} onClick={start}>
           {words.start(planned.plan ? countRuns(planned.plan) : 0)}
         </Button>

@@ -80,8 +80,8 @@ it('finds the results of a plan among the kept runs, and groups runs that were s
   expect((await recordsFor(plan, false, kept)).size, 'times of the simulator are not those of tabs').toBe(0)
   const planned = curvesOfPlan(plan, await recordsFor(plan, true, kept))
   expect(planned.map(({ method }) => [method.name, method.runs.length])).toEqual([
-    ['value bits 32', 2],
-    ['value bits 2', 2],
+    ['Compression 32-bit values', 2],
+    ['Compression 2-bit values', 2],
   ])
   const byHand = await curvesOfRuns(kept)
   expect(byHand.map(({ row, points }) => [row.accuracy, points])).toEqual(planned.map(({ row, points }) => [row.accuracy, points]))

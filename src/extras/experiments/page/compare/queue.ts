@@ -4,6 +4,7 @@ import { takeLock } from '../../../../app/base/locks.ts'
 import { isActive } from '../../../../app/base/state.ts'
 import type { LabActions } from '../../../../app/lab/actions.ts'
 import { showView } from '../../../../app/lab/page-actions.ts'
+import { selectRuns } from '../../../../app/lab/past-runs/compare.ts'
 import { findInterrupted, useInterrupted } from '../../../../app/lab/past-runs/interrupted.ts'
 import { allRunsKept } from '../../../../app/lab/past-runs/keep-runs.ts'
 import { keptRuns } from '../../../../app/lab/past-runs/kept-runs.ts'
@@ -65,6 +66,7 @@ async function trainMissing(plan: SweepPlan, simulated: boolean, actions: Steeri
   for (;;) {
     await allRunsKept()
     const records = await recordsFor(plan, simulated, await keptRuns())
+    if (!useLab.getState().lesson) await selectRuns([...records.values()].map(({ run }) => run))
     const missing = wantedRuns(plan, records).filter(({ key }) => !records.has(key))
     const [next] = missing.filter(({ key }) => !tried.has(key)).sort((a, b) => a.turn - b.turn)
     if (!next) return missing.length > 0 ? addToLog('warning', comparisonTexts.uncounted) : undefined

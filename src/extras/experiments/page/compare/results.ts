@@ -1,19 +1,20 @@
 /* The runs that the browser has kept, as the rows of a sweep's table. */
 
-import { pageTexts } from '../../../../app/base/texts/page.ts'
 import { resultsOf } from '../../../../app/lab/past-runs/kept-runs.ts'
+import { useLab } from '../../../../app/lab/store.ts'
 import type { ArchivedRun } from '../../../../app/record/past-runs/archive.ts'
-import { differingFields, namesAmong } from '../../../../app/record/past-runs/difference.ts'
-import { hasDiverged, runTitle } from '../../../../app/record/past-runs/kept-run.ts'
+import { differingFields, namesAmong, runNames } from '../../../../app/record/past-runs/difference.ts'
+import { hasDiverged } from '../../../../app/record/past-runs/kept-run.ts'
+import { runLooks } from '../../../../app/record/past-runs/looks.ts'
 import { averagedCurve, summarize } from '../../../../cluster/index.ts'
-import { type RunConfig, userDataOf } from '../../../../engine/index.ts'
+import { hasClients, type RunConfig, userDataOf } from '../../../../engine/index.ts'
 import { overSeeds } from '../../figures/methods.ts'
 import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
 import { resultsIn, tableOf } from '../../sweep/table.ts'
-import { possibleChoices, type RunRecord, wantedRuns } from '../../sweep/tuning.ts'
+import { type RunRecord, wantedRuns } from '../../sweep/tuning.ts'
 import { curvesOf, type SweepCurve } from '../results/curves.ts'
 import { tabsOf } from './definition.ts'
-import { comparisonTexts } from './texts.ts'
+import { plannedByKey } from './reported.ts'
 
 interface Outcome {
   results: ReturnType<typeof resultsIn>
@@ -42,7 +43,7 @@ async function readOutcome(run: ArchivedRun): Promise<Outcome> {
     return { results: { ...results, status: 'failed', diverged: true, message: run.message, accuracy: null }, isDisturbed: false }
   return {
     results,
-    isDisturbed: !run.simulated && (run.seats.some(({ lost }) => lost) || metrics.events().some(({ type }) => type === 'view')),
+    isDisturbed: !run.simulated && (run.seats.some(({ lost }) => lost) || metrics.workersChanged),
   }
 }
 
@@ -54,22 +55,54 @@ export type KeptRecord = RunRecord & { run: ArchivedRun }
 
 /** The newest undisturbed result of each run that a plan may need. Times in tabs and in the simulator are never mixed. */
 export async function recordsFor(plan: SweepPlan, simulated: boolean, kept: readonly ArchivedRun[]): Promise<Map<string, KeptRecord>> {
-  const choices = possibleChoices(plan)
-  const planned = new Map(choices.flatMap(({ trial, runs }) => [trial, ...runs]).map((run) => [run.key, run]))
-  const results = new Set(choices.flatMap(({ runs }) => runs.map(({ key }) => key)))
+  const planned = plannedByKey(plan)
   const records = new Map<string, KeptRecord>()
   for (const run of kept.filter((run) => hasResult(run) && run.simulated === isSimulatedIn(plan, simulated, run.config))) {
     const key = keyOf(run.config)
-    const settings = planned.get(key)?.settings
-    const outcome = settings && !records.has(key) && (await outcomeOf(run))
-    if (outcome && !outcome.isDisturbed)
-      records.set(key, { ...outcome.results, key, settings, purpose: results.has(key) ? 'result' : 'trial', machine: null, run })
+    const part = planned.get(key)
+    const outcome = part && !records.has(key) && (await outcomeOf(run))
+    if (outcome && !outcome.isDisturbed) records.set(key, { ...outcome.results, ...part, run })
   }
   return records
 }
 
-export const curvesOfPlan = (plan: SweepPlan, records: ReadonlyMap<string, RunRecord>): SweepCurve[] =>
-  curvesOf({ table: tableOf(plan, records), runs: wantedRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []) })
+export function curvesOfPlan(plan: SweepPlan, records: ReadonlyMap<string, RunRecord>): SweepCurve[] {
+  const curves = curvesOf({ table: tableOf(plan, records), runs: wantedRuns(plan, records).flatMap(({ key }) => records.get(key) ?? []) })
+  const varied = plan.rows.filter(({ settings }) => !settings.control)
+  const names = namesAmong(varied.map(({ choices }) => choices[0].runs[0].config))
+  return perWorker(
+    curves.map((curve, i) => ({ ...curve, method: { ...curve.method, name: names[varied.indexOf(plan.rows[i])] ?? curve.method.name } })),
+  )
+}
+
+/** Like the charts and the list of runs, a comparison counts the bytes of one worker. With clients, it counts what all would send to a server. */
+function perWorker(curves: SweepCurve[]): SweepCurve[] {
+  if (curves.some(({ method: { config } }) => config && hasClients(config))) return curves
+  return curves.map(({ rank, row, method }) => {
+    const workers = method.config?.workers ?? 1
+    const runs = method.runs.map((run) => ({
+      ...run,
+      curve: run.curve.map((point) => ({ ...point, sentBytes: point.sentBytes / workers })),
+    }))
+    return {
+      rank,
+      row: { ...row, sentBytes: row.sentBytes && row.sentBytes / workers },
+      method: { ...method, runs, isPerWorker: true },
+      points: overSeeds(runs),
+    }
+  })
+}
+
+/** Gives each row the color that its runs have in the charts, as long as there are enough of those. */
+export function useColors(curves: readonly SweepCurve[]): readonly SweepCurve[] {
+  const earlier = useLab((state) => state.earlier)
+  if (curves.length > runLooks.length) return curves
+  const known = curves.map(
+    ({ method }) => earlier.find(({ id }) => method.runs.some((record) => (record as Partial<KeptRecord>).run?.id === id))?.look.color,
+  )
+  const free = runLooks.map(({ color }) => color).filter((color) => !known.includes(color))
+  return curves.map((curve, i) => ({ ...curve, color: known[i] ?? free.shift() }))
+}
 
 /**
  * Runs that were started by hand, the oldest first. Those that differ only in their seeds are one row, and a repeated seed counts once.
@@ -90,10 +123,10 @@ export async function curvesOfRuns(kept: readonly ArchivedRun[]): Promise<SweepC
   }
   const rows = [...groups.values()].map((bySeed) => [...bySeed.values()])
   const configs = rows.map(([{ run }]) => ({ ...run.config, seed: 0 }))
-  const [names, fields] = [namesAmong(configs), differingFields(configs).filter(({ values }) => new Set(values.filter(Boolean)).size > 1)]
-  const areMixed = new Set(rows.map(([{ run }]) => run.simulated)).size > 1
-  return rows.map((records, rank) => {
-    const [{ run, isDisturbed }] = records
+  const names = runNames(rows.map(([{ run, isDisturbed }], i) => ({ ...run, config: configs[i], workersChanged: isDisturbed })))
+  const fields = differingFields(configs).filter(({ values }) => new Set(values.filter(Boolean)).size > 1)
+  const curves = rows.map((records, rank) => {
+    const [{ run }] = records
     const runs = records.map((record) => ({ ...record, config: record.run.config }))
     const settings = Object.fromEntries(fields.map(({ label, values }) => [label, values[rank] ?? '–']))
     const [row] = tableOf(
@@ -101,11 +134,7 @@ export async function curvesOfRuns(kept: readonly ArchivedRun[]): Promise<SweepC
       new Map(records.map((one) => [one.key, one])),
     )
     const finished = records.filter(({ status }) => status === 'finished')
-    const name = [
-      run.name === runTitle(run.config) ? names[rank] : run.name,
-      areMixed && run.simulated && pageTexts.simulated,
-      isDisturbed && comparisonTexts.workersChanged,
-    ]
-    return { rank, row, method: { name: name.filter(Boolean).join(', '), config: run.config, runs: finished }, points: overSeeds(finished) }
+    return { rank, row, method: { name: names[rank], config: run.config, runs: finished }, points: overSeeds(finished) }
   })
+  return perWorker(curves)
 }

@@ -4,10 +4,11 @@ import { z } from 'zod'
 import { create } from 'zustand'
 import { formatBytes } from '../../../../app/base/format.ts'
 import { tabStorage } from '../../../../app/base/storage.ts'
-import { showView } from '../../../../app/lab/page-actions.ts'
+import { offerUndo, showView, takeSettings } from '../../../../app/lab/page-actions.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
 import { writeUrl } from '../../../../app/lab/url-state.ts'
-import { decodeText, messageOf, type RunConfig } from '../../../../engine/index.ts'
+import type { KeptRun } from '../../../../app/record/past-runs/kept-run.ts'
+import { decodeText, messageOf } from '../../../../engine/index.ts'
 import { comparisonTexts } from './texts.ts'
 
 const comparisonSchema = z.object({
@@ -16,20 +17,17 @@ const comparisonSchema = z.object({
   simulated: z.boolean(),
   /** its missing runs are being trained, and will be after a reload */
   isRunning: z.boolean(),
+  /** the results that came with its link */
+  reported: z.string().optional(),
 })
 export type Comparison = z.output<typeof comparisonSchema>
 
-interface ComparisonState {
-  comparison: Comparison | null
-  /** the run that somebody wants to vary; null for the one on screen */
-  source: RunConfig | null
-}
-
 const KEY = 'tabswarm-comparison'
 const PARAMETER = 'sweep'
+const RESULTS = 'results'
 const MAX_FILE_BYTES = 250_000
 
-export const useComparison = create<ComparisonState>()(() => ({ comparison: null, source: null }))
+export const useComparison = create<{ comparison: Comparison | null }>()(() => ({ comparison: null }))
 
 /** A page that closes leaves its room, which ends its run and so its queue. The next page must not take that for a wish. */
 let isClosing = false
@@ -38,26 +36,36 @@ export function setComparison(comparison: Comparison | null): void {
   if (isClosing) return
   if (comparison) tabStorage.setItem(KEY, JSON.stringify({ version: 1, ...comparison }))
   else tabStorage.removeItem(KEY)
-  useComparison.setState({ comparison, source: null })
+  useComparison.setState({ comparison })
 }
 
-export function varyRun(source: RunConfig): void {
-  useComparison.setState({ source })
+/** Shows the form for a new comparison, unless one is under way. */
+export function closeComparison(): void {
+  const { comparison } = useComparison.getState()
+  if (!comparison || comparison.isRunning) return
+  setComparison(null)
+  offerUndo(comparisonTexts.closed, () => useComparison.getState().comparison?.isRunning || setComparison(comparison))
+}
+
+export function varyRun(run: KeptRun): void {
+  if (useComparison.getState().comparison?.isRunning) return void addToLog('warning', comparisonTexts.busy)
+  closeComparison()
+  takeSettings(run)
   showView('compare')
 }
 
 /** The sweep is in the fragment, which no server gets to see. */
-export function linkTo({ text }: Comparison): string {
+export function linkTo({ text, reported }: Pick<Comparison, 'text' | 'reported'>): string {
   const url = writeUrl(new URL(location.href), { draft: {}, simulated: false, lesson: null, room: '', secret: '' })
-  url.hash = new URLSearchParams({ [PARAMETER]: text }).toString()
+  url.hash = new URLSearchParams({ [PARAMETER]: text, ...(reported && { [RESULTS]: reported }) }).toString()
   return url.href
 }
 
 /** Shows a sweep from a link or a file. Nothing is trained until somebody asks for it. */
-function openSweep(text: string): void {
+function openSweep(text: string, reported?: string): void {
   const { comparison } = useComparison.getState()
   if (comparison?.isRunning) addToLog('warning', comparisonTexts.busy)
-  else setComparison({ text, simulated: true, isRunning: false })
+  else setComparison({ text, simulated: true, isRunning: false, reported })
   useLab.setState({ screen: 'dashboard', view: 'compare' })
 }
 
@@ -74,19 +82,19 @@ export async function openSweepFile(file: File): Promise<void> {
 export function watchComparison(): void {
   const stored = comparisonSchema.safeParse(JSON.parse(tabStorage.getItem(KEY) ?? 'null')).data ?? null
   useComparison.setState({ comparison: stored })
-  if (stored?.isRunning) showView('compare')
+  if (stored?.isRunning || stored?.reported) showView('compare')
   const openLink = () => {
     const url = new URL(location.href)
     const fragment = new URLSearchParams(url.hash.slice(1))
     const text = fragment.get(PARAMETER)
     if (text === null) return
+    const reported = fragment.get(RESULTS) ?? undefined
     // A reload must not replace what has been begun since.
-    fragment.delete(PARAMETER)
+    for (const name of [PARAMETER, RESULTS]) fragment.delete(name)
     url.hash = fragment.toString()
     history.replaceState(history.state, '', url)
-    openSweep(text)
+    openSweep(text, reported)
   }
-  useLab.subscribe(({ run }, before) => run?.id !== before.run?.id && useComparison.setState({ source: null }))
   window.addEventListener('pagehide', () => {
     isClosing = true
   })

@@ -1,7 +1,7 @@
 export const comparisonTexts = {
   create: 'New comparison',
   createHelp:
-    'Repeats a run with other values of one setting, and with several seeds. Runs that this browser has already are not trained again.',
+    'Trains the settings of the form with other values of one setting, and with several seeds. Runs that this browser has already are not trained again.',
   of: (run: string) => `of ${run}`,
   setting: 'Setting to vary',
   values: 'Values',
@@ -28,9 +28,18 @@ export const comparisonTexts = {
   share: 'Share',
   saveFile: 'Save as sweep file (.yaml)',
   copyLink: 'Copy link',
+  copySettings: 'Copy link without results',
+  tooLong: 'These results are too long for a link. The page has all of them.',
+  savePage: 'Save as page (.html)',
+  saveTable: 'Save the table (.csv)',
+  reported: 'These are results that somebody has reported. They were not computed here.',
+  repeated: 'These are this browser’s own results.',
+  here: ' here',
+  again: 'Run it again',
+  agreed: (same: number, all: number) =>
+    `${same} of ${all} repeated runs have the reported hash and accuracy.${same < all ? ' Another backend, such as a GPU, rounds differently.' : ''}`,
   copied: 'Link copied',
   uncounted: 'Some runs of the comparison do not count, because a worker came or left. Start them again.',
-  workersChanged: 'a worker came or left',
   scope: 'Runs to compare',
   scopes: { charts: 'Runs in the charts', all: 'All runs of this browser' },
   none: 'Finished runs appear here, with their seeds in one row.',

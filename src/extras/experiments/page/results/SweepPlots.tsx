@@ -9,12 +9,9 @@ import { LineChartCard } from '../../../../app/record/charts/drawing/LineChartCa
 import { resetAxes } from '../../../../app/record/charts/drawing/shared-axis.ts'
 import { chartTexts } from '../../../../app/record/charts/texts.ts'
 import { axisLabelOf, countedByAll } from '../../figures/methods.ts'
-import { chartOf, type PlottedCurve } from './curves.ts'
+import { chartOf, MAX_DRAWN, type PlottedCurve } from './curves.ts'
 import { FigureButton } from './FigureButton.tsx'
 import { resultTexts as texts } from './texts.ts'
-
-/** More lines would be impossible to tell apart. */
-const MAX_DRAWN = 12
 
 const { megabytes: _, ...axes } = chartTexts.xAxis
 
@@ -57,9 +54,9 @@ export function SweepPlots({
       <Group gap={8} justify="space-between">
         <Choice label={pageTexts.regions.xAxis} options={axisNames(axes, counted)} value={chosen} onChange={setChosen} />
         <span className="line-legend">
-          {drawn.map(({ rank, method }) => (
+          {drawn.map(({ rank, method, color }) => (
             <span key={rank}>
-              <Marker rank={rank} size={9} />
+              <Marker rank={rank} color={color} size={9} />
               <bdi>{method.name}</bdi>
             </span>
           ))}

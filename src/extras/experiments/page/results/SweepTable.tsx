@@ -3,6 +3,7 @@
 import { formatBits, formatDuration, formatPercent } from '../../../../app/base/format.ts'
 import { Marker } from '../../../../app/base/widgets/Marker.tsx'
 import { bitsPerCharacter, isText, meanOf } from '../../../../engine/index.ts'
+import { axisLabelOf } from '../../figures/methods.ts'
 import { settingNames, settingsText } from '../../sweep/table.ts'
 import type { RunRecord } from '../../sweep/tuning.ts'
 import { CopyCommand } from './CopyCommand.tsx'
@@ -54,10 +55,18 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
     },
     column('local', columns.local, ({ row }) => (row.localR2 ?? row.localAccuracy)?.mean, formatPercent),
     curves.some(isOfText) && column('bits', columns.bits, (curve) => (isOfText(curve) ? overRuns(curve, bitsOf) : null), formatBits),
-    column('sent', columns.sent, ({ row }) => row.sentBytes, megabytes),
+    column(
+      'sent',
+      axisLabelOf(
+        'megabytes',
+        curves.map(({ method }) => method),
+      ),
+      ({ row }) => row.sentBytes,
+      megabytes,
+    ),
     column('time', columns.time, (curve) => overRuns(curve, ({ seconds }) => seconds), formatDuration),
-    column('bytes to', columns.bytesTo(target), (curve) => reached(curve)?.sentBytes, megabytes, texts.notReached),
-    column('time to', columns.timeTo(target), (curve) => reached(curve)?.seconds, formatDuration, texts.notReached),
+    target > 0 && column('bytes to', columns.bytesTo(target), (curve) => reached(curve)?.sentBytes, megabytes, texts.notReached),
+    target > 0 && column('time to', columns.timeTo(target), (curve) => reached(curve)?.seconds, formatDuration, texts.notReached),
     {
       ...column('runs', columns.runs, ({ row }) => row.finished),
       cell: ({ row }: SweepCurve) => texts.runs(row.finished, row.planned, row.failed),
@@ -79,7 +88,8 @@ interface Props {
   columns: Column[]
   curves: SweepCurve[]
   order: Order
-  onOrder(order: Order): void
+  /** null for a table without buttons */
+  onOrder: ((order: Order) => void) | null
 }
 
 export function SweepTable({ columns, curves, order, onOrder }: Props) {
@@ -95,14 +105,18 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
               const descending = isSorted ? !order.descending : highestFirst.has(key)
               return (
                 <th key={key} scope="col" aria-sort={isSorted ? direction : undefined}>
-                  <button type="button" onClick={() => onOrder({ column: key, descending })}>
-                    {title}
-                    <span aria-hidden="true">{isSorted ? (order.descending ? ' ▼' : ' ▲') : ''}</span>
-                  </button>
+                  {onOrder ? (
+                    <button type="button" onClick={() => onOrder({ column: key, descending })}>
+                      {title}
+                      <span aria-hidden="true">{isSorted ? (order.descending ? ' ▼' : ' ▲') : ''}</span>
+                    </button>
+                  ) : (
+                    title
+                  )}
                 </th>
               )
             })}
-            <th scope="col" className="sweep-command">
+            <th scope="col" className="sweep-command" hidden={!onOrder}>
               {texts.columns.command}
             </th>
           </tr>
@@ -111,12 +125,12 @@ export function SweepTable({ columns, curves, order, onOrder }: Props) {
           {curves.map((curve) => (
             <tr key={curve.rank}>
               <th scope="row">
-                <Marker rank={curve.rank} /> <bdi>{curve.method.name}</bdi>
+                <Marker rank={curve.rank} color={curve.color} /> <bdi>{curve.method.name}</bdi>
               </th>
               {columns.slice(1).map(({ key, cell }) => (
                 <td key={key}>{cell(curve)}</td>
               ))}
-              <td className="sweep-command">
+              <td className="sweep-command" hidden={!onOrder}>
                 <CopyCommand method={curve.method} />
               </td>
             </tr>

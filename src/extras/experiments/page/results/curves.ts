@@ -1,6 +1,8 @@
 import { workerColor } from '../../../../app/base/theme.ts'
 import type { ChartLine } from '../../../../app/record/charts/drawing/props.ts'
 import { type ChartRow, highKey, lowKey } from '../../../../app/record/charts/rows.ts'
+import { commonSettings } from '../../../../app/record/past-runs/difference.ts'
+import type { RunConfig } from '../../../../engine/index.ts'
 import { type FigureAxisName, figureAxes, type Method, methodsOf, overSeeds, type SeedsPoint } from '../../figures/methods.ts'
 import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 import { pairedDifference } from '../../sweep/table.ts'
@@ -14,9 +16,14 @@ export interface SweepCurve {
   row: SweepRow
   method: Method<RunRecord>
   points: SeedsPoint[]
+  /** without one, that of its rank */
+  color?: string
 }
 
-export type PlottedCurve = Pick<SweepCurve, 'rank' | 'points'> & { method: Method }
+/** More lines would be impossible to tell apart. */
+export const MAX_DRAWN = 12
+
+export type PlottedCurve = Pick<SweepCurve, 'rank' | 'points' | 'color'> & { method: Method }
 
 export const curvesOf = (summary: Pick<SweepSummary, 'table' | 'runs'>): SweepCurve[] =>
   methodsOf(summary).map((method, rank) => ({ rank, row: summary.table[rank], method, points: overSeeds(method.runs) }))
@@ -36,7 +43,14 @@ export function chartOf(curves: readonly PlottedCurve[], axis: FigureAxisName = 
     }
   const lines = curves
     .filter(({ points }) => points.length > 0)
-    .map(({ rank, method }) => ({ key: String(rank), name: method.name, rank, color: workerColor(rank), width: 1.75, ofSeeds: true }))
+    .map(({ rank, method, color = workerColor(rank) }) => ({
+      key: String(rank),
+      name: method.name,
+      rank,
+      color,
+      width: 1.75,
+      ofSeeds: true,
+    }))
   return { rows: [...rows.values()].sort((a, b) => a.x - b.x), lines }
 }
 
@@ -69,6 +83,28 @@ export function verdictOn(curves: readonly SweepCurve[]): string | null {
   return difference.interval[0] > 0
     ? `${first} is ahead of ${second} by ${figures}.`
     : `The seeds do not decide between ${first} and ${second}: the difference is ${figures}.`
+}
+
+const variedIn = (curves: readonly SweepCurve[]) => curves.flatMap(({ row, method }) => (row.settings.control ? [] : (method.config ?? [])))
+
+/** The settings that all rows have, except for the controls. */
+export function commonText(curves: readonly SweepCurve[]): string | null {
+  const common = commonSettings(variedIn(curves))
+  return common.length > 0 ? `In common: ${common.join(' · ')}` : null
+}
+
+/** What must be the same for a ranking to be one of methods. */
+const conditions: Record<string, (config: RunConfig) => unknown[]> = {
+  data: (run) => [run.dataset, run.trainImages, run.testImages, run.heldOutImages],
+  shards: (run) => [run.partition, run.alpha, run.classesPerWorker, run.clients || run.workers],
+  length: (run) => (run.epochs > 0 ? [run.epochs] : [run.steps, run.batchSize]),
+}
+
+export function unlikeText(curves: readonly SweepCurve[]): string | null {
+  const unlike = Object.keys(conditions).filter((name) => new Set(variedIn(curves).map((run) => conditions[name](run).join())).size > 1)
+  return unlike.length > 0
+    ? `The rows differ in their ${new Intl.ListFormat('en-GB').format(unlike)}, so their order is no ranking of methods.`
+    : null
 }
 
 export type SortValue = string | number | boolean | null | undefined

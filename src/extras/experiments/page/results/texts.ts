@@ -3,7 +3,7 @@ export const resultTexts = {
   table: 'Table',
   rows: 'Results by row',
   tableHelp:
-    'A row for each combination of settings. Accuracies are on test images: the mean over the seeds, and its 95 % confidence interval. Bytes are those of all workers. The target counts as reached at the first evaluation at which the mean has it. A click on a heading sorts; the charts draw the rows that come first.',
+    'A row for each combination of settings. Accuracies are on test images: the mean over the seeds, and its 95 % confidence interval. The target counts as reached at the first evaluation at which the mean has it. The charts draw the rows that come first.',
   columns: {
     row: 'What differs',
     time: 'Time',
@@ -15,7 +15,6 @@ export const resultTexts = {
     r2: 'R² of the averaged model',
     interval: '95 % interval',
     local: 'Workers’ mean',
-    sent: 'MB sent',
     runs: 'Runs',
     command: 'Command',
   },
@@ -24,6 +23,7 @@ export const resultTexts = {
     copied: 'Command copied',
     unknown: 'This file does not have the settings. Run the sweep again to add them: finished runs are kept.',
   },
+  tools: 'Sort and filter',
   filter: 'Filter the rows',
   target: 'Target in %',
   wrongTarget: (typed: string) => `Got “${typed}”; allowed: 0 to 100`,
@@ -36,6 +36,6 @@ export const resultTexts = {
   r2Curves: 'R² of the averaged model, drawn as 0 where it is negative',
   bytes: 'Accuracy against bytes',
   r2Bytes: 'R² against bytes',
-  bytesHelp: 'What had been sent in all when they were so accurate; further left is cheaper. The axis is logarithmic.',
+  bytesHelp: 'What had been sent when they were so accurate; further left is cheaper. The axis is logarithmic.',
   empty: 'No run with results yet',
 } as const

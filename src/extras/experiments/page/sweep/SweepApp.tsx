@@ -27,7 +27,7 @@ export function SweepApp() {
     forget.current?.()
   }
   return (
-    <Page title={opened?.summary.name ?? texts.title} subtitle={texts.subtitle} back={texts.back} className="sweep" wide>
+    <Page title={opened?.summary.name ?? texts.title} subtitle={texts.subtitle} className="sweep" wide>
       <Group className="sweep-open" gap="8px 14px">
         <FileButton onChange={choose} resetRef={forget} accept=".json">
           {(props) => (
@@ -51,7 +51,7 @@ export function SweepApp() {
       {opened && (
         <Part name={opened.summary.name} shows={[opened]}>
           <StatusCard summary={opened.summary} writtenMs={opened.writtenMs} />
-          <SweepResults name={opened.summary.name} curves={curves} />
+          <SweepResults name={opened.summary.name} curves={curves} hasTools />
         </Part>
       )}
     </Page>

@@ -4,7 +4,6 @@ import type { SweepSummary } from '../../sweep/sweep-summary.ts'
 export const texts = {
   title: 'Sweep',
   subtitle: 'the results of lab sweep',
-  back: 'To the lab',
   open: 'Open summary.json…',
   drop: 'Open the summary.json of a sweep, or drop it or the folder of the sweep here. It works while the sweep goes on, too: open it again to see what has changed.',
   stays: 'The file stays on this computer.',

@@ -31,7 +31,7 @@ export function QuadraticApp() {
   const k = experiment?.k ?? current?.k ?? []
   const problem = useMemo(() => quadraticProblem('plane', 0), [])
   return (
-    <Page title={texts.title} subtitle={texts.subtitle} back={texts.back} className="quadratic" wide>
+    <Page title={texts.title} subtitle={texts.subtitle} className="quadratic" wide>
       <AddressProblems problems={problems} onDismiss={dismiss} />
       <div className="quadratic-settings">
         <Settings typed={typed} preset={preset} issues={issues} onChange={setTyped} />

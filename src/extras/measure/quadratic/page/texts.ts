@@ -8,7 +8,6 @@ import type { ShownCurve } from './use-curves.ts'
 export const texts = {
   title: 'Compression in 2D',
   subtitle: "the small experiment of the GMC paper's section 3.2",
-  back: 'To the lab',
   seen: 'Every worker pulls towards its own minimizer, and sends only the k largest entries. In DGC each worker keeps a momentum of its own, so what it has not sent yet swings the common model round the optimum. In GMC the momentum is the common model’s, and it settles much nearer.',
   chosen:
     'The constants are chosen to show this, because the paper’s are lost. That GMC is also faster, as the paper says, does not show: where k is very small it settles nearest but comes near later than DGC.',

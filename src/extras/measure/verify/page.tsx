@@ -1,3 +1,4 @@
+import { Page, showPage } from '../../../app/base/widgets/page.tsx'
 import { type Backend, chooseBackend, openBackend } from '../../../engine/index.ts'
 import type { VerifyPort } from './case-result.ts'
 import { verifyModelCase } from './model-case.ts'
@@ -28,3 +29,13 @@ const verify: VerifyPort = {
 }
 
 Object.assign(globalThis, { verify })
+
+showPage(
+  'Verify',
+  <Page title="Verify" subtitle="Reference cases on this browser’s backends">
+    <p>
+      This page needs reference cases, which the command <code>lab verify</code> hands to it. To check this browser by hand,{' '}
+      <a href="device.html">test this device</a>.
+    </p>
+  </Page>,
+)

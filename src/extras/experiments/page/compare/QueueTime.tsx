@@ -1,0 +1,41 @@
+import { useEffect, useState } from 'react'
+import { isActive } from '../../../../app/base/state.ts'
+import { roughly } from '../../../../app/lab/run/texts.ts'
+import { useEstimate } from '../../../../app/lab/run/use-estimate.ts'
+import { useLab } from '../../../../app/lab/store.ts'
+import { type RunConfig, speedKeyOf } from '../../../../engine/index.ts'
+import { useComparison } from './store.ts'
+
+/** To deal the shards, build the models and store the results. */
+const BETWEEN_RUNS_SECONDS = 0.5
+
+interface Props {
+  /** at least one */
+  runs: readonly RunConfig[]
+  simulated: boolean
+  secondsBefore?: number
+}
+
+/** Says how long these runs will take. Each model needs a measurement, and so a component, of its own. */
+export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
+  const { pace, secondsOf } = useEstimate(runs[0], simulated)
+  const { spent, perStep } = useRunUnderWay()
+  const others = runs.filter((run) => speedKeyOf(run) !== speedKeyOf(runs[0]))
+  // Nothing is measured beside a run, so a queue that was started at once has only its own pace.
+  const timeOf = (run: RunConfig) => (typeof pace === 'object' ? secondsOf(run, pace) : run.steps * perStep) + BETWEEN_RUNS_SECONDS
+  const seconds = runs.filter((run) => !others.includes(run)).reduce((sum, run) => sum + timeOf(run), secondsBefore)
+  if (others.length > 0) return <QueueTime runs={others} simulated={simulated} secondsBefore={seconds} />
+  return <span className="dim">{Number.isNaN(seconds) ? 'Estimating the time…' : `${roughly(seconds - spent)} to go`}</span>
+}
+
+/** The seconds of the queue's current run, and of its latest steps: NaN before the first. */
+function useRunUnderWay(): { spent: number; perStep: number } {
+  const isRunning = useComparison(({ comparison }) => comparison?.isRunning)
+  const spent = useLab(({ run, metrics }) => (isRunning && isActive(run) ? Math.ceil(metrics.seconds) : 0))
+  const [perStep, setPerStep] = useState(Number.NaN)
+  useEffect(() => {
+    const { seconds, maxStep } = useLab.getState().metrics
+    if (spent > 0 && maxStep > 0) setPerStep(seconds / maxStep)
+  }, [spent])
+  return { spent, perStep }
+}

@@ -1,0 +1,75 @@
+import { expect, it, vi } from 'vitest'
+import { codeOf } from '../../../../app/base/link-code.ts'
+import { parseRunConfig } from '../../../../engine/index.ts'
+import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
+import { type RunRecord, wantedRuns } from '../../sweep/tuning.ts'
+import { commonText, unlikeText, verdictOn } from '../results/curves.ts'
+import { sweepUnderWay } from '../sweep/sweep.fixture.ts'
+import { planOfText, sweepTextOf } from './definition.ts'
+import { agreements, linkWith, MAX_LINK, reportedIn } from './reported.ts'
+import { curvesOfPlan } from './results.ts'
+
+vi.stubGlobal('location', new URL('https://lab.example/'))
+
+/** Runs with long curves, whose digits do not compress. */
+function comparisonOf(seeds: number, path = 'alpha') {
+  const text = sweepTextOf(parseRunConfig({}), { path, values: ['0.1', '0.2', '0.3', '0.4'], seeds, controls: [] })
+  const plan = planOfText(text).plan as SweepPlan
+  let drawn = 0
+  const noise = () => Math.abs(1e4 * Math.sin(++drawn)) % 1
+  const point = (step: number) => ({
+    step,
+    epoch: step / 7,
+    accuracy: noise(),
+    loss: noise(),
+    consensusDistance: noise(),
+    sentBytes: 1e9 * noise(),
+    seconds: noise(),
+  })
+  const runs = wantedRuns(plan, new Map()).map(
+    ({ key, settings, config }): RunRecord => ({
+      ...sweepUnderWay.runs[0],
+      ...{ key, settings, purpose: 'result', parametersSha256: keyOf({ ...config, steps: 1 }) + keyOf({ ...config, steps: 2 }) },
+      accuracy: { averaged: noise(), mean: noise(), worst: noise() },
+      curve: Array.from({ length: 1_000 }, (_, i) => point(i + 1)),
+    }),
+  )
+  const link = linkWith({ text }, runs)
+  return { plan, runs, link, code: new URLSearchParams(new URL(link).hash).get('results') ?? '' }
+}
+
+const { plan, runs, link, code } = comparisonOf(3)
+
+it('twelve long runs fit into a link, with their table, their verdict and the end of their curves', () => {
+  expect(link.length).toBeLessThanOrEqual(MAX_LINK)
+  const [sent, got] = [new Map(runs.map((run) => [run.key, run])), reportedIn(code, plan)].map((records) => curvesOfPlan(plan, records))
+  expect(got.map(({ row }) => row)).toEqual(sent.map(({ row }) => row))
+  expect(verdictOn(got)).toBe(String(verdictOn(sent)))
+  expect(got[0].points.at(-1)?.step).toBe(1_000)
+})
+
+it('the largest comparison is too long for a link, but opens from its page', () => {
+  const large = comparisonOf(50)
+  expect(large.link.length).toBeGreaterThan(MAX_LINK)
+  expect(reportedIn(large.code, large.plan).size).toBe(200)
+})
+
+it.each([
+  [/got "/, code.slice(0, 100)],
+  [/unpacks to more/, codeOf(' '.repeat(3e6))],
+  [/2 for version/, codeOf({ version: 2, runs: [] })],
+  [/other settings/, comparisonOf(1, 'learningRate').code],
+])('a link is refused with %s', (message, other) => {
+  expect(() => reportedIn(other, plan)).toThrow(message)
+})
+
+it('a repeated run agrees only in both hash and accuracy', () => {
+  const own = [runs[0], { ...runs[1], parametersSha256: '0' }, { ...runs[2], accuracy: runs[0].accuracy }]
+  expect(agreements(reportedIn(code, plan), own)).toEqual([true, false, false])
+})
+
+it('says what the rows have in common, and warns if their shards differ', () => {
+  const [alphas, rates] = [plan, comparisonOf(1, 'learningRate').plan].map((one) => curvesOfPlan(one, new Map()))
+  expect([alphas, rates].map(unlikeText)).toEqual([expect.stringContaining('differ in their shards,'), null])
+  expect([alphas, rates].map((curves) => commonText(curves)?.includes('Dirichlet α: 0.5'))).toEqual([false, true])
+})
