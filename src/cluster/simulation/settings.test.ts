@@ -55,6 +55,7 @@ const changes = chosenOf({
     classNames: ['a', 'b'],
     table: '{}',
     imageSize: 64,
+    imageStatistics: 'auto',
     trainImages: 120,
     testImages: 12,
     heldOutImages: 10,

@@ -99,6 +99,8 @@ const ofDivision = ['heldOutImages', 'partition', 'alpha', 'classesPerWorker', '
 export function isAsked(path: string, draft: Draft, simulated: boolean): boolean {
   const { config, values, unused } = resolvedDraft(draft)
   if (path === 'table' || path === (simulated ? 'links' : 'workers') || unused.get(path) === 'inert') return false
+  // New runs that freeze BatchNorm get a later trainer than the schema's default.
+  if (path === 'trainerVersion' && config.freezeBatchNorm > 0 && path in draft && !unused.has(path)) return true
   if (settings[path]?.isForOldRuns) return String(values[path]) !== fieldAt.get(path)?.initial
   return !(userDataOf(config) && (ofDivision.includes(path) || (path === 'classNames' && isText(config.dataset))))
 }

@@ -145,7 +145,12 @@ interface Cell {
 }
 
 it('notebooks are valid, and have the settings, the command, the metrics and the figure', () => {
-  const config = parseRunConfig({ algorithm: { id: 'gt-dsum' }, dataset: 'own', classNames: ['"cat"', "Ana's dog"] })
+  const config = parseRunConfig({
+    algorithm: { id: 'gt-dsum' },
+    dataset: 'own',
+    imageStatistics: 'auto',
+    classNames: ['"cat"', "Ana's dog"],
+  })
   const single = notebookOfRun(
     { id: 'run/1', method: 'GT-DSUM', config, parametersSha256: null },
     { title: 'My *first* run', start: 'tabswarm' },

@@ -39,6 +39,7 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
   const { columns } = texts
   const table = curves.map(({ row }) => row)
   const differing = settingNames(table).filter((name) => name !== 'control')
+  const hasResults = table.some(({ finished }) => finished > 0)
   const reached = ({ points }: SweepCurve) => points.find(({ mean }) => 100 * mean >= target - 1e-9)
   const isOfText = ({ method: { config } }: SweepCurve) => config !== null && isText(config.dataset)
   const overRuns = ({ method: { runs } }: SweepCurve, of: (run: RunRecord) => number) => (runs.length > 0 ? meanOf(runs.map(of)) : null)
@@ -65,8 +66,8 @@ export function columnsOf(curves: readonly SweepCurve[], target: number): Column
       megabytes,
     ),
     column('time', columns.time, (curve) => overRuns(curve, ({ seconds }) => seconds), formatDuration),
-    target > 0 && column('bytes to', columns.bytesTo(target), (curve) => reached(curve)?.sentBytes, megabytes, texts.notReached),
-    target > 0 && column('time to', columns.timeTo(target), (curve) => reached(curve)?.seconds, formatDuration, texts.notReached),
+    hasResults && column('bytes to', columns.bytesTo(target), (curve) => reached(curve)?.sentBytes, megabytes, texts.notReached),
+    hasResults && column('time to', columns.timeTo(target), (curve) => reached(curve)?.seconds, formatDuration, texts.notReached),
     {
       ...column('runs', columns.runs, ({ row }) => row.finished),
       cell: ({ row }: SweepCurve) => texts.runs(row.finished, row.planned, row.failed),
