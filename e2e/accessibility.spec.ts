@@ -114,6 +114,6 @@ test('the dashboard leads to the manual, whose pages have their figures and link
     .toBeGreaterThan(0)
   expect(await manual.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390)
   expect(await violations(manual)).toEqual([])
-  await manual.getByRole('link', { name: 'About' }).click()
+  await manual.getByRole('link', { name: 'Tabswarm', exact: true }).click()
   await expect(manual.getByRole('heading', { name: 'Three uses' })).toHaveAttribute('id', 'three-uses')
 })

@@ -135,7 +135,7 @@ test('the same page with the model of a table has a form, which gives the answer
     await expect(page.getByText('From 0 of 26 fields')).toBeVisible()
     await page.getByLabel('diagnosis').selectOption('<b>heart')
     await page.getByLabel('admitted', { exact: true }).fill('2024-03-01')
-    await page.getByLabel('age').fill('81')
+    await page.getByRole('textbox', { name: 'age' }).fill('81')
     await page.getByLabel('creatinine').fill('1,75')
     await page.keyboard.press('Enter')
     await expect(page.getByText('From 4 of 26 fields')).toBeVisible()

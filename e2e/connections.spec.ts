@@ -33,7 +33,7 @@ test('browsers that are cut off from the room are told what would help', async (
         await page.getByRole('banner').getByRole('button', { name: question }).click()
         const dialog = page.getByRole('dialog', { name: question })
         await expect(dialog.getByText(says), what).toBeVisible()
-        await expect(dialog.getByText('npm start -- --relay'), what).toBeVisible()
+        await expect(dialog.getByText('node scripts/start.mjs --relay'), what).toBeVisible()
       } finally {
         await browser.close()
       }

@@ -1,6 +1,6 @@
 // Turns README and manual into web pages. The build puts them into `manual`, so every copy of the lab has the manual of its own version.
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { posix as path } from 'node:path'
 import Slugger from 'github-slugger'
 import { Marked, Renderer } from 'marked'
@@ -42,7 +42,7 @@ const placeOf = (file: string) => path.join('manual', file.replace(/README\.md$/
 
 /** Source code and raw results are only in the repository, so links to them become plain text. */
 const isPublished = (file: string) =>
-  (/\.(md|png|gif|svg|csv)$/.test(file) && !file.startsWith('src/')) || file.endsWith('tabswarm_export.py')
+  (/\.(md|png|gif|svg|csv)$/.test(file) && !file.startsWith('src/')) || (file.endsWith('tabswarm_export.py') && existsSync(file))
 
 /** Returns all pages that the manual's index leads to, and their figures and tables, by their place in the build. */
 export function manualFiles(): Record<string, string | Uint8Array> {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { InferenceSession, Tensor } from 'onnxruntime-web'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { readSafetensors, simulate, trainedIn, workersFrom, writeSafetensors } from '../../../cluster/index.ts'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
 import { imagesOf, modelOf, readLayerGraph, resolve, storedConfig } from '../../../engine/index.ts'
@@ -128,6 +128,10 @@ describe('training', () => {
     await expect(trained('fine-tuned', { dataset: 'cifar100' })).rejects.toThrow('has 10 classes and the data 100')
   })
 })
+
+/** onnxruntime puts Node's workers here, which other libraries then mistake for a browser's. */
+const { Worker } = globalThis
+afterAll(() => Object.assign(globalThis, { Worker }))
 
 it.each(['fine-tuned', 'norms', 'tied'])('onnxruntime computes the same with %s, also on scaled images', async (name) => {
   const { settings, startOf } = await open(name, { normalization: 'imagenet' })

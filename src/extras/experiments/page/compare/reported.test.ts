@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest'
+import { afterAll, expect, it, vi } from 'vitest'
 import { codeOf } from '../../../../app/base/link-code.ts'
 import { parseRunConfig } from '../../../../engine/index.ts'
 import { keyOf, type SweepPlan } from '../../sweep/plan.ts'
@@ -10,6 +10,7 @@ import { agreements, linkWith, MAX_LINK, reportedIn } from './reported.ts'
 import { curvesOfPlan } from './results.ts'
 
 vi.stubGlobal('location', new URL('https://lab.example/'))
+afterAll(() => vi.unstubAllGlobals())
 
 /** Runs with long curves, whose digits do not compress. */
 function comparisonOf(seeds: number, path = 'alpha') {
