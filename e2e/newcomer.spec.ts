@@ -99,7 +99,7 @@ test('a first visitor starts a race, and the next visit begins with it; others w
   const tab = new Tab(second)
   await expect.poll(async () => (await tab.state()).run).toMatchObject({ simulated: true, workers: 6 })
   await tab.waitForStep(10)
-  await second.getByRole('button', { name: 'Run experiments' }).click()
+  await second.getByRole('button', { name: 'Lab', exact: true }).click()
   await expect(second.getByRole('group', { name: /^Test accuracy/ })).toBeVisible()
   await second.getByRole('button', { name: 'First screen' }).click()
   const { run } = await tab.state()

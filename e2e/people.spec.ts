@@ -33,10 +33,10 @@ test('four people on one server do four things without noticing each other; one 
     expect(await tab.state()).toMatchObject({ run: null, room: { members: [{ self: true }] } })
   await expect(teaches.getByRole('textbox', { name: 'Name of class Dog' })).toBeVisible()
   await expect(lessonOf(studies)).toBeVisible()
-  await expect(looks.getByRole('button', { name: 'Run experiments' })).toBeVisible()
+  await expect(looks.getByRole('button', { name: 'Lead a class' })).toBeVisible()
   for (const { page } of [looking, teaching, studying, training]) await expect(page.getByText('Join them?')).toHaveCount(0)
   await teaches.goBack()
-  await expect(teaches.getByRole('button', { name: 'Run experiments' }), 'Back leads to the first screen').toBeVisible()
+  await expect(teaches.getByRole('button', { name: 'Lead a class' }), 'Back leads to the first screen').toBeVisible()
 
   // Only the one who trains welcomes company.
   await looks.reload()
@@ -89,7 +89,7 @@ test('pupils get into a class however they type its code, and wait; the code sta
 
   // The lab is open already, so the browser only changes the fragment of its address.
   const ben = await visit(browser, server.address)
-  await expect(ben.getByRole('button', { name: 'Run experiments' })).toBeVisible()
+  await expect(ben.getByRole('button', { name: 'Lead a class' })).toBeVisible()
   await ben.goto(`${server.address}#room=${mistyped(code)}`)
   await expect(ben.getByRole('heading', { name: `Nobody is in “${mistyped(code)}”. Check the code.` })).toBeVisible()
   await sendCode(ben, `Come in: ${server.address}#room=${code}.`)

@@ -164,7 +164,7 @@ test('a page from the internet that may not use the local network names the perm
     const context = await browser.newContext()
     const tab = new Tab(await context.newPage())
     await tab.page.goto(host.url)
-    await tab.page.getByRole('button', { name: 'Run experiments' }).click()
+    await tab.page.getByRole('button', { name: 'Lab', exact: true }).click()
     await expect(tab.page.getByRole('region', { name: 'Swarm' }).getByText(/allow “Local network” and “Apps on device”/)).toBeVisible()
     await context.grantPermissions(['local-network-access'])
     await expect.poll(async () => (await tab.state()).room.phase).toBe('open')

@@ -23,10 +23,10 @@ async function measure(job: string, estimate: RegExp, start: RegExp, result: str
 }
 
 for (const length of ['Short', 'Full']) {
-  await page.getByRole('button', { name: 'First screen' }).click()
   const estimate = new RegExp(`^${length}: `)
   await page.getByText(estimate).click()
   await measure(`main job, ${length.toLowerCase()}`, estimate, /^Train/, 'Finished')
+  await page.getByRole('button', { name: 'First screen' }).click()
 }
 await page.goto(`${server.url}?simulated=${tabs === 1}&v=8`)
 await page.getByRole('tab', { name: 'Compare' }).click()

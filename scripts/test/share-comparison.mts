@@ -13,7 +13,7 @@ export async function shareComparison(browser: Driven, address: string): Promise
     eventually(`[...document.querySelectorAll('button, label')].some((one) => one.innerText.trim() === '${text}' && !one.click())`)
   await browser.open(address)
   await sees('Many tabs learn together')
-  for (const text of ['Run experiments', 'Compare', 'GT-DSUM', '1', 'Start 2 runs']) await press(text)
+  for (const text of ['Lab', 'Compare', 'GT-DSUM', '1', 'Start 2 runs']) await press(text)
   await sees('2 of 2 runs done')
   // A script's click gives no access to the clipboard.
   await browser.evaluate('void (navigator.clipboard.writeText = async (text) => { window.copied = text })')

@@ -1,15 +1,12 @@
 import { Box, Button, Slider } from '@mantine/core'
-import { BookOpenIcon, ChartSplineIcon, PlayIcon, SquareIcon } from 'lucide-react'
+import { BookOpenIcon, PlayIcon, SquareIcon } from 'lucide-react'
 import { isEmbedded } from '../base/embedded.ts'
-import { Door } from '../base/widgets/Door.tsx'
 import { hasCifar } from '../lab/lessons/edition.ts'
 import { editionOf, storyLesson } from '../lab/lessons/library/index.ts'
 import { openLesson } from '../lab/lessons/visit.ts'
-import { leaveFront } from '../lab/page-actions.ts'
 import { ALPHAS, positionOf, raceConfig } from '../lab/run/race.ts'
 import { Slot } from '../lab/Slot.tsx'
 import { useLab } from '../lab/store.ts'
-import { LessonChoice } from '../lessons/LessonMenu.tsx'
 import { Curves } from './Curves.tsx'
 import { type Asked, askedPictures, useDealt, voiceOf } from './dealt.ts'
 import { useLiveRace, useRecording } from './live-race.ts'
@@ -91,15 +88,7 @@ export default function Front() {
       {!isEmbedded && <MainJob />}
       {!isEmbedded && (
         <nav className="front-doors">
-          <Slot name="firstDoors" />
-          <LessonChoice onOpen={openLesson}>
-            <button type="button">
-              <BookOpenIcon />
-              {words.learn}
-            </button>
-          </LessonChoice>
-          <Slot name="lastDoors" />
-          <Door icon={<ChartSplineIcon />} text={words.experiment} go={leaveFront} />
+          <Slot name="doors" />
         </nav>
       )}
       {!isEmbedded && (

@@ -20,8 +20,6 @@ export const front = {
   result: (together: string, alone: string) => `Pictures named right: together ${together}, alone ${alone}`,
   again: 'Move the slider and race again.',
   story: 'Next: the cure for uneven pictures',
-  learn: 'Take a lesson',
-  experiment: 'Run experiments',
 }
 
 export const mainJobTexts = {

@@ -72,8 +72,7 @@ export interface ExtraPart<Props> {
 export interface Places {
   belowHeader: object
   headerButtons: object
-  firstDoors: object
-  lastDoors: object
+  doors: object
   dialogs: object
   aboveForm: object
   belowForm: object

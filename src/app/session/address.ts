@@ -50,9 +50,11 @@ export function keepAddress({ room, secret }: Pick<UrlState, 'room' | 'secret'>)
       const now = { draft, simulated, lesson, screen }
       const { good, bad } = separateBadFields(draft)
       // What nobody has chosen stays out of the address, so that a copy of it is one more worker.
-      const chosen = isGreeting(draft) ? { draft: {}, simulated: false } : { draft: good }
-      const url = writeUrl(new URL(location.href), { ...now, ...chosen, room, secret })
-      const state: EntryState = { typed: bad, screen, greets: isGreeting(draft) && simulated }
+      const greets = isGreeting(draft) && simulated
+      const chosen = greets ? { draft: {}, simulated: false } : { draft: good }
+      const here = new URL(location.href)
+      const url = screen === 'front' ? here : writeUrl(here, { ...now, ...chosen, room, secret })
+      const state: EntryState = { typed: bad, screen, greets }
       const change = changeBetween(written, now)
       const isSame = change === last.change && Date.now() - last.atMs < SAME_CHANGE_MS
       // Other tabs also change the form, when they start a run or lead a lesson. Going back should not undo what they did.

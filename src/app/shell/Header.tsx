@@ -37,7 +37,7 @@ export function Header() {
   return (
     <header className="top">
       <div className="brand">
-        <HomeButton />
+        {screen === 'front' ? <Logo /> : <HomeButton />}
         <div>
           <Title className="brand-name" ref={heading} tabIndex={-1}>
             {headerTexts.brand}

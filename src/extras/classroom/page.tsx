@@ -41,7 +41,7 @@ export const classroomPage: PageExtra = {
     },
   ],
   parts: {
-    lastDoors: { Content: LeadDoor },
+    doors: { Content: LeadDoor },
     headerButtons: { Content: HeaderCode },
     belowHeader: { Content: lazyOf(classStart, 'CodeBar'), when: ({ room, screen }) => leadsClass(room) && screen !== 'class' },
     dialogs: { Content: lazyOf(() => import('./class/NameDialog.tsx'), 'NameDialog'), when: ({ room }) => isPupilIn(room) },

@@ -85,7 +85,7 @@ export const ownDataPage: PageExtra = {
     { name: 'predictions', label: pageTexts.views.writing, Content: lazy(connected(() => import('./text/Writing.tsx'))), when: showsText },
   ],
   parts: {
-    firstDoors: { Content: () => <Door icon={<UsersRoundIcon />} text={entryTexts.door} go={() => showScreen('teach')} /> },
+    doors: { Content: () => <Door icon={<UsersRoundIcon />} text={entryTexts.door} go={() => showScreen('teach')} /> },
     belowForm: { Content: OwnDataButtons },
     // Own images have their embeddings already.
     runLength: { Content: EmbeddingTime, when: (_, { config }) => modalityOf(config).needsBackbone && !userDataOf(config) },
