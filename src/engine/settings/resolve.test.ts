@@ -120,3 +120,9 @@ it.each([
 ])('fewer bits with %j are refused under their own name', (others) => {
   expect(() => resolve({ ...others, valueBits: 4 }, { frontEnd: 'flags' })).toThrow(/valueBits: got 4; allowed.* 32/)
 })
+
+it('shards may overlap only from version 8 on', () => {
+  const overlapping = { partition: 'own-indices', indices: '[[0, 1], [1, 2]]', batchSize: 1 }
+  expect(resolve(overlapping).config.workers).toBe(2)
+  expect(() => resolve(overlapping, { version: 7 })).toThrow(/indices.*without overlap/)
+})

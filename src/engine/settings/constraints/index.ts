@@ -64,7 +64,7 @@ export function judge<Layered extends Merged>(mergeWithout: (dropped: ReadonlySe
   const refusals = told.flatMap(({ refusal }) => refusal ?? [])
   // A wrong value makes others look unused, so each kind of mistake is only told if there is none of the kinds before it.
   const wrong = [...unknownIn(options.chosen), ...(isLenient(options) ? merged : first).issues]
-  const issues = wrong.length > 0 ? wrong : refusals.length > 0 ? refusals : refusedIn(run, merged)
+  const issues = wrong.length > 0 ? wrong : refusals.length > 0 ? refusals : refusedIn(run, merged, options.edition)
   const notes = told.flatMap(({ note }) => note ?? [])
   return { ...merged, issues, notes, unused, conflicts: [...issues, ...told.flatMap(({ idle }) => idle ?? [])] }
 }
@@ -171,9 +171,9 @@ function unknownIn({ recipe = 'usual', ...chosen }: Values): ConfigIssue[] {
 }
 
 /** Each setting is refused for its first reason. */
-function refusedIn(run: Judged, { values, origins }: Merged): ConfigIssue[] {
+function refusedIn(run: Judged, { values, origins }: Merged, edition: Edition): ConfigIssue[] {
   const reasons = new Map((run.definition.wrong?.(run.algorithm) ?? []).map(({ field, message }) => [field, message]))
-  for (const { subjects, why } of constraints.filter(({ verdict }) => verdict === 'refused')) {
+  for (const { subjects, why } of [...edition.constraints, ...constraints].filter(({ verdict }) => verdict === 'refused')) {
     const path = pathOfName(subjects[0])
     const reason = !reasons.has(path) && why(run)
     // Nobody has given a setting that fewer bits have implied.

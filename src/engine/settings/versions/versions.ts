@@ -4,11 +4,12 @@
  */
 
 import { findAlgorithm, optimizerOf } from '../../algorithms/index.ts'
+import { ownIndicesOf } from '../../data/own-indices.ts'
 import { userDataOf } from '../../modalities/index.ts'
 import { optimizers } from '../../optimizers/index.ts'
 import { differentialPrivacyOf } from '../../protection/privacy.ts'
 import { pathOfName, type Values } from '../chosen.ts'
-import { type Constraint, ignored, inapplicable, tolerated, unlessImages } from '../constraints/row.ts'
+import { type Constraint, ignored, inapplicable, refused, tolerated, unlessImages } from '../constraints/row.ts'
 import { layersLackBatchNorm } from '../constraints/training.ts'
 import { isDrawnAnew } from '../fields/data.ts'
 import type { RunConfig, RunConfigInput } from '../fields/index.ts'
@@ -80,6 +81,11 @@ export const ofVersionFields = [
   tolerated('trainerVersion', (run) => !dependsOnTrainer(run) && 'all versions train this run alike'),
 ]
 
+const noOverlap = refused(
+  'indices',
+  (run) => Boolean(ownIndicesOf(run)?.shared) && 'allowed: shards without overlap, or version 8 of the settings',
+)
+
 export const constraintsUpTo6 = [
   inapplicable(
     ['optimizer', 'compressUpdates'],
@@ -134,7 +140,10 @@ export function editionOf({
     backboneHasRecipe: frontEnd === 'flags' || (!isOld && frontEnd !== 'internal'),
     /** whether another algorithm loses the hyperparameters that a table's recipe has */
     replacesAlgorithm: isOldProgram,
-    constraints: isOld ? constraintsUpTo6.filter(({ verdict }) => !isOldProgram || verdict === 'inapplicable') : [],
+    constraints: [
+      ...(isOld ? constraintsUpTo6.filter(({ verdict }) => !isOldProgram || verdict === 'inapplicable') : []),
+      ...(version < 8 ? [noOverlap] : []),
+    ],
     /** Programs kept settings without a use, a few of which change the last bits. A file keeps them until flags have had their turn. */
     keepsUnused: (row: Constraint) => isOldProgram || frontEnd === 'internal' || (frontEnd === 'file' && !constraintsUpTo6.includes(row)),
     /** In the library's version 5, each worker went through at least 80 images in an epoch. */
