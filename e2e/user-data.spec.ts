@@ -92,10 +92,7 @@ test('a folder of PNG files gives one model in the page, lab simulate, lab run a
   await tab.page.getByLabel('Folder', { exact: true }).setInputFiles(folder)
   await expect(tab.page.getByRole('list', { name: 'Your pictures of light' }).getByRole('listitem')).toHaveCount(10)
   await expect(tab.page.getByText(/Cropped \d+ of 20 images/).first()).toBeVisible()
-  await tab.start(
-    { ...settings, dataset: 'own', classNames: ['dark', 'light'], trainImages: 16, pipelineVersion: 6, imageStatistics: 'auto' },
-    { simulated: true },
-  )
+  await tab.start({ ...settings, dataset: 'own', classNames: ['dark', 'light'], trainImages: 16, pipelineVersion: 6 }, { simulated: true })
   await tab.waitForPhase('finished')
   expect((await tab.summary())?.parametersSha256).toBe(hash)
 })

@@ -116,7 +116,7 @@ it('is as short as possible, and asks for the GPU that a browser has taken by it
   )
   expect(copied(parseRunConfig({ dataset: 'cifar10', model: 'vit' }))).toBe('lab simulate --dataset cifar10 --model vit')
   expect(copied(parseRunConfig({ startFrom: 'photos' }))).toBe('lab simulate --train-images 10000 --test-images 500 --start-from backbone')
-  const names = parseRunConfig({ dataset: 'own', imageStatistics: 'auto', classNames: ['Ana’s', "Bo's $(cat)"] })
+  const names = parseRunConfig({ dataset: 'own', classNames: ['Ana’s', "Bo's $(cat)"] })
   expect(copied(names)).toBe(`lab simulate --dataset folder:PATH --class-names='Ana'"’"'s, Bo'"'"'s $(cat)'`)
 })
 

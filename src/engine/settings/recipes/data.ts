@@ -36,10 +36,15 @@ export const dataRecipe: Stage = (input) => {
 export const ownImages: Stage = ({ run, chosen, data, edition, frontEnd }) => {
   if (run.dataset !== 'own' || !edition.keepsImageFormat || frontEnd === 'internal' || isComplete(chosen)) return []
   const [side] = importedInputOf(run.layers) ?? []
-  const isTrained = usesBackbone(run) || run.whitening || (hasTrainedStart(run) && chosen.startFrom !== 'scratch')
+  const isTrained = usesBackbone(run) || (hasTrainedStart(run) && chosen.startFrom !== 'scratch')
   return [
     side !== undefined && { origin: 'model', values: { pictureSize: Math.max(MIN_IMAGE_SIZE, Math.min(side, MAX_IMAGE_SIZE)) } },
-    !isTrained && !differentialPrivacyOf(run) && !readsAsIn5(run) && layer({ imageStatistics: data?.imageStatistics ?? 'auto' }),
+    // Commands of earlier releases that name no model must keep their results.
+    run.model !== 'cnn-tiny' &&
+      !isTrained &&
+      !differentialPrivacyOf(run) &&
+      !readsAsIn5(run) &&
+      layer({ imageStatistics: data?.imageStatistics ?? 'auto' }),
   ]
 }
 

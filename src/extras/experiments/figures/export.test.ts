@@ -148,7 +148,6 @@ it('notebooks are valid, and have the settings, the command, the metrics and the
   const config = parseRunConfig({
     algorithm: { id: 'gt-dsum' },
     dataset: 'own',
-    imageStatistics: 'auto',
     classNames: ['"cat"', "Ana's dog"],
   })
   const single = notebookOfRun(

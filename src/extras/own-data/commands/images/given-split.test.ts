@@ -45,7 +45,7 @@ function sidesOf({ shards, config }: Pick<Awaited<ReturnType<typeof preparedBy>>
 it.each(['pets', 'saved', 'saved/mnist'])('the split of %s is kept', async (place) => {
   const run = await preparedBy({ ...flags, dataset: `folder:${root}/${place}` })
   expect(sidesOf(run)).toMatchObject({ allLearned: of('train'), allTested: of('test') })
-  expect(storedConfig(run.config)).toMatchObject({ version: 8, pipelineVersion: 7, trainImages: 20 })
+  expect(storedConfig(run.config)).toMatchObject({ version: 7, pipelineVersion: 7, trainImages: 20 })
   expect(run.config.classNames).toEqual(place === 'pets' ? ['cat', 'dog'] : ['0', '1'])
   expect(run.notes.join()).toMatch(/20 images of train to train, and 6 images of test to test; 4 images of val(idation)? are not used/i)
 })

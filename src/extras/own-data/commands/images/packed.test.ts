@@ -38,7 +38,7 @@ function valuesOf(images: number[], axes: string): number[] {
   return from({}, [...axes])
 }
 const labelsOf = (images: number[]) => images.map((image) => image % 3)
-const inOrder = { partition: 'own-indices', indices: JSON.stringify([train]) }
+const inOrder = { model: 'logistic', partition: 'own-indices', indices: JSON.stringify([train]) }
 
 /** Checks that a run has exactly these images in the order of their files, with `train` to train and `test` to test. */
 function expectImages({ sides: [sides], config }: Awaited<ReturnType<typeof read>>, isGray = false, names = ['0', '1', '2']) {
@@ -122,8 +122,14 @@ describe('.npz', () => {
     expect([...shards[0].images.subarray(0, 150)]).toEqual(valuesOf(train, 'NHW'))
     // 71 / 255, and the root of 100 · 35 / 12 + 400 · 2 + 9 · 2 over 255
     expect(config.imageStatistics).toBe('0.2784/0.1306')
-    const others: Record<string, string>[] = [{ defaults: '7' }, { model: 'cnn' }, { privacy: 'noise', algorithm: 'fedavg' }]
-    for (const flags of others) expect((await read(gray, { workers: '1', ...flags })).config.imageStatistics).toBe('cifar10')
+    const others: Record<string, string>[] = [
+      { defaults: '7' },
+      { model: 'cnn' },
+      { model: 'cnn-tiny' },
+      { privacy: 'noise', algorithm: 'fedavg' },
+    ]
+    for (const flags of others)
+      expect((await read(gray, { workers: '1', model: 'logistic', ...flags })).config.imageStatistics).toBe('cifar10')
     const colored = await read(
       keras((images) => bytes(images, 'NHWC')),
       { ...inOrder, imageStatistics: '0.5/0.5' },
