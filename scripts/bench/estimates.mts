@@ -1,9 +1,9 @@
 // Compares the times that the page names with those that its runs take, from the click to the result. All run in one fresh profile, in this order.
-//   npx tsx scripts/bench/estimates.mts [--tabs 1]
+//   npx tsx scripts/bench/estimates.mts [--tabs 1] [--short]
 
 import { beginTable, openLab, readFlags } from '../harness.mts'
 
-const [{ tabs }] = readFlags({ tabs: 1 })
+const [{ tabs, short }] = readFlags({ tabs: 1, short: false })
 const { server, browser, end } = await openLab()
 const context = await browser.newContext()
 context.setDefaultTimeout(2 * 3_600_000)
@@ -22,7 +22,7 @@ async function measure(job: string, estimate: RegExp, start: RegExp, result: str
   printRow(job, named, taken.toFixed(0), (named / taken).toFixed(2))
 }
 
-for (const length of ['Short', 'Full']) {
+for (const length of short ? ['Short'] : ['Short', 'Full']) {
   const estimate = new RegExp(`^${length}: `)
   await page.getByText(estimate).click()
   await measure(`main job, ${length.toLowerCase()}`, estimate, /^Train/, 'Finished')
