@@ -238,9 +238,13 @@ export function namesAmong(configs: readonly RunConfig[]): string[] {
       named.flatMap(({ path, fields, values }) => (fields[i] ? valueText(path, fields[i].value, values) : [])).join(', '),
     )
   const placeOf = ({ path }: Field) => (path === 'algorithm.id' ? 0 : path === 'seed' ? 2 : 1)
+  // Finding the choices of a run with a recipe takes a tenth of a second, so two runs that differ stand for all.
+  const twoWith = ({ fields, values }: Field) =>
+    [...new Set(values)].slice(0, 2).map((value) => configs[fields.findIndex((one) => one?.value === value)])
   const named = differing.filter(
-    ({ path }) =>
-      ofJob.includes(path) || (!ofLooking.has(path) && !ofMachines.has(path) && path !== 'compressUpdates' && isChosenIn(configs, path)),
+    ({ path }, i) =>
+      ofJob.includes(path) ||
+      (!ofLooking.has(path) && !ofMachines.has(path) && path !== 'compressUpdates' && isChosenIn(twoWith(differing[i]), path)),
   )
   // Any other setting is named only if it tells more runs apart.
   for (const field of differing) if (new Set(namesBy([...named, field])).size > new Set(namesBy(named)).size) named.push(field)
