@@ -73,6 +73,7 @@ export function resultTable(summary: RunSummary): string {
     ...clientLines(summary),
     ...longestWait(summary),
     ...(summary.relativeCommunicationCost === null ? [] : [`relative communication cost ${percent(summary.relativeCommunicationCost)}`]),
+    ...(summary.relativeUnicastCost ? [`  counting a broadcast once for each worker: ${percent(summary.relativeUnicastCost)}`] : []),
     ...(summary.epsilon === null
       ? []
       : [

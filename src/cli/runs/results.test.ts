@@ -53,7 +53,10 @@ describe('the summary', () => {
     const withServer = { ...facts, config: parseRunConfig({ workers: 2, algorithm: { id: 'gmc' } }) }
     // (2 workers x 20 up + 30 down) / ((2 + 1) x 100 parameters x 2 steps)
     expect(summarize(withServer, 'finished', events).relativeCommunicationCost).toBe(70 / 600)
+    // (2 x 20 up + 2 x 30 down) / (2 x 2 workers x 100 parameters x 2 steps)
+    expect(summarize(withServer, 'finished', events).relativeUnicastCost).toBe(100 / 800)
     expect(summary.relativeCommunicationCost).toBeNull()
+    expect(summary).not.toHaveProperty('relativeUnicastCost')
   })
 
   it('says null for what there is none of yet', () => {

@@ -87,6 +87,8 @@ export interface RunSummary {
    * of uncompressed DMSGD. An index-value pair counts as two values, and a broadcast counts once. Null for gossip, with clients, and unless the run has finished.
    */
   relativeCommunicationCost: number | null
+  /** The paper's prose also allows counting a broadcast once for each worker, against 2 N D T. Absent where the above is null, and in older files. */
+  relativeUnicastCost?: number
   /**
    * Differential privacy: the most that the run can have revealed about one image (engine/protection/accountant.ts). Null without noise. With too little
    * noise it is Infinity, which JSON writes as null too.
@@ -195,7 +197,7 @@ export function summarize(
     refused: refusals(events),
     sentBytes,
     // Gossip takes a global average when workers come or go, which does not give it a server.
-    relativeCommunicationCost: hasClients(config) || isGossipOnly ? null : relativeCommunicationCost(finished, backends.length),
+    ...relativeCosts(hasClients(config) || isGossipOnly ? [] : finished, backends.length),
     epsilon: budget?.epsilon ?? null,
     ...(budget && { privacy: { rho: budget.rho, isPublic: budget.isPublic } }),
     wallSeconds: events.reduce((most, event) => ('seconds' in event ? Math.max(most, event.seconds) : most), 0),
@@ -225,9 +227,10 @@ function sentUpTo(step: StepEvent | undefined): SummedBytes {
   }
 }
 
-function relativeCommunicationCost(finished: FinishedEvent[], workers: number): number | null {
+function relativeCosts(finished: FinishedEvent[], workers: number): Pick<RunSummary, 'relativeCommunicationCost' | 'relativeUnicastCost'> {
   const [first] = finished
-  if (!first || first.serverScalars.down === 0) return null
+  if (!first || first.serverScalars.down === 0) return { relativeCommunicationCost: null }
   const up = sum(finished.map((event) => event.serverScalars.up))
-  return (up + first.serverScalars.down) / ((workers + 1) * first.parameters * first.steps)
+  const costWith = (copies: number) => (up + copies * first.serverScalars.down) / ((workers + copies) * first.parameters * first.steps)
+  return { relativeCommunicationCost: costWith(1), relativeUnicastCost: costWith(workers) }
 }

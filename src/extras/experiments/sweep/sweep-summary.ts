@@ -63,6 +63,7 @@ export const runRecordSchema = z.object({
   sentBytes: z.object({ payload: size, framing: size, control: size }).nullable(),
   /** Only for algorithms with global averages. */
   relativeCommunicationCost: size.optional(),
+  relativeUnicastCost: size.optional(),
   parametersSha256: z.string().nullable(),
   curve: z.array(evaluationSchema),
 })

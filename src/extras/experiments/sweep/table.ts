@@ -66,7 +66,7 @@ export function pairedDifference(runs: readonly RunRecord[], others: readonly Ru
 
 /** What a sweep keeps of a run, from its summary and the evaluations of its averaged model. */
 export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRecord, 'key' | 'purpose' | 'settings' | 'machine'> {
-  const { steps, wallSeconds, accuracy, consensusDistance, parametersSha256, relativeCommunicationCost } = summary
+  const { steps, wallSeconds, accuracy, consensusDistance, parametersSha256, relativeCommunicationCost, relativeUnicastCost } = summary
   // With clients, this is what they would send to a server.
   const clientBytes = summary.clientBytes ?? null
   const { payload, framing, control } = clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
@@ -81,7 +81,7 @@ export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRec
     ...(summary.regression && { r2: summary.regression.r2 }),
     consensusDistance,
     sentBytes: { payload, framing, control },
-    ...(typeof relativeCommunicationCost === 'number' && { relativeCommunicationCost }),
+    ...(typeof relativeCommunicationCost === 'number' && { relativeCommunicationCost, relativeUnicastCost }),
     parametersSha256,
     curve: clientBytes === null ? curve : sentByClients(curve, clientBytes, steps),
   }
