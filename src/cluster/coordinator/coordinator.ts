@@ -340,8 +340,8 @@ export class RunCoordinator implements Run {
       this.metrics.reset()
       this.history.begin(run?.run, run?.phase === 'running' || run?.phase === 'paused')
     }
-    // With a new roster, all rounds begin again anyway.
-    if (run?.roster.number !== before?.roster.number) this.cut = false
+    // With a new run or roster, all rounds begin again anyway.
+    if (run?.run !== before?.run || run?.roster.number !== before?.roster.number) this.cut = false
     if (run?.roster !== before?.roster || run?.coming !== before?.coming || run?.phase !== before?.phase) this.room.meet(this.partners())
     const worker = run ? workerOf(run, this.room.selfId) : -1
     if (run && worker >= 0 && run.workers !== before?.workers)

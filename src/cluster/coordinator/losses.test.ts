@@ -127,6 +127,16 @@ describe('a new view of the same workers', () => {
     }
   })
 
+  it('is not made in the next run for a partner that left after the last one', async () => {
+    const [a, b, c] = await world.running(3)
+    for (const page of [a, b, c]) page.finish()
+    await world.settle()
+    await world.leave(c)
+    await world.start(a)
+    await world.allReady([a, b])
+    expect(a.state).toMatchObject({ phase: 'running', roster: { number: 1, members: [a.id, b.id] } })
+  })
+
   it('is made when a connection between two was lost and is back: what was under way is lost', async () => {
     const [, b, c, d] = await world.running(4)
     world.rooms.network.sever(c.id, d.id)
