@@ -9,7 +9,8 @@ import { globSync } from 'tinyglobby'
 import { tsImport } from 'tsx/esm/api'
 import { build, defineConfig, type Plugin, type Rolldown } from 'vite'
 import { libraryFiles } from './scripts/bundle-library.mts'
-import { manualFiles } from './scripts/render-manual.mts'
+import { allHeadings } from './scripts/manual/pages.mts'
+import { MANUAL_INDEX } from './src/app/base/site.ts'
 import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
 import { plainRoot } from './src/cli/system/paths.ts'
 
@@ -56,6 +57,7 @@ function staticHostFiles(): Plugin {
       this.emitFile({ type: 'asset', fileName: '.nojekyll', source: '' })
       const settings = existsSync('tabswarm.json') ? await readFile('tabswarm.json') : `${JSON.stringify(staticHostSettings, null, 2)}\n`
       this.emitFile({ type: 'asset', fileName: 'tabswarm.json', source: settings })
+      this.emitFile({ type: 'asset', fileName: MANUAL_INDEX, source: JSON.stringify(allHeadings()) })
       // The example of an article is copied as it is, so that people can read and take its source.
       for (const fileName of ['examples/article.html', 'examples/article.js'])
         this.emitFile({ type: 'asset', fileName, source: await readFile(fileName) })
@@ -227,16 +229,6 @@ function library(): Plugin {
   }
 }
 
-function manual(): Plugin {
-  return {
-    name: 'tabswarm-manual',
-    apply: 'build',
-    generateBundle() {
-      for (const [fileName, source] of Object.entries(manualFiles())) this.emitFile({ type: 'asset', fileName, source })
-    },
-  }
-}
-
 /** What only the training worker imports, or a page that is given an archive or a table. */
 export const workerPackages = [
   'comlink',
@@ -308,7 +300,6 @@ export default defineConfig({
     mantineStyles(),
     classifierPage(),
     library(),
-    manual(),
     compressedFiles(),
   ],
   // Prepared data sets (hundreds of megabytes) are served as they are, never copied into the build, except for the lab's own.

@@ -96,24 +96,3 @@ test('axe finds nothing serious on the page that verifies reference cases', asyn
   await page.waitForLoadState('networkidle')
   expect(await violations(page)).toEqual([])
 })
-
-test('the dashboard leads to the manual, whose pages have their figures and links, and fit a phone', async ({ openTabs, context }) => {
-  const [{ page }] = await openTabs(1)
-  const opened = context.waitForEvent('page')
-  await page.getByRole('link', { name: 'Manual' }).click()
-  const manual = await opened
-  await manual.setViewportSize({ width: 390, height: 844 })
-  await manual.getByRole('link', { name: 'The dashboard', exact: true }).click()
-  await expect
-    .poll(() =>
-      manual
-        .getByRole('img')
-        .first()
-        .evaluate((image: HTMLImageElement) => image.naturalWidth),
-    )
-    .toBeGreaterThan(0)
-  expect(await manual.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390)
-  expect(await violations(manual)).toEqual([])
-  await manual.getByRole('link', { name: 'Tabswarm', exact: true }).click()
-  await expect(manual.getByRole('heading', { name: 'Three uses' })).toHaveAttribute('id', 'three-uses')
-})

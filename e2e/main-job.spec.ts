@@ -28,6 +28,7 @@ for (const { model, option } of [
     await choose(page, 'Model', option)
     await expect(page.getByRole('radio', { name: 'Short' })).toBeChecked()
     await expect(page.getByText(/^This run takes about \d+ (seconds|minutes|hours) on this device’s CPU/)).toBeVisible()
+    await expect(page.locator('.field:has([name=alpha])')).toContainText(/\d\.\d classes/)
     await page.getByText(/^Full/).click()
     await expect(banner(page)).toContainText(`${(10 * config.steps).toLocaleString('en')} steps`)
     await page.getByText('Short', { exact: true }).click()

@@ -17,7 +17,8 @@ test('on a phone, the untouched first screen names the time, and a copy of its a
 test('every page has the same navigation, which leads to the lessons', async ({ page, server }) => {
   const pages = page.getByRole('navigation', { name: 'Pages' })
   for (const name of ['index', 'quadratic', 'sweep', 'device', 'reconstruction', 'verify', 'classifier', 'manual/docs/index']) {
-    await page.goto(`${server.url}${name}.html`)
+    // The manual's first request waits for its build.
+    await page.goto(`${server.url}${name}.html`, { timeout: 300_000 })
     await expect(pages, name).toHaveText(/^\s*Lab\s*Playground\s*Lessons\s*Manual\s*$/)
     await expect(page.getByRole('heading', { level: 1 }), name).toBeVisible()
   }

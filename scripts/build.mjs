@@ -1,10 +1,16 @@
-// `npm run build`. Vite itself would empty `dist` first, under a server that may be running, so without flags this builds as `npm start` does.
+// `npm run build`: the lab with its manual. Vite itself would empty `dist` first, under a server that may be running, so without flags this builds as
+// `npm start` does.
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
-import { projectFolder, runScript, setUp } from './setup.mjs'
+import { parseArgs } from 'node:util'
+import { addManual, projectFolder, runScript, setUp } from './setup.mjs'
 
 const flags = process.argv.slice(2)
+const { outDir = 'dist', help } = parseArgs({ options: { outDir: { type: 'string' }, help: { type: 'boolean', short: 'h' } }, strict: false }).values
 const vite = path.join(projectFolder, 'node_modules/vite/bin/vite.js')
 
-if (flags.length === 0) await runScript(() => setUp({ build: true }))
-else process.exitCode = spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit' }).status ?? 1
+await runScript(async () => {
+  if (flags.length === 0) return setUp({ build: true, manual: true })
+  process.exitCode = spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit' }).status ?? 1
+  if (process.exitCode === 0 && !help) await addManual(outDir, console.log)
+})

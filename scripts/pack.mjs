@@ -26,7 +26,7 @@ const leftOut = [
 ]
 
 await runScript(async () => {
-  await setUp({ build: true, stream: process.stderr })
+  await setUp({ build: true, manual: true, stream: process.stderr })
   rmSync(lib, { recursive: true, force: true })
   const { metafile } = await bundleLab({
     outdir: lib,

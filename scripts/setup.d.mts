@@ -3,8 +3,12 @@ export declare function setUp(wanted: {
   packages?: boolean
   chromium?: boolean
   build?: boolean
+  /** whether the build gets a copy of the manual */
+  manual?: boolean
   stream?: NodeJS.WriteStream
 }): Promise<{ chromium: string | null }>
+/** Builds the manual, unless it is ready, and resolves with its folder. */
+export declare function buildManual(): Promise<string>
 /** Whether this user may write this file or folder, or create it. */
 export declare function canWrite(place: string): boolean
 /** An error that the user can fix. */

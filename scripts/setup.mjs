@@ -29,10 +29,10 @@ const OLDEST_NODE = [20, 19]
 
 /**
  * Prepares everything that is true in `wanted`, unless it is ready already.
- * @param {{ packages?: boolean, chromium?: boolean, build?: boolean, stream?: NodeJS.WriteStream }} wanted
+ * @param {{ packages?: boolean, chromium?: boolean, build?: boolean, manual?: boolean, stream?: NodeJS.WriteStream }} wanted
  * @returns {Promise<{ chromium: string | null }>}
  */
-export async function setUp({ packages = true, chromium = false, build = false, stream = process.stdout } = {}) {
+export async function setUp({ packages = true, chromium = false, build = false, manual = false, stream = process.stdout } = {}) {
   const say = (line) => stream.write(`set-up: ${line}\n`)
   checkNode()
   if (packages) {
@@ -43,7 +43,8 @@ export async function setUp({ packages = true, chromium = false, build = false, 
     await Promise.all([compileKernels(say), prepareSpeeches(say)])
   }
   const executable = chromium ? findBrowser(say) : null
-  if (build) await buildLab(say)
+  if (build) await buildLab(say, manual)
+  if (manual) await addManual((await import('./places.mjs')).placeFor('dist'), say)
   return { chromium: executable }
 }
 
@@ -189,14 +190,17 @@ function findBrowser(say) {
   }
 }
 
-async function buildLab(say) {
+const stampOf = (folder) => path.join(folder, '.tabswarm-build')
+
+/** @param {boolean} isChanged whether files are added to the build afterwards, so that it cannot be another user's */
+async function buildLab(say, isChanged) {
   const wanted = sourcesHash()
-  const stampOf = (folder) => path.join(folder, '.tabswarm-build')
   const { FORMER_ASSETS, link, placeFor } = await import('./places.mjs')
   const built = placeFor('dist')
+  if (isChanged && !canWrite(built)) rmSync(built, { force: true })
   if (readOr(stampOf(built), '') === wanted) return
   // Somebody else has built it.
-  if (readOr(stampOf(inProject('dist')), '') === wanted) {
+  if (!isChanged && readOr(stampOf(inProject('dist')), '') === wanted) {
     rmSync(built, { recursive: true, force: true })
     return link('dist')
   }
@@ -216,6 +220,45 @@ async function buildLab(say) {
     rmSync(aside, { recursive: true, force: true })
   }
 }
+
+/** Builds the manual, unless it is ready, and returns its folder. */
+export async function buildManual(say = () => {}) {
+  const cache = (await import('./places.mjs')).placeFor('.cache')
+  const [built, aside] = ['manual', `manual-${process.pid}`].map((name) => path.join(cache, name))
+  const wanted = hashOf([...manualSources(), inProject('package-lock.json')])
+  const isReady = () => readOr(stampOf(built), '') === wanted
+  if (isReady()) return built
+  say('building the manual: vitepress build')
+  try {
+    await run(process.execPath, ['--import', 'tsx', 'scripts/manual/build.mts', aside], 'The manual could not be built.', 'pipe')
+    // Another process may have been faster, and be serving it.
+    if (isReady()) return built
+    const fresh = path.join(aside, '.vitepress/dist')
+    writeFileSync(stampOf(fresh), wanted)
+    rmSync(built, { recursive: true, force: true })
+    renameSync(fresh, built)
+    return built
+  } finally {
+    rmSync(aside, { recursive: true, force: true })
+  }
+}
+
+/** Copies the manual into a build of the lab, for hosts and packages that cannot build it. */
+export async function addManual(lab, say) {
+  const place = path.join(lab, 'manual')
+  const built = await buildManual(say)
+  if (readOr(stampOf(place), '') === readOr(stampOf(built))) return
+  // The stamp comes last, so that an interrupted copy is made again.
+  cpSync(built, place, { recursive: true, filter: (file) => file !== stampOf(built) })
+  cpSync(stampOf(built), stampOf(place))
+}
+
+const manualSources = () =>
+  [
+    ...['docs', 'scripts/manual'].flatMap((folder) => filesIn(inProject(folder))),
+    ...readdirSync(projectFolder).flatMap((name) => (name.endsWith('.md') ? inProject(name) : [])),
+    ...['app/base/site.ts', 'app/base/widgets/Logo.tsx', 'extras/models/tabswarm_export.py'].map((file) => inProject('src', file)),
+  ].filter((file) => existsSync(file))
 
 /**
  * Puts a finished build in the place of the one before, which a server may be serving. Its assets move to `former` for a day, because pages that are
@@ -239,21 +282,21 @@ export const configFlags = () => (canWrite(inProject('node_modules')) ? [] : ['-
 /** A hash of all files from which the lab is built. */
 function sourcesHash() {
   const ours = filesIn(inProject('src')).filter((file) => !/\.test\.tsx?$/.test(file) && !isForCommands(file))
-  const pages = readdirSync(projectFolder).filter((name) => /\.(html|md)$/.test(name))
+  const pages = readdirSync(projectFolder).filter((name) => name.endsWith('.html'))
   const copied = ['tabswarm.json', 'examples/article.html', 'examples/article.js']
   const others = [
     ...pages,
     ...copied,
     'vite.config.ts',
     'scripts/bundle-library.mts',
-    'scripts/render-manual.mts',
     'package-lock.json',
     'src/cli/server/headers.ts',
     'public/datasets/speeches/manifest.json',
   ]
   return hashOf([
     ...ours,
-    ...['docs', 'records'].flatMap((folder) => filesIn(inProject(folder))),
+    ...filesIn(inProject('records')),
+    ...manualSources(),
     ...others.map((file) => inProject(file)).filter((file) => existsSync(file)),
   ])
 }
@@ -279,15 +322,15 @@ export function hashOf(files) {
   return hash.digest('hex')
 }
 
-/** Runs a command. What it prints besides warnings is only shown if it fails. */
-function run(command, args, failure) {
+/** Runs a command. What it prints is only shown if it fails, except on stderr, unless that is piped too. */
+function run(command, args, failure, stderr = 2) {
   return new Promise((resolve, reject) => {
-    const options = { cwd: projectFolder, stdio: ['ignore', 'pipe', 2] }
+    const options = { cwd: projectFolder, stdio: ['ignore', 'pipe', stderr] }
     // On Windows, npm is a script for the shell, and Node warns of separate arguments for a shell (DEP0190).
     const needsShell = process.platform === 'win32' && command === 'npm'
     const child = needsShell ? spawn([command, ...args].join(' '), { ...options, shell: true }) : spawn(command, args, options)
     let printed = ''
-    child.stdout.on('data', (text) => {
+    for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text) => {
       printed += text
     })
     const fail = (why) => {

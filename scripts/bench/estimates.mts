@@ -9,7 +9,7 @@ const context = await browser.newContext()
 context.setDefaultTimeout(2 * 3_600_000)
 for (let tab = 0; tab < tabs; tab++) await (await context.newPage()).goto(server.url)
 const [page] = context.pages()
-const printRow = beginTable('job', 'named, in seconds', 'taken', 'ratio')
+const printRow = beginTable('job', 'named, in seconds', 'taken', 'ratio', 'last accuracy', 'its hash')
 
 async function measure(job: string, estimate: RegExp, start: RegExp, result: string): Promise<void> {
   const [, count, unit] = /about (\d+) (\w)/.exec(String(await page.getByText(estimate).textContent())) ?? []
@@ -19,7 +19,8 @@ async function measure(job: string, estimate: RegExp, start: RegExp, result: str
   await page.getByRole('button', { name: 'Stop' }).waitFor()
   await page.getByText(result, { exact: true }).waitFor()
   const taken = (performance.now() - beganMs) / 1_000
-  printRow(job, named, taken.toFixed(0), (named / taken).toFixed(2))
+  const last = await page.evaluate(() => window.lab.summary())
+  printRow(job, named, taken.toFixed(0), (named / taken).toFixed(2), String(last?.accuracy?.averaged), String(last?.parametersSha256))
 }
 
 for (const length of short ? ['Short'] : ['Short', 'Full']) {
@@ -28,6 +29,7 @@ for (const length of short ? ['Short'] : ['Short', 'Full']) {
   await measure(`main job, ${length.toLowerCase()}`, estimate, /^Train/, 'Finished')
   await page.getByRole('button', { name: 'First screen' }).click()
 }
+if (short) printRow('main job, full', String(await page.getByText(/^Full: /).textContent()), 'not run')
 await page.goto(`${server.url}?simulated=${tabs === 1}&v=8`)
 await page.getByRole('tab', { name: 'Compare' }).click()
 for (const label of ['GT-DSUM', '5']) await page.getByRole('region', { name: 'New comparison' }).getByText(label, { exact: true }).click()

@@ -1,7 +1,7 @@
 // The links of the README and the manual lead somewhere, and so do the references to the manual in the source.
+import { headingsOf, movedPages, proseOf } from '../manual/pages.mts'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { slug } from 'github-slugger'
 import { expect, it } from 'vitest'
 import { parseRunConfig } from '../../src/engine/index.ts'
 import { resultFiles } from '../tools/headlines.mts'
@@ -17,9 +17,7 @@ const filesIn = (folder, ending) =>
 const manual = filesIn('docs', /\.md$/)
 const extras = filesIn('src/extras', /^[\w-]+.README\.md$/)
 const pages = [...readdirSync(root).filter((name) => name.endsWith('.md')), ...manual, ...extras, 'public/datasets/README.md']
-const proseOf = (page) => read(page).replaceAll(/^```.*?^```/gms, '')
-
-const anchorsOf = (page) => [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => slug(heading))
+const isDead = ({ file, anchor }) => !existsSync(path.join(root, file)) || (anchor && !headingsOf(file).some(({ id }) => id === anchor))
 
 /** The links of a page within the project, each as a path from the root and an anchor. */
 const linksOf = (page) =>
@@ -29,8 +27,12 @@ const linksOf = (page) =>
   }))
 
 it.each(pages)('all links of %s lead to a file and a heading', (page) => {
-  const isDead = ({ file, anchor }) => !existsSync(path.join(root, file)) || (anchor && !anchorsOf(file).includes(anchor))
   expect(linksOf(page).filter(isDead)).toEqual([])
+})
+
+it('every earlier address leads to a heading', () => {
+  const targets = Object.values(movedPages).map((to) => to.split('#'))
+  expect(targets.filter(([page, anchor]) => isDead({ file: `docs/${page}.md`, anchor }))).toEqual([])
 })
 
 it('the index of the manual links to every page', () => {

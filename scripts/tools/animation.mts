@@ -1,4 +1,5 @@
-// Makes the README's animation: a time lapse of the short main job in four real tabs.
+// Makes the README's animation: a time lapse of the short main job in four real tabs. The figures of docs/concepts.md come from the same run,
+// and from the playground.
 //   npx tsx scripts/tools/animation.mts
 
 import path from 'node:path'
@@ -9,6 +10,7 @@ import { sleep } from '../../src/engine/index.ts'
 import { openLab } from '../harness.mts'
 
 const STEPS_A_FRAME = 4
+const figure = (name: string) => path.join(projectFolder, 'docs/figures', name)
 const lab = await openLab()
 const cluster = await openCluster(lab.browser, { tabs: 4 })
 const [page] = cluster.pages
@@ -20,6 +22,25 @@ await sleep(3_000)
 frames.push(await page.screenshot())
 await sharp(frames, { join: { animated: true } })
   .gif({ delay: frames.map((_, i) => (i === frames.length - 1 ? 3_000 : 330)), dither: 0, interFrameMaxError: 6, effort: 3 })
-  .toFile(path.join(projectFolder, 'docs/figures/dashboard.gif'))
+  .toFile(figure('dashboard.gif'))
+
+const save = async (name: string, selector: string) =>
+  sharp(await page.locator(selector).screenshot())
+    .png({ palette: true })
+    .toFile(figure(`concept-${name}.png`))
+await save('swarm', '.card.swarm')
+await save('pull', '.card:has(.pull)')
+await page.setViewportSize({ width: 1150, height: 900 })
+await page.goto(new URL('?recipe=cifar10-resnet20&simulated=true&v=8', page.url()).href)
+await page.locator('.card.shards').scrollIntoViewIfNeeded()
+await sleep(3_000)
+await save('shards', '.card.shards')
+await page.setViewportSize({ width: 960, height: 800 })
+await page.goto(new URL('quadratic.html', page.url()).href)
+for (const [name, preset] of Object.entries({ momentum: 'Averaged momentum', compression: 'Compressed momentum' })) {
+  await page.getByText(preset, { exact: true }).click()
+  await sleep(2_000)
+  await save(name, '.playground-sides')
+}
 await cluster.close()
 await lab.end()

@@ -5,13 +5,13 @@ import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
 import { figureOf, methodsOf } from '../../src/extras/experiments/figures/methods.ts'
 import { markdownTable } from '../../src/library/index.ts'
-import { megabytes, percent, storedSweep } from './main-models.mts'
+import { megabytes, storedSweep } from './main-models.mts'
 
 const summary = storedSweep('gmc-resnet20-full')
 
 const percentAsPublished = (fraction?: number | null) => `${(100 * Number(fraction)).toFixed(2)} %`
 
-export const gmcRows = methodsOf(summary).flatMap(({ config, runs }) =>
+const gmcRows = methodsOf(summary).flatMap(({ config, runs }) =>
   runs.map((run) => ({ config, run, paper: publishedRows[String(run.settings.algorithm)] })),
 )
 
@@ -23,20 +23,6 @@ export function gmcTable(): string {
     megabytes([Number(run.sentBytes?.payload)]),
   ])
   return markdownTable(['algorithm', 'rate', 'accuracy', 'published', 'RCC', 'published', 'sent by all'], rows, { isAligned: false })
-}
-
-export function gmcTrials(): string {
-  const trials = summary.runs.filter(({ purpose }) => purpose === 'trial')
-  const rates = [...new Set(trials.map(({ settings }) => Number(settings.learningRate)))].sort((a, b) => a - b)
-  const rows = Object.entries(publishedRows).map(([algorithm, { name }]) => {
-    const cells = rates.map((rate) => {
-      const trial = trials.find(({ settings }) => settings.algorithm === algorithm && settings.learningRate === rate)
-      if (!trial) return ''
-      return trial.diverged ? 'diverged' : percent([Number(trial.accuracy?.averaged)])
-    })
-    return [name, ...cells]
-  })
-  return markdownTable(['learning rate', ...rates.map(String)], rows, { isAligned: false })
 }
 
 export function gmcCurves(): string {

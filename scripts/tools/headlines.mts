@@ -5,78 +5,41 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
 import { projectFolder } from '../../src/cli/system/paths.ts'
-import { readRecord } from '../../src/extras/experiments/leaderboard/record.ts'
-import type { SweepSummary } from '../../src/extras/experiments/sweep/sweep-summary.ts'
+import { recordsPage } from '../../src/extras/experiments/commands/records.ts'
 import { markdownTable } from '../../src/library/index.ts'
-import { gmcCurves, gmcRows, gmcTable, gmcTrials } from './gmc-table.mts'
+import { gmcCurves, gmcTable } from './gmc-table.mts'
 import { algorithmTable, bytesFigure, megabytes, percent, rowsOf } from './main-models.mts'
+import { trackingTable } from './tracking-table.mts'
 import { workersFigure, workersTable } from './workers.mts'
 
-interface Run {
-  steps: number
-  accuracy: number
-  bytes: number
-  seconds?: number
-}
-
-const CIFAR_IMAGES = 50_000
 const read = (file: string) => readFileSync(path.join(projectFolder, file), 'utf8')
 const linesOf = (name: string): Record<string, string>[] => parse(read(`docs/results/${name}.csv`), { columns: true })
+const leaderboard = await recordsPage(path.join(projectFolder, 'records'))
 
-const ofRecipe = (name: string): Run[] =>
-  linesOf('main-job')
-    .filter(({ recipe }) => recipe === name)
-    .map((run) => ({ steps: Number(run.steps), accuracy: Number(run.testAccuracy), bytes: Number(run.payloadBytes) }))
-
-const ofSweep = ({ steps, accuracy, sentBytes }: SweepSummary['runs'][number]): Run => ({
-  steps,
-  accuracy: Number(accuracy?.averaged),
-  bytes: Number(sentBytes?.payload),
-})
-
-function endOfCurve(name: string): Run {
-  const { step, averagedAccuracy, payloadBytes, seconds } = linesOf(name).at(-1) ?? {}
-  return { steps: Number(step), accuracy: Number(averagedAccuracy), bytes: Number(payloadBytes), seconds: Number(seconds) }
-}
-
-const epochsText = (epochs: number) => String(Number(epochs.toFixed(epochs < 10 ? 1 : 0)))
-
-const row = (model: string, algorithm: string, [workers, batchSize]: number[], runs: Run[], { seconds } = runs[0]) => [
-  model,
-  algorithm,
-  String(workers),
-  epochsText((runs[0].steps * workers * batchSize) / CIFAR_IMAGES),
-  String(runs.length),
-  percent(runs.map(({ accuracy }) => accuracy)),
-  megabytes(runs.map(({ bytes }) => bytes)),
-  seconds ? `${Math.round(seconds / 60)} min` : '',
+/** @param runs the accuracy of each seed, and the bytes of one worker */
+const row = (model: string, section: string, algorithm: string, workers: number, epochs: number, runs: unknown[][]) => [
+  `[${model}](docs/cifar10.md#${section})`,
+  ...[algorithm, workers, epochs, runs.length].map(String),
+  percent(runs.map(([accuracy]) => Number(accuracy))),
+  megabytes(runs.map(([, bytes]) => Number(bytes))),
 ]
 
-function tunedRow(algorithm: string): string[] {
-  const { config, runs = [] } = rowsOf('resnet20-bn').find(({ name }) => name === algorithm) ?? {}
-  if (!config) throw new Error(`main-models-full.json has no results of ${algorithm}`)
-  return row('[ResNet20](docs/cifar10.md#the-algorithms-compared)', algorithm, [config.workers, config.batchSize], runs.map(ofSweep))
-}
-
 function headlines(): string {
-  const mainJob = 'docs/cifar10.md#the-main-job'
-  const { result } = readRecord(JSON.parse(read('records/d-muon.json')))
+  const mainJob = (count: number) =>
+    linesOf('workers')
+      .filter(({ group, workers }) => ['full', 'seeds'].includes(group) && Number(workers) === count)
+      .map((run) => [run.accuracy, run.mostBytes])
+  const vit = linesOf('main-job').flatMap((run) => (run.recipe === 'cifar10-vit' ? [[run.testAccuracy, Number(run.payloadBytes) / 4]] : []))
+  const gmc = rowsOf('resnet20-bn')
+    .flatMap(({ name, runs }) => (name === 'GMC' ? runs : []))
+    .map((run) => [run.accuracy?.averaged, Number(run.sentBytes?.payload) / 4])
   const rows = [
-    row(`[ResNet20](${mainJob})`, 'GT-Muon, 4 bits', [4, 64], ofRecipe('cifar10-resnet20'), endOfCurve('main-job-tabs')),
-    row(`[ViT](${mainJob})`, 'GT-Muon, 4 bits', [4, 192], ofRecipe('cifar10-vit')),
-    row(
-      '[ResNet-18, pretrained](docs/guides/pytorch.md#resnet-18-in-four-tabs)',
-      'GT-Muon, 4 bits',
-      [4, 128],
-      [endOfCurve('resnet18-tabs')],
-    ),
-    row('[a small CNN](docs/cifar10.md#few-bytes)', 'D-Muon, sparse signs', [16, 48], [result]),
-    ...['D-SUM', 'GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'GT-Muon', 'Muon without tracking'].map(tunedRow),
-    ...gmcRows.map(({ run, paper }) =>
-      row('[ResNet20, GroupNorm](docs/results.md#gmc-at-full-length)', paper.name, [8, 16], [ofSweep(run)]),
-    ),
+    row('ResNet20', 'the-main-job', 'GT-Muon', 4, 7, mainJob(4)),
+    row('ResNet20', 'more-workers', 'GT-Muon', 30, 7, mainJob(30)),
+    row('ResNet20', 'the-algorithms-compared', 'GMC', 4, 4, gmc),
+    row('ViT', 'the-main-job', 'GT-Muon', 4, 4, vit),
   ]
-  return markdownTable(['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent', 'time'], rows, { isAligned: false })
+  return markdownTable(['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent by one'], rows, { isAligned: false })
 }
 
 function withTables(page: string, tables: string[]): string {
@@ -88,13 +51,11 @@ function withTables(page: string, tables: string[]): string {
 /** What each file must say. */
 export const resultFiles = (): Record<string, string> => ({
   'README.md': withTables('README.md', [headlines()]),
-  'docs/cifar10.md': withTables('docs/cifar10.md', [
-    ...['full', 'rules', 'short', 'slow'].map(workersTable),
-    algorithmTable('resnet20-bn'),
-    algorithmTable('resnet20-bn', 'iid'),
-    algorithmTable('vit'),
-  ]),
-  'docs/results.md': withTables('docs/results.md', [gmcTable(), gmcTrials()]),
+  'docs/cifar10.md': withTables('docs/cifar10.md', [workersTable(), algorithmTable()]).replace(
+    /^## Leaderboard\n.*?(?=\n## )/ms,
+    () => `#${leaderboard}`,
+  ),
+  'docs/results.md': withTables('docs/results.md', [trackingTable(), gmcTable()]),
   'docs/figures/main-models.svg': bytesFigure(),
   'docs/figures/workers.svg': workersFigure(),
   'docs/figures/gmc-curves.svg': gmcCurves(),

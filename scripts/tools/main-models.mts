@@ -27,18 +27,31 @@ export const megabytes = (bytes: number[]) => `${Math.round(meanOf(bytes) / 1e6)
 const points = (fraction: number) => (100 * fraction).toFixed(1)
 export const percent = (fractions: number[]) => `${points(meanOf(fractions))} %`
 
-export function algorithmTable(model: string, partition?: string): string {
-  const rows = rowsOf(model, partition).map(({ name, config, runs }) => {
-    const averaged = runs.map(({ accuracy }) => Number(accuracy?.averaged))
+type Runs = ReturnType<typeof rowsOf>[number]['runs']
+
+/** The mean over the seeds, and each seed's figure if there are several. */
+export function accuracyOf(runs: Runs, which: 'averaged' | 'mean' = 'averaged'): string {
+  const each = runs.map(({ accuracy }) => Number(accuracy?.[which]))
+  return runs.length > 1 ? `${percent(each)} (${each.map(points).join(', ')})` : percent(each)
+}
+
+export function algorithmTable(): string {
+  const tasks = [rowsOf('resnet20-bn'), rowsOf('resnet20-bn', 'iid'), rowsOf('vit')]
+  const rows = tasks[0].map(({ name, runs, settings }) => {
+    // The average of unrelated models says little.
+    const isAlone = settings.algorithm === 'local'
     return [
-      name,
-      String(config?.learningRate),
-      runs.length > 1 ? `${percent(averaged)} (${averaged.map(points).join(', ')})` : percent(averaged),
-      config?.workers === 1 ? '' : percent(runs.map(({ accuracy }) => Number(accuracy?.mean))),
+      isAlone ? `${name} (own models)` : name,
+      ...tasks.map((task) =>
+        accuracyOf(
+          task.flatMap((row) => (row.name === name ? row.runs : [])),
+          isAlone ? 'mean' : 'averaged',
+        ),
+      ),
       megabytes(runs.map(({ sentBytes }) => Number(sentBytes?.payload))),
     ]
   })
-  return markdownTable(['algorithm', 'rate', 'averaged model', "workers' own", 'sent by all'], rows, { isAligned: false })
+  return markdownTable(['algorithm', 'ResNet20, α 0.1', 'ResNet20, IID', 'ViT, α 0.1', 'sent by all, ResNet20'], rows, { isAligned: false })
 }
 
 const drawn = ['GT-Muon', 'GMC', 'PR-SGD-Momentum', 'GT-DSUM', 'D-SUM']

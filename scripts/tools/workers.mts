@@ -16,18 +16,17 @@ import { percent } from './main-models.mts'
 const file = path.join(projectFolder, 'docs/results/workers.csv')
 const stored = (from = file): Record<string, string>[] => parse(readFileSync(from, 'utf8'), { columns: true })
 
-export function workersTable(group: string): string {
+export function workersTable(): string {
   const rows = stored()
-    .filter((run) => run.group === group)
+    .filter((run) => run.group === 'full')
     .map((run) => [
-      run.name,
       run.workers,
       run.batchSize,
       run.steps,
       percent([Number(run.accuracy)]),
       `${(Number(run.mostBytes) / 1e6).toFixed(1)} MB`,
     ])
-  return markdownTable(['run', 'workers', 'batch', 'steps', 'accuracy', 'most sent by one'], rows, { isAligned: false })
+  return markdownTable(['workers', 'batch', 'steps', 'accuracy', 'most sent by one'], rows, { isAligned: false })
 }
 
 /** Three panels side by side. scripts/bench/workers.mts gives the times. */

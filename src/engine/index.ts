@@ -84,7 +84,7 @@ export {
 } from './data/own-format.ts'
 export { MAX_INDICES_FILE_LENGTH, ownIndicesOf, readIndices } from './data/own-indices.ts'
 export { partitionByOwner } from './data/owners.ts'
-export { type Partition, partition } from './data/partition.ts'
+export { effectiveClasses, type Partition, partition } from './data/partition.ts'
 export { nextTokenBatch, PASSAGE_BYTES, passagesIn, passageWriter } from './data/passages.ts'
 export { type PreparedDataset, preparedFileNames, prepareImages } from './data/prepare.ts'
 export { preparedDataset } from './data/prepared-dataset.ts'

@@ -25,7 +25,7 @@ export interface SchemaSettings {
   partition?: 'iid' | 'dirichlet' | 'dirichlet-uneven' | 'classes' | 'owners' | 'own-indices'
   /** The shards of the partition own-indices, as JSON: for each worker or client a list of indices into the training set, in its original order. Settings keep them in a shorter form */
   indices?: string
-  /** Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes; 0.001 to 1,000,000 */
+  /** Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes. The form and the results give the effective number of classes of a shard; 0.001 to 1,000,000 */
   alpha?: number
   /** Number of classes that each worker has, if each has a fixed number. Classes that nobody gets are never learned; 1 to 100 */
   classesPerWorker?: number

@@ -63,7 +63,7 @@ function shortestListOf(ids: readonly string[]): string {
   return others.length < ids.length ? `all but ${others.join(', ')}` : ids.join(', ')
 }
 
-export function supportPage(generated: string): string {
+export function supportSection(): string {
   const reasons: string[] = []
   const answer = (why?: string | null) => (why ? `no (${reasons.indexOf(why) + 1 || reasons.push(why)})` : 'yes')
   const names = Object.keys(pairable)
@@ -82,12 +82,12 @@ export function supportPage(generated: string): string {
     ...Object.entries(features).map(([name, whyNot]) => [name, ...all.map((one) => answer(whyNot(one)))]),
   ]
   return [
-    `# What works together\n\n${generated}\n\n## Features`,
+    '## What works together\n\n### Features',
     'Whether some algorithm takes both features, with eight workers on the complete graph. `--dry-run` checks any other combination.',
     table(['', ...names.slice(0, -1)], pairs),
     table(['feature', 'algorithms that take it'], ofAlgorithms),
-    '## Your own data\n\nEvery kind works on the page, in the commands, the library and sweeps, with secure aggregation and DP-SGD, and is exported as safetensors and as a web page.',
+    '### Your own data\n\nEvery kind works on the page, in the commands, the library and sweeps, with secure aggregation and DP-SGD, and is exported as safetensors and as a web page.',
     table(['your own', ...all.map(({ title }) => title)], ofData),
-    `## Reasons\n\n${reasons.map((why, i) => `${i + 1}. ${asSentence(why)}\n`).join('')}`,
+    `### Reasons\n\n${reasons.map((why, i) => `${i + 1}. ${asSentence(why)}\n`).join('')}`,
   ].join('\n\n')
 }

@@ -38,8 +38,8 @@ it('docs/reference/algorithms.md has a section for each algorithm, with what it 
 })
 
 const lists: [page: string, what: string, belongs: (method: AlgorithmDefinition) => unknown][] = [
-  ['guides/cross-device.md', 'go with clients', (method) => method.samplesWorkers],
-  ['guides/cross-device.md', 'keep something with each client', (method) => method.keptByClients],
+  ['reference/partitions.md', 'go with clients', (method) => method.samplesWorkers],
+  ['reference/partitions.md', 'keep something with each client', (method) => method.keptByClients],
   ['reference/partitions.md', 'let workers rest', (method) => method.samplesWorkers],
   ['reference/partitions.md', 'weigh by images', (method) => method.weighsByImages],
   ['guides/privacy.md', 'average, but allow no masks', (method) => method.whyNoSecureAggregation],

@@ -85,7 +85,7 @@ Matrices with muon-sgd:
 ${MUON_SGD_BOX}
 \`\`\`
 
-With \`adamw\` and \`muon\`, \`weightDecay\` is only in the first line; otherwise it is part of the gradients g. orthogonal(v) is v with all singular values near 1, by five Newton-Schulz steps (\`muon-sgd\`: three); with \`muon\`, the factor before it (Liu and others 2025, arXiv 2502.16982) makes a step about as long as AdamW's. b, m, v and t stay with their worker; a [client's](../guides/cross-device.md) momentum ends with its turn.
+With \`adamw\` and \`muon\`, \`weightDecay\` is only in the first line; otherwise it is part of the gradients g. orthogonal(v) is v with all singular values near 1, by five Newton-Schulz steps (\`muon-sgd\`: three); with \`muon\`, the factor before it (Liu and others 2025, arXiv 2502.16982) makes a step about as long as AdamW's. b, m, v and t stay with their worker; a [client's](partitions.md#cross-device-federated-learning) momentum ends with its turn.
 
 ${sections.join('\n')}`
 }

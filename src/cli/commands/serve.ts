@@ -6,10 +6,13 @@ import { AliasedOption } from '../flags/aliased-option.ts'
 import { parseNumber } from '../flags/flag-values.ts'
 import type { LabServer } from '../server/server.ts'
 import { openBrowser } from '../system/open-browser.ts'
+import { isPackage } from '../system/paths.ts'
 import { progressLine } from '../system/progress.ts'
 import { makeReady } from '../system/set-up.ts'
 
 const DEFAULT_PORT = 5173
+/** The browser opens, and the first screen times this device, before the manual's build takes a core. */
+const MANUAL_DELAY_MS = 10_000
 
 interface ServeOptions {
   port?: number
@@ -97,8 +100,14 @@ async function serve(options: ServeOptions): Promise<void> {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void close())
   })
   if (open) openBrowser(here)
+  if (open && !isPackage) setTimeout(prepareManual, MANUAL_DELAY_MS).unref()
   void prepareInBackground(server, options.photoNetwork)
   await closed
+}
+
+async function prepareManual(): Promise<void> {
+  const { manualFolder } = await import('../server/manual.ts')
+  await manualFolder().catch((error) => process.stderr.write(`${error.message}\n`))
 }
 
 async function openRelay(addresses: readonly string[], port: number | undefined) {

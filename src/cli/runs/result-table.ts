@@ -14,6 +14,7 @@ import {
   privacyUnitOf,
   scores,
   shortened,
+  sum,
   taskOf,
 } from '../../engine/index.ts'
 
@@ -69,6 +70,7 @@ export function resultTable(summary: RunSummary): string {
       : []),
     ...metricLines(summary),
     `${ofWorkers(`consensus distance ${summary.consensusDistance?.toPrecision(3) ?? '-'}; `)}sent ${megabytes(sentBytes.payload)} payload${kindText(sentBytes)}, ${megabytes(sentBytes.framing)} framing, ${megabytes(sentBytes.control)} control`,
+    ...skewLines(summary),
     ...angleLines(summary),
     ...clientLines(summary),
     ...longestWait(summary),
@@ -148,4 +150,11 @@ function angleLines({ disagreement }: Pick<RunSummary, 'disagreement'>): string[
   if (!disagreement) return []
   const [before, after] = [disagreement.gradientAngle, disagreement.directionAngle].map((angle) => angle?.toFixed(0) ?? '-')
   return [`angle between workers: ${before} degrees for their gradients, ${after} for their directions`]
+}
+
+function skewLines({ workers }: RunSummary): string[] {
+  const classes = workers.flatMap(({ effectiveClasses }) => effectiveClasses ?? [])
+  if (classes.length < 2) return []
+  const [mean, fewest, most] = [sum(classes) / classes.length, Math.min(...classes), Math.max(...classes)].map((one) => one.toFixed(1))
+  return [`effective classes of a shard: ${mean} on average, from ${fewest} to ${most}`]
 }

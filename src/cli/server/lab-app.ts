@@ -8,9 +8,10 @@ import { NOT_YET } from '../../cluster/index.ts'
 import { backbone, speeches } from '../../engine/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 import { BACKBONE } from '../datasets/backbone.ts'
-import { ownDatasetsFolder } from '../system/paths.ts'
+import { isPackage, ownDatasetsFolder } from '../system/paths.ts'
 import { DatasetBoard } from './dataset-board.ts'
 import { framedBy } from './headers.ts'
+import { manualRoute } from './manual.ts'
 import { mountPeerServer } from './peer-server.ts'
 import { visitorRoutes } from './visitors.ts'
 
@@ -79,6 +80,7 @@ export function createLabApp(
     const setHeaders = (response: ServerResponse) => response.removeHeader('Content-Encoding')
     app.use('/assets', express.static(formerAssets, { immutable: true, maxAge: '1y', index: false, setHeaders }))
     app.use(builtFiles(built, { setHeaders: (response) => response.setHeader('Cache-Control', 'no-cache') }))
+    if (!isPackage) app.use('/manual', manualRoute())
     app.use((request, response) => void response.status(404).type('text').send(`${request.path} is not there\n`))
   }
   app.use(answerError)

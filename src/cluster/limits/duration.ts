@@ -19,7 +19,7 @@ import { parametersOf, secondsPerStep } from './rehearsal.ts'
 
 /** Evaluating a model on an image takes about a third of the time of learning from it. */
 const EVALUATING = 1 / 3
-/** What all tabs of one Chromium together send over WebRTC in a second while they train (docs/benchmarks.md, Links). */
+/** What all tabs of one Chromium together send over WebRTC in a second while they train (docs/benchmarks.md). */
 const BROWSER_BITS_PER_SECOND = 8 * 14e6
 /** With rounds this rare, or workers this many, a rehearsal would take long. The first costs no time worth telling anyway. */
 const MAX_REHEARSED = { stepsPerRound: 200, workers: 32 }
@@ -77,7 +77,7 @@ export async function exchangeSecondsPerStep(config: RunConfig): Promise<number>
   return secondsPerStep({ config: { ...config, workers }, gradientSeconds: new Array<number>(workers).fill(0), linksFrom: () => link })
 }
 
-/** As many as ResNet20 has, with a round after every fourth step (docs/benchmarks.md, Real tabs against the simulator). */
+/** As many as ResNet20 has, with a round after every fourth step. */
 const MANY_VALUES_PER_STEP = 60_000
 
 /** Whether real tabs would send so much that WebRTC sets their pace, and could compress it. */

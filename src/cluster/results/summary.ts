@@ -52,6 +52,8 @@ export interface RunSummary {
     accuracy: number | null
     /** on its own distribution */
     personalizedAccuracy?: number
+    /** of its shard, once it has finished */
+    effectiveClasses?: number
     /** for regression */
     r2?: number
     /** mean cross-entropy on the test images, in nats; absent in older files */
@@ -157,6 +159,7 @@ export function summarize(
       accuracy: evaluation?.accuracy ?? null,
       ...(typeof evaluation?.r2 === 'number' && { r2: evaluation.r2 }),
       ...(typeof evaluation?.personalizedAccuracy === 'number' && { personalizedAccuracy: evaluation.personalizedAccuracy }),
+      ...(finished?.effectiveClasses !== undefined && { effectiveClasses: finished.effectiveClasses }),
       loss: evaluation?.loss ?? null,
       imagesPerSecond: finished?.imagesPerSecond ?? null,
       sentBytes: finished?.sentBytes ?? sentUpTo(last),

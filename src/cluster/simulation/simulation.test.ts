@@ -141,6 +141,11 @@ describe('simulate', () => {
     expect(summary.relativeCommunicationCost).toBeCloseTo(0.05, 3)
   })
 
+  it('reports the effective number of classes of each shard', async () => {
+    const { summary } = await run({ workers: 5, partition: 'classes', classesPerWorker: 1 })
+    expect(summary.workers.map(({ effectiveClasses }) => effectiveClasses)).toEqual([1, 1, 1, 1, 1])
+  })
+
   it('workers that rest send nothing to the server: RCC of one in three is (1 + 1) / (3 + 1)', async () => {
     const { summary } = await run({ algorithm: { id: 'fedavg', localSteps: 1 }, participation: 0.34 })
     expect(summary.relativeCommunicationCost).toBe(0.5)

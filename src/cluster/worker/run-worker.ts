@@ -24,6 +24,7 @@ import {
   secretStream,
   Trainer,
   type TrainerParts,
+  taskOf,
   WorkerBatches,
   WorkerDevice,
   type WorkerState,
@@ -159,6 +160,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     ...batches.forTrainer(definition, from?.batches),
     ...waysBack(options, exchange, place, start.shared),
     device,
+    classCounts: hasClients(config) || taskOf(config) === 'regression' ? undefined : data.counts[worker],
     denseDown: definition.denseDown ?? false,
     randomness: (step) =>
       hasPublicNoise(config, options.repeatable ?? false) ? randomStream(config.seed, 'noise', worker, step) : secretStream(),

@@ -16,7 +16,7 @@ const hyperparameters = z.object({
 export const dgc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'dgc',
   title: 'DGC',
-  goodFor: 'Slow links, if the shards are nearly IID',
+  goodFor: 'Slow links, with a momentum for each worker',
   source: 'Lin et al. (2018)',
   arxiv: '1712.01887',
   whatIsSent: 'The compressed sum of the local momenta since each entry was last sent, after every step.',

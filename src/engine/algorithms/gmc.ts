@@ -13,7 +13,7 @@ const hyperparameters = z.object({ beta })
 export const gmc: AlgorithmDefinition<typeof hyperparameters.shape> = {
   id: 'gmc',
   title: 'GMC',
-  goodFor: 'Slow links: momentum that suits non-IID shards',
+  goodFor: 'Slow links, with one momentum for all workers',
   source: 'GMC paper (arXiv 1905.12948), Algorithm 1',
   arxiv: '1905.12948',
   reconstructedFrom: 'the paper’s prose, its lemmas and its tables',

@@ -35,7 +35,7 @@ export const gtMuon: Preset = {
   ...withMuon(gtDsgd),
   id: 'gt-muon',
   title: 'GT-Muon',
-  goodFor: 'The most accuracy per epoch for ResNets and ViTs, also on non-IID shards',
+  goodFor: 'ResNets and ViTs in few epochs, also on non-IID shards',
   source: 'The lab’s own: gradient tracking (Pu and Nedic 2021) with Muon (Jordan 2024), after DeMuon (He et al. 2025)',
   box: () => `
       v = mix(v + g - g_before)

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { partition } from './partition.ts'
+import { effectiveClasses, partition } from './partition.ts'
 import { EXPECTED_DIGEST, partitionsDigest } from './partition-digest.fixture.ts'
 
 const even = (classes: number, each: number) => new Array<number>(classes).fill(each)
@@ -142,3 +142,12 @@ describe('partition', () => {
 })
 
 it('deals the same shards in every JavaScript engine', () => expect(partitionsDigest()).toBe(EXPECTED_DIGEST))
+
+it.each([
+  [[7, 0, 7, 7], 3],
+  [[0, 9], 1],
+  [[2, 1, 1], 2 * Math.SQRT2],
+  [[0, 0], 0],
+])('a shard with the counts %j has %d effective classes', (counts, classes) => {
+  expect(effectiveClasses(counts)).toBeCloseTo(classes, 12)
+})

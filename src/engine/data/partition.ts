@@ -1,5 +1,7 @@
 /* Divides the images of a data set among the workers. Their shards are IID, or non-IID with label skew from a Dirichlet distribution or fixed classes. */
 
+import exp from '@stdlib/math-base-special-exp'
+import ln from '@stdlib/math-base-special-ln'
 import { LabError } from '../base/errors.ts'
 import { gamma, type RandomSource, randomStream, shuffle } from '../base/random.ts'
 import { sum } from '../base/sums.ts'
@@ -311,3 +313,9 @@ export interface Division {
 /** Whether version 4 draws shards of other sizes. */
 export const hasSmallUnevenShards = ({ partition, sizeAlpha }: Pick<Division, 'partition' | 'sizeAlpha'>, meanSize: number): boolean =>
   ['iid', 'dirichlet'].includes(partition) && sizeAlpha > 0 && meanSize < 2 * MIN_SHARD_SIZE
+
+/** The effective number of classes of a shard: the exponential of its labels' entropy. It is k for k classes with equal counts. */
+export function effectiveClasses(counts: readonly number[]): number {
+  const total = sum(counts)
+  return total && exp(sum(counts.map((count) => count && (count / total) * ln(total / count))))
+}

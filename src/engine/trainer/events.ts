@@ -178,6 +178,8 @@ const finishedEvent = z.object({
   serverScalars: z.object({ up: z.number().min(0), down: z.number().min(0) }),
   /** waiting times in the whole run, longest first */
   waitedFor: z.array(waitedFor).max(1_024).default([]),
+  /** of this worker's shard; absent for regression, with clients, and in older files */
+  effectiveClasses: z.number().min(0).optional(),
   /** training images of this worker per second, without evaluations and pauses */
   imagesPerSecond: measured,
   seconds: measured,

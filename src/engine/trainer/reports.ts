@@ -1,5 +1,6 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
+import { effectiveClasses } from '../data/partition.ts'
 import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { JointEvaluation } from './evaluation.ts'
@@ -12,7 +13,7 @@ import type { TrainerParts } from './trainer.ts'
 /** Creates and sends a worker's metric events. */
 export class Reports {
   constructor(
-    private readonly parts: Pick<TrainerParts, 'worker' | 'config' | 'batches' | 'communicator' | 'onEvent' | 'onInsight'>,
+    private readonly parts: Pick<TrainerParts, 'worker' | 'config' | 'batches' | 'classCounts' | 'communicator' | 'onEvent' | 'onInsight'>,
     private readonly tally: Tally,
   ) {}
 
@@ -63,7 +64,7 @@ export class Reports {
 
   /** @param averaged parameters of the averaged model */
   finished(steps: number, averaged: Float32Array): void {
-    const { worker, config, batches, communicator, onEvent } = this.parts
+    const { worker, config, batches, classCounts, communicator, onEvent } = this.parts
     const seconds = this.tally.seconds()
     // Workers divide the clients of a round.
     const share = hasClients(config) ? 1 / communicator.size : shareOfSteps(config, communicator.size, worker)
@@ -76,6 +77,7 @@ export class Reports {
       sentBytes: this.tally.sent(),
       serverScalars: this.tally.totals().serverScalars,
       waitedFor: [...this.tally.waitedForMs()].map(([rank, ms]) => ({ rank, ms })).sort((a, b) => b.ms - a.ms),
+      ...(classCounts && { effectiveClasses: effectiveClasses(classCounts) }),
       imagesPerSecond: (steps * share * batches.imagesPerStep) / (seconds - this.tally.otherMs / 1000),
       seconds,
     })

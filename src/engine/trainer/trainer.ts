@@ -37,6 +37,8 @@ export interface TrainerParts {
   config: RunConfig
   /** as in `AlgorithmDefinition` */
   denseDown: boolean
+  /** how many examples of each class the shard has; absent for regression and with clients */
+  classCounts?: readonly number[]
   /** Weight of this worker in averages of models, about 1 in the mean over all. Absent: all count the same, and no weights are sent. */
   weight?: number
   device: OnDevice

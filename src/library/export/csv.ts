@@ -60,9 +60,11 @@ const first = [
 /** Fields with several values, which `flatten` spreads over columns of their own or leaves out. */
 const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars', 'model', 'gradient', 'direction']
 const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
-const last = ['decodeMs', 'mixMs', 'personalizedAccuracy', 'copiesError', 'stateError', 'examples', 'averagedExamples']
-const ofSketches = ['gradientAngle', 'directionAngle', 'sketchedDistance']
-const columns = [...new Set([...first, ...fields])].filter((name) => ![...structured, ...last].includes(name)).concat(last, ofSketches)
+const last = [
+  ...['decodeMs', 'mixMs', 'personalizedAccuracy', 'copiesError', 'stateError', 'examples', 'averagedExamples'],
+  ...['gradientAngle', 'directionAngle', 'sketchedDistance', 'effectiveClasses'],
+]
+const columns = [...new Set([...first, ...fields])].filter((name) => ![...structured, ...last].includes(name)).concat(last)
 
 /**
  * CSV for programs: the first line is a comment with the header, then comes the table. Programs may count on this since the first release, so

@@ -18,6 +18,7 @@ import { runTexts } from '../../lab/run/texts.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { useLab } from '../../lab/store.ts'
 import { RuleEditor } from '../update-rule/RuleEditor.tsx'
+import { EffectiveClasses } from './EffectiveClasses.tsx'
 import { FieldOrigin } from './Origins.tsx'
 import './algorithm-select.css'
 import { CheckIcon } from 'lucide-react'
@@ -47,7 +48,8 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
   const error = issue && fieldAdvice(path, issue)
   const note = error ? null : fieldNote(path, value)
   const counts = fieldUnit(path, counted) ?? ''
-  const unit = counts === modalities.images.nouns.examples ? nounsOf(dataset).examples : counts
+  const noun = counts === modalities.images.nouns.examples ? nounsOf(dataset).examples : counts
+  const unit = path === 'alpha' ? <EffectiveClasses /> : noun
   const mark = <HelpMark label={label} help={range ? `${help}. ${range}.` : `${help}.`} />
   const origin = <FieldOrigin field={field} />
   const choice = {
@@ -120,7 +122,7 @@ export const FieldInput = memo(function FieldInput({ field, value, issue }: Prop
                 </Box>
               )
             }
-            rightSectionWidth={unit ? 56 : undefined}
+            rightSectionWidth={path === 'alpha' ? 84 : noun ? 56 : undefined}
             rightSectionPointerEvents="none"
             error={error}
             onChange={(event) => setField(path, event.currentTarget.value)}

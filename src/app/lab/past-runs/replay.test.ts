@@ -5,7 +5,7 @@ import type { ShownPhase, ShownRun } from '../../base/state.ts'
 import { storeOf } from '../../record/metrics/store.fixture.ts'
 import { keptRunOf } from '../../record/past-runs/kept-run.ts'
 import { useLab } from '../store.ts'
-import { leaveReplay, openReplay, playReplay, seekReplay, watchReplay, wholeMetrics } from './replay.ts'
+import { leaveReplay, openReplay, playReplay, seekReplay, watchReplay } from './replay.ts'
 
 const runOf = (id: string, phase: ShownPhase): ShownRun => ({
   id,
@@ -45,7 +45,7 @@ it('winds the metrics, tells the charts each time, and stays within the recordin
   expect(useLab.getState().replay?.seconds).toBe(2)
   expect(recorded.eventCount).toBe(5)
   seekReplay(1)
-  expect(wholeMetrics(useLab.getState()).maxStep, 'what is compared with other runs').toBe(4)
+  expect(useLab.getState().replay?.cursor.recording.whole.maxStep, 'what is compared with other runs').toBe(4)
 })
 
 it('plays from the beginning when it is at its end, and stops there', () => {

@@ -54,10 +54,6 @@ export function leaveReplay(): void {
   useLab.setState(({ replay, metricsVersion }) => (replay ? { ...replay.before, replay: null, metricsVersion: metricsVersion + 1 } : {}))
 }
 
-/** All metrics of the run on screen, whichever moment of a recording is shown. */
-export const wholeMetrics = ({ replay, metrics }: Pick<LabState, 'replay' | 'metrics'>): MetricsStore =>
-  replay ? replay.cursor.recording.whole : metrics
-
 /** Moves to a time in the recording. Playback stops at its end. */
 export function seekReplay(seconds: number): void {
   useLab.setState(({ replay, metricsVersion }) => {

@@ -44,9 +44,14 @@ export function useEstimate(config: RunConfig, isSimulated: boolean, waitsForUse
     hasOtherDevices: here < config.workers,
     /** @param run the same with any length */
     secondsOf(run: RunConfig, pace: DevicePace): number {
-      const errors = alike.map((past) => past.figures.seconds / computed(past.config, pace)).sort((a, b) => a - b)
+      const seconds = computed(run, pace)
+      const errors = alike.map((past) => {
+        const expected = computed(past.config, pace)
+        // Much of a short run's error comes from its start, so it says less about a longer run.
+        return (past.figures.seconds / expected) ** Math.sqrt(Math.min(1, expected / seconds))
+      })
       // The median, because a run may have been paused.
-      return computed(run, pace) * (errors[(errors.length - 1) >> 1] ?? 1)
+      return seconds * (errors.sort((a, b) => a - b)[(errors.length - 1) >> 1] ?? 1)
     },
   }
 }

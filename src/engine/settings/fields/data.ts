@@ -115,7 +115,7 @@ export const data = {
   },
   alpha: {
     schema: z.number().min(MIN_ALPHA).max(1e6).default(0.5),
-    help: 'Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes',
+    help: 'Dirichlet parameter of the label skew: 100 is nearly IID, 0.1 gives each worker only a few classes. The form and the results give the effective number of classes of a shard',
     isBasic: true,
     label: 'Dirichlet α',
   },

@@ -1,6 +1,6 @@
 /*
  * Recipes are tuned for four workers on a ring. With more of them and nothing else changed, a run would have fewer steps, on a graph that mixes ever
- * more slowly. These rules make it follow their number. docs/reference/recipes.md has the reasons, and docs/cifar10.md the trials.
+ * more slowly. These rules make it follow their number. docs/reference/settings.md has the reasons, and docs/cifar10.md the trials.
  */
 
 import { findAlgorithm, partnersOf } from '../../algorithms/index.ts'

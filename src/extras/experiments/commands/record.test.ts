@@ -69,6 +69,8 @@ it('sorts each ranking by its own figure, keeps markup out of the table, and tak
   await expect(recordsPage(at('entries'))).rejects.toThrow('c.json: dataset: got "shapes10"; allowed: "cifar10"')
 })
 
-it('has written docs/records.md from the records of the project', async () => {
-  expect(readFileSync(path.join(projectFolder, 'docs/records.md'), 'utf8')).toBe(await recordsPage(path.join(projectFolder, 'records')))
+it('has written docs/cifar10.md from the records of the project', async () => {
+  expect(readFileSync(path.join(projectFolder, 'docs/cifar10.md'), 'utf8')).toContain(
+    await recordsPage(path.join(projectFolder, 'records')),
+  )
 })

@@ -38,7 +38,7 @@ export function recordCommand(extras: Extras): Command {
     .option('--out <file-or-folder>', 'the new record (default: record.json in the run’s folder), or the folder for the results of a check')
     .option('--threads <number>', 'threads of a check; default: one for each core. The numbers are the same', parseWholeFrom1('--threads'))
     .option('--backend <name>', 'backend of a check, such as wgsl for the GPU; default: that of the record, which alone gives its hash')
-    .option('--markdown', 'print docs/records.md, with the tables of the records in this folder')
+    .option('--markdown', 'print the leaderboard of the records in this folder, as Markdown')
     .addHelpText(
       'after',
       '\nExit codes of a check: 0 it holds, 1 it cannot be read or run, 2 it does not hold,\n3 accuracy and bytes are reproduced, with another copy of the data set or another backend, which give another hash.',

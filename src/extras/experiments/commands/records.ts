@@ -62,7 +62,7 @@ function rowOf({ name, by, config: { algorithm, model }, result }: Entry): strin
   ]
 }
 
-/** The text of docs/records.md. @throws ResultsError if a file in the folder does not qualify */
+/** The leaderboard, which is a section of docs/cifar10.md. @throws ResultsError if a file in the folder does not qualify */
 export async function recordsPage(folder: string): Promise<string> {
   const entries = await entriesIn(folder)
   const flags = Object.entries(TASK).map(([path, value]) => `${flagOf({ path })} ${value}`)
@@ -73,13 +73,13 @@ export async function recordsPage(folder: string): Promise<string> {
   const header = [...tables.map(({ title }) => title), 'algorithm', 'model', 'MB', 'images', '%', 'by']
   return `# Leaderboard
 
-Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/extras/experiments/leaderboard/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](reference/communication.md#batchnorm-calibration).
+Each entry, a **record**, is a run that anybody can repeat bitwise. The task: reach ${100 * GOAL} % on CIFAR-10 with the averaged model after the last step. Model, algorithm, hyperparameters and the backend (simd or int16) are yours to choose; [all else is fixed](../src/extras/experiments/leaderboard/tables.ts). Bytes are those of all workers, without evaluations, plus one average if their models still differ. BatchNorm's statistics count, and so do the bytes and images of [their calibration](guides/resnet-vit.md#batchnorm-calibration).
 
 \`\`\`sh
 node scripts/lab.mjs simulate --recipe slow-network ${flags.join(' ')} --evaluate-every 0 --own-model-tests 100 YOUR-FLAGS
 node scripts/lab.mjs record results/RUN --by NAME --out records/METHOD.json
 node scripts/lab.mjs record records/METHOD.json    # runs it again: does it hold?
-node scripts/lab.mjs record records --markdown > docs/records.md
+npx tsx scripts/tools/headlines.mts    # renews this table
 \`\`\`
 
 The dashboard exports and opens records too. The first columns give an entry's place in each ranking.

@@ -1,4 +1,4 @@
-/* The rules of the tables in docs/records.md. */
+/* The rules of the tables in docs/cifar10.md. */
 
 import { mixingOf } from '../../../cluster/index.ts'
 import {

@@ -22,7 +22,7 @@ export const federatedAssignment: LessonInput = {
     augment: false,
     alpha: 0.1,
     backend: 'simd',
-    // Its results are typical: docs/guides/assignments.md has those of other seeds.
+    // Its results are typical of the seeds 1, 7 and 42.
     seed: 1,
   },
   controls: ['algorithm', 'alpha', 'participation', 'workers', 'batchSize', 'seed'],

@@ -6,8 +6,8 @@ import { useLab } from '../../../../app/lab/store.ts'
 import { type RunConfig, speedKeyOf } from '../../../../engine/index.ts'
 import { useComparison } from './store.ts'
 
-/** To deal the shards, build the models and store the results. */
-const BETWEEN_RUNS_SECONDS = 0.5
+/** What each tab of this device needs to start its threads, load its shard, and draw and store the results. */
+const BETWEEN_RUNS_SECONDS = 2
 
 interface Props {
   /** at least one */
@@ -18,11 +18,12 @@ interface Props {
 
 /** Says how long these runs will take. Each model needs a measurement, and so a component, of its own. */
 export function QueueTime({ runs, simulated, secondsBefore = 0 }: Props) {
-  const { pace, secondsOf } = useEstimate(runs[0], simulated)
+  const { pace, secondsOf, hasOtherDevices } = useEstimate(runs[0], simulated)
   const { spent, perStep } = useRunUnderWay()
   const others = runs.filter((run) => speedKeyOf(run) !== speedKeyOf(runs[0]))
+  const tabs = simulated || hasOtherDevices ? 1 : runs[0].workers
   // Nothing is measured beside a run, so a queue that was started at once has only its own pace.
-  const timeOf = (run: RunConfig) => (typeof pace === 'object' ? secondsOf(run, pace) : run.steps * perStep) + BETWEEN_RUNS_SECONDS
+  const timeOf = (run: RunConfig) => (typeof pace === 'object' ? secondsOf(run, pace) : run.steps * perStep) + tabs * BETWEEN_RUNS_SECONDS
   const seconds = runs.filter((run) => !others.includes(run)).reduce((sum, run) => sum + timeOf(run), secondsBefore)
   if (others.length > 0) return <QueueTime runs={others} simulated={simulated} secondsBefore={seconds} />
   return <span className="dim">{Number.isNaN(seconds) ? 'Estimating the time…' : `${roughly(seconds - spent)} to go`}</span>

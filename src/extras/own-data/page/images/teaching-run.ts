@@ -64,7 +64,7 @@ export function fineTuningRun(classNames: string[], workers: number, count: numb
   }
 }
 
-/** With fewer pictures, or if a linear probe makes fewer mistakes on the held-out ones, there is probably little to gain (docs/guides/lora.md). */
+/** With fewer pictures, or if a linear probe makes fewer mistakes on the held-out ones, there is probably little to gain. Both limits are rules of thumb. */
 const [MIN_FINE_TUNED, GOOD_ENOUGH] = [500, 0.95]
 
 export const isWorthFineTuning = (count: number, probeAccuracy: number): boolean => count >= MIN_FINE_TUNED && probeAccuracy < GOOD_ENOUGH

@@ -1,0 +1,14 @@
+/* The manual's table of GT-DSUM with and without gradient tracking. headlines.mts writes it. */
+
+import { markdownTable } from '../../src/library/index.ts'
+import { accuracyOf, rowsOf } from './main-models.mts'
+
+export function trackingTable(): string {
+  const methods = [...rowsOf('resnet20-bn'), ...rowsOf('vit')]
+  const rows = methods.flatMap(({ config, runs }) => {
+    if (config?.algorithm.id !== 'gt-dsum') return []
+    const settings = [`\`${config.model}\``, config.workers, config.algorithm.trackingStrength ? 'yes' : 'no', config.learningRate]
+    return [[...settings.map(String), accuracyOf(runs), accuracyOf(runs, 'mean')]]
+  })
+  return markdownTable(['model', 'workers', 'tracking', 'rate', 'averaged model', "workers' own models"], rows, { isAligned: false })
+}
