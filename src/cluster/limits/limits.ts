@@ -84,9 +84,9 @@ const MAX_WORKERS = 40
 /** Relative error allowed when the speed of the links is estimated. */
 const CLOSE = 0.03
 const MAX_TRIES = 8
-/** One way, between homes. A browser's own delays on one machine are about as long (docs/benchmarks.md, Links). */
+/** One way, between homes. A browser's own delays on one machine are about as long (scripts/bench/wire.mts). */
 const LATENCY_MS = 10
-/** How much faster messages between workers within one browser are (docs/benchmarks.md, Links). */
+/** How much faster messages between workers within one browser are (scripts/bench/wire.mts). */
 const DIRECT_SPEEDUP = 10
 
 /** Null if no worker has done a step yet. */
@@ -226,7 +226,7 @@ function changesOf({ config, oneBrowser }: RunPace): Change[] {
       { change: 'With one partner at a time, by random matching', input: { topology: 'random-matching', graph: '' } },
     )
   const { beta = 0, localSteps = 1 } = algorithm
-  // More local steps would make the model worse (docs/benchmarks.md, Slow links).
+  // More local steps would make the model worse.
   if (['d-sum', 'd-psgd', 'd-psgd-m'].includes(algorithm.id) && localSteps === 1) {
     changes.push({ change: 'With OLDSGD, which sends while it computes', input: { algorithm: { id: 'oldsgd', beta, localSteps } } })
   }

@@ -4,8 +4,7 @@ import { localStep } from '../optimizers/index.ts'
 import type { AlgorithmDefinition } from './types.ts'
 
 /**
- * One local step by default: with several, models drift much further apart than with D-SUM, which mixes the steps too (docs/benchmarks.md, Slow
- * links).
+ * One local step by default: with several, models drift much further apart than with D-SUM, which mixes the steps too.
  */
 const hyperparameters = z.object({ beta, localSteps: localSteps.default(1) })
 

@@ -9,7 +9,7 @@ const hyperparameters = z.object({ beta, s, localSteps })
 
 /**
  * QG-DSUM: GT-DSUM's momentum, which changes once a round, without its corrections. The momentum takes up all the movement that comes from mixing,
- * so that what a worker's shard adds to it and what gossip takes back cancel. docs/results.md shows why corrections cost accuracy on skewed shards.
+ * so that what a worker's shard adds to it and what gossip takes back cancel. scripts/tools/corrections.mts measures what corrections cost.
  *
  * For an eigenvalue l of the mixing matrix, differences between models die out if (1 + l) / (1 - l) > beta / (1 + beta). So l >= -1/3, as on a
  * ring, allows every beta. pull.ts says what happens on other graphs.

@@ -1,6 +1,6 @@
 /*
  * A run's settings have three version switches, so that stored runs repeat bitwise. Only this file reads them; other code asks for a behavior by its
- * name. docs/reference/files.md says what earlier versions did.
+ * name. docs/reference/compatibility.md says what earlier versions did.
  *
  *     if (behaviorOf(config).quantizesModelsToSigns) …
  */

@@ -38,7 +38,7 @@ const formerDefaults: readonly ((run: RunConfig) => Values)[] = [
   }),
   // In version 5, user data was prepared in another way, and SparseLoCo averaged over all workers.
   (run) => ({ 'algorithm.overSenders': false, ...(userDataOf(run) && { pipelineVersion: 5 }) }),
-  // In version 6, workers trained in another way: docs/reference/files.md has the differences.
+  // In version 6, workers trained in another way: docs/reference/compatibility.md has the differences.
   (run) => ({
     ...(hasTrainerVersions(run) && { trainerVersion: 6 }),
     ...(userDataOf(run) && differentialPrivacyOf(run) && { repeatableNoise: true }),

@@ -3,7 +3,7 @@ import type { RunConfig } from '../../../engine/index.ts'
 /** Each thread needs about 250 MB while it opens the network. */
 export const MAX_EMBEDDING_THREADS = 8
 
-/** Time for an image on one core; see docs/guides/own-images.md. */
+/** Time for an image on one core of an AMD EPYC. */
 const SECONDS_EACH = 0.08
 
 /** Says how long it takes to embed so many images, on so many cores. */
