@@ -119,7 +119,7 @@ describe('what every worker has reached', () => {
 
 it('has the figures that follow from sketches, in place of their values', () => {
   const table = eventTable([sketchEvent(0, 4), sketchEvent(1, 4)])
-  expect(table.slice(0, 2).map((row) => row.slice(-3))).toEqual([
+  expect(table.slice(0, 2).map((row) => row.slice(-4, -1))).toEqual([
     ['gradientAngle', 'directionAngle', 'sketchedDistance'],
     [90, 0, Math.SQRT1_2],
   ])
