@@ -6,7 +6,10 @@ import { parseArgs } from 'node:util'
 import { addManual, projectFolder, runScript, setUp } from './setup.mjs'
 
 const flags = process.argv.slice(2)
-const { outDir = 'dist', help } = parseArgs({ options: { outDir: { type: 'string' }, help: { type: 'boolean', short: 'h' } }, strict: false }).values
+const { outDir = 'dist', help } = parseArgs({
+  options: { outDir: { type: 'string' }, help: { type: 'boolean', short: 'h' } },
+  strict: false,
+}).values
 const vite = path.join(projectFolder, 'node_modules/vite/bin/vite.js')
 
 await runScript(async () => {

@@ -330,9 +330,10 @@ function run(command, args, failure, stderr = 2) {
     const needsShell = process.platform === 'win32' && command === 'npm'
     const child = needsShell ? spawn([command, ...args].join(' '), { ...options, shell: true }) : spawn(command, args, options)
     let printed = ''
-    for (const stream of [child.stdout, child.stderr]) stream?.on('data', (text) => {
-      printed += text
-    })
+    for (const stream of [child.stdout, child.stderr])
+      stream?.on('data', (text) => {
+        printed += text
+      })
     const fail = (why) => {
       process.stderr.write(printed)
       reject(new SetupError(`${failure} (${command}${why})`))

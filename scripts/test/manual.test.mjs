@@ -1,9 +1,10 @@
 // The links of the README and the manual lead somewhere, and so do the references to the manual in the source.
-import { headingsOf, movedPages, proseOf } from '../manual/pages.mts'
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { parseRunConfig } from '../../src/engine/index.ts'
+import { headingsOf, movedPages, proseOf } from '../manual/pages.mts'
 import { resultFiles } from '../tools/headlines.mts'
 import { rowsOf } from '../tools/main-models.mts'
 
