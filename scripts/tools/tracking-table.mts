@@ -1,10 +1,11 @@
 /* The manual's table of GT-DSUM with and without gradient tracking. headlines.mts writes it. */
 
+import { methodsOf } from '../../src/extras/experiments/figures/methods.ts'
 import { markdownTable } from '../../src/library/index.ts'
-import { accuracyOf, rowsOf } from './main-models.mts'
+import { accuracyOf, rowsOf, storedSweep } from './main-models.mts'
 
 export function trackingTable(): string {
-  const methods = [...rowsOf('resnet20-bn'), ...rowsOf('vit')]
+  const methods = [...methodsOf(storedSweep('tracking-ring-8')), ...rowsOf('resnet20-bn'), ...rowsOf('vit')]
   const rows = methods.flatMap(({ config, runs }) => {
     if (config?.algorithm.id !== 'gt-dsum') return []
     const settings = [`\`${config.model}\``, config.workers, config.algorithm.trackingStrength ? 'yes' : 'no', config.learningRate]
