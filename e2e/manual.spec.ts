@@ -1,7 +1,6 @@
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import express from 'express'
-import { movedPages } from '../scripts/manual/pages.mts'
 import { buildManual } from '../scripts/setup.mjs'
 import { staticHeaders } from '../src/cli/server/headers.ts'
 import { violations } from './axe.ts'
@@ -49,8 +48,14 @@ test('below a path, and without any other host, the manual has its search, formu
       await expect(page.getByRole('link', { name, exact: true })).toHaveJSProperty('href', lab + href)
     expect(await violations(page)).toEqual([])
     expect(problems).toEqual([])
-    await page.goto(`${lab}manual/docs/records.html`)
-    await expect(page).toHaveURL(`${lab}manual/docs/${movedPages.records.replace('#', '.html#')}`)
+    for (const [before, now] of Object.entries({
+      'records.html': 'cifar10.html#leaderboard',
+      'guides/assignments.html#what-to-expect': 'guides/teaching.html#assignments',
+      'reference/files.html#the-trainers-version': 'reference/compatibility.html#the-trainers-version',
+    })) {
+      await page.goto(`${lab}manual/docs/${before}`)
+      await expect(page).toHaveURL(`${lab}manual/docs/${now}`)
+    }
   } finally {
     await page.close()
     host.close()

@@ -8,10 +8,10 @@ import path from 'node:path'
 import { renderToStaticMarkup } from 'react-dom/server'
 import { build } from 'vitepress'
 import { Logo } from '../../src/app/base/widgets/Logo.tsx'
-import { asIndex, movedPages, pages } from './pages.mts'
+import { asIndex, headingsOf, hrefOf, movedPages, pages } from './pages.mts'
 
 const root = path.resolve(process.argv[2])
-const { dirname, join, relative } = path.posix
+const { dirname, join } = path.posix
 
 function write(file: string, text: string): void {
   mkdirSync(path.dirname(path.join(root, file)), { recursive: true })
@@ -33,13 +33,20 @@ for (const page of all) {
   write(asIndex(page), readFileSync(page, 'utf8').replaceAll(/\[([^[\]]*)\]\((?!\w+:)([^)#]+)([^)]*)\)/g, linked))
 }
 
-// A refresh alone would lose the anchor.
-write('public/docs/moved.js', 'const link = document.links[0]\nif (location.hash) link.hash = location.hash\nlocation.replace(link)\n')
+// A refresh would lose the anchor. The script keeps it if the new page has it too.
+write(
+  'public/docs/moved.js',
+  `const link = document.links[0]
+if (link.dataset.anchors.split(' ').includes(location.hash)) link.hash = location.hash
+location.replace(link)`,
+)
 for (const [page, now] of Object.entries(movedPages)) {
-  const [target, script] = [now.replace('#', '.html#'), 'moved.js'].map((to) => relative(dirname(page), to))
+  const anchors = headingsOf(`docs/${now.split('#')[0]}.md`).map(({ id }) => `#${id}`)
   write(
     `public/docs/${page}.html`,
-    `<!doctype html><title>Moved</title><link rel="icon" href="data:,"><a href="${target}">This page has moved.</a><script src="${script}"></script>`,
+    `<!doctype html><title>Moved</title><link rel="icon" href="data:,">
+<a href="${hrefOf(page, now)}" data-anchors="${anchors.join(' ')}">This page has moved.</a>
+<script src="${hrefOf(page, 'moved.js')}"></script>`,
   )
 }
 

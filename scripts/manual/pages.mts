@@ -1,6 +1,7 @@
 /* Which pages the served manual has, and at which addresses. Paths are relative to the project. */
 
 import { readFileSync } from 'node:fs'
+import path from 'node:path'
 import Slugger from 'github-slugger'
 import { globSync } from 'tinyglobby'
 import type { ManualHeading } from '../../src/app/base/site.ts'
@@ -27,6 +28,19 @@ export const movedPages = {
   'reference/support': 'reference/settings#what-works-together',
   'reference/webgpu': 'reference/backends#webgpu',
 }
+
+/** Sections of earlier releases that have left a page which still exists. */
+export const movedSections: Record<string, Record<string, string>> = {
+  benchmarks: { 'testing-without-a-gpu': 'internals/extending#testing-without-a-gpu', features: 'reference/flower#features' },
+  'guides/own-images': { 'the-model': 'guides/resnet-vit#use-the-trained-model' },
+  'guides/pytorch': { speed: 'benchmarks#imported-models', 'a-built-in-model-in-pytorch': 'guides/resnet-vit#use-the-trained-model' },
+  'internals/architecture': { 'decisions-worth-knowing': 'internals/decisions#reproducibility' },
+  'reference/communication': { 'batchnorm-calibration': 'guides/resnet-vit#batchnorm-calibration' },
+  'reference/files': { 'the-trainers-version': 'reference/compatibility#the-trainers-version' },
+}
+
+/** A place of these two lists, as a link from a served page. */
+export const hrefOf = (from: string, to: string) => path.posix.relative(path.posix.dirname(from), to.replace('#', '.html#'))
 
 export const proseOf = (page: string) => readFileSync(page, 'utf8').replaceAll(/^```.*?^```/gms, '')
 

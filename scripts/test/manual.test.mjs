@@ -4,7 +4,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { parseRunConfig } from '../../src/engine/index.ts'
-import { headingsOf, movedPages, proseOf } from '../manual/pages.mts'
+import { sweepsIn } from '../../src/extras/experiments/commands/report/files.ts'
+import { reportOf } from '../../src/extras/experiments/commands/report/page.ts'
+import { headingsOf, movedPages, movedSections, proseOf } from '../manual/pages.mts'
 import { resultFiles } from '../tools/headlines.mts'
 import { rowsOf } from '../tools/main-models.mts'
 
@@ -32,7 +34,7 @@ it.each(pages)('all links of %s lead to a file and a heading', (page) => {
 })
 
 it('every earlier address leads to a heading', () => {
-  const targets = Object.values(movedPages).map((to) => to.split('#'))
+  const targets = [movedPages, ...Object.values(movedSections)].flatMap(Object.values).map((to) => to.split('#'))
   expect(targets.filter(([page, anchor]) => isDead({ file: `docs/${page}.md`, anchor }))).toEqual([])
 })
 
@@ -43,6 +45,11 @@ it('the index of the manual links to every page', () => {
 
 it.each(Object.entries(resultFiles()))('%s has the results of the raw data: npx tsx scripts/tools/headlines.mts', (file, text) => {
   expect(read(file)).toBe(text)
+})
+
+it('the appendix of the results is what lab report writes', async () => {
+  const { page } = reportOf(await sweepsIn(path.join(root, 'docs/results')), 'figures', false)
+  expect(read('docs/results.md')).toContain(page)
 })
 
 const tuned = ['GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'QG-GUTm', 'FedAvg (local SGD)', 'GT-Muon']

@@ -5,7 +5,7 @@ import { markdownTable } from '../../src/library/index.ts'
 import { accuracyOf, rowsOf, storedSweep } from './main-models.mts'
 
 export function trackingTable(): string {
-  const methods = [...methodsOf(storedSweep('tracking-ring-8')), ...rowsOf('resnet20-bn'), ...rowsOf('vit')]
+  const methods = [...methodsOf(storedSweep('sweeps/tracking-ring-8')), ...rowsOf('resnet20-bn'), ...rowsOf('vit')]
   const rows = methods.flatMap(({ config, runs }) => {
     if (config?.algorithm.id !== 'gt-dsum') return []
     const settings = [`\`${config.model}\``, config.workers, config.algorithm.trackingStrength ? 'yes' : 'no', config.learningRate]
