@@ -59,6 +59,8 @@ export const runRecordSchema = z.object({
   personalizedAccuracy: fraction.optional(),
   /** Only for a regression. */
   r2: z.object({ mean: z.number(), worst: z.number(), averaged: z.number().nullable() }).optional(),
+  /** Of each worker's shard, by rank. */
+  effectiveClasses: z.array(size).optional(),
   consensusDistance: size.nullable(),
   sentBytes: z.object({ payload: size, framing: size, control: size }).nullable(),
   /** Only for algorithms with global averages. */

@@ -70,6 +70,7 @@ export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRec
   // With clients, this is what they would send to a server.
   const clientBytes = summary.clientBytes ?? null
   const { payload, framing, control } = clientBytes === null ? summary.sentBytes : { payload: clientBytes, framing: 0, control: 0 }
+  const effectiveClasses = summary.workers.flatMap((worker) => worker.effectiveClasses ?? [])
   return {
     status: 'finished',
     message: null,
@@ -79,6 +80,7 @@ export function resultsIn(summary: RunSummary, curve: Evaluation[]): Omit<RunRec
     accuracy,
     ...(summary.personalizedAccuracy && { personalizedAccuracy: summary.personalizedAccuracy.mean }),
     ...(summary.regression && { r2: summary.regression.r2 }),
+    ...(effectiveClasses.length > 0 && { effectiveClasses }),
     consensusDistance,
     sentBytes: { payload, framing, control },
     ...(typeof relativeCommunicationCost === 'number' && { relativeCommunicationCost, relativeUnicastCost }),

@@ -124,12 +124,14 @@ it('fails a run that cannot fit into the memory, and trains the others', async (
   ])
 })
 
-it('records the relative communication cost of runs with global averages', async () => {
-  await writeFile(file, 'base: { steps: 2, trainImages: 100, testImages: 10, batchSize: 4 }\naxes: { algorithm: [dmsgd, d-psgd] }')
+it('records the skew of the shards, and the relative communication cost of runs with global averages', async () => {
+  const shards = 'workers: 2, partition: classes, classesPerWorker: 1, trainImages: 100'
+  await writeFile(file, `base: { ${shards}, steps: 2, testImages: 10, batchSize: 4 }\naxes: { algorithm: [dmsgd, d-psgd] }`)
   await says(lab(file, '--out', path.join(folder, 'out')), /results in/)
   const { runs }: SweepSummary = JSON.parse(await readFile(path.join(folder, 'out/summary.json'), 'utf8'))
   const costs = Object.fromEntries(runs.map((run) => [run.settings.algorithm, run.relativeCommunicationCost]))
   expect(costs).toEqual({ dmsgd: 1, 'd-psgd': undefined })
+  for (const run of runs) expect(run.effectiveClasses).toEqual([1, 1])
 })
 
 it('lets a worker for each thread play the clients of a run, with the same result', async () => {

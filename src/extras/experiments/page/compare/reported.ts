@@ -18,7 +18,7 @@ const MOST = { characters: 250_000, bytes: 2_000_000 }
 const MAX_NUMBER = 1e15
 
 const runSchema = runRecordSchema
-  .omit({ purpose: true, settings: true, message: true, machine: true })
+  .omit({ purpose: true, settings: true, message: true, machine: true, effectiveClasses: true })
   .extend({ curve: runRecordSchema.shape.curve.max(POINTS[0]) })
 const reportSchema = z.object({ version: z.literal(1), runs: z.array(runSchema).max(MAX_COMPARED_RUNS) })
 
