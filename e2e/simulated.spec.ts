@@ -229,7 +229,7 @@ test('a training worker that hangs can be restarted, and one that is only busy i
   const warning = page.getByText('Training has not answered in this tab for a minute.')
   for (let seconds = 0; seconds <= 120; seconds += 10) {
     await tab.waitForStep(((await tab.state()).run?.step ?? 0) + 1)
-    await page.clock.runFor(10_000)
+    await page.clock.fastForward(10_000)
   }
   await expect(warning).toHaveCount(0)
 
@@ -241,7 +241,7 @@ test('a training worker that hangs can be restarted, and one that is only busy i
     .catch(() => {})
   await expect
     .poll(async () => {
-      await page.clock.runFor(10_000)
+      await page.clock.fastForward(10_000)
       return warning.count()
     })
     .toBe(1)

@@ -12,10 +12,11 @@ await runScript(async () => {
   if (only && !drivers.includes(only)) throw new SetupError(`npm run test:gpu-drivers: got "${only}"; allowed: ${drivers.join(', ')}`)
   await setUp()
   for (const name of only ? [only] : drivers) {
-    const env = { ...process.env, ...driverEnvironment(name), TABSWARM_GPU_DRIVER: name }
+    // Lavapipe compiles twice as fast for narrow vectors. Its subgroups then have 4 lanes.
+    const env = { LP_NATIVE_VECTOR_WIDTH: '128', ...process.env, ...driverEnvironment(name), TABSWARM_GPU_DRIVER: name }
     process.stdout.write(`\n== ${name}\n`)
     const vitest = path.join(projectFolder, 'node_modules/vitest/vitest.mjs')
-    const { status } = spawnSync(process.execPath, [vitest, 'run', '--project', 'gpu-driver', ...rest], {
+    const { status } = spawnSync(process.execPath, [vitest, 'run', '--project', 'gpu-driver', '--reporter=verbose', ...rest], {
       cwd: projectFolder,
       stdio: 'inherit',
       env,
