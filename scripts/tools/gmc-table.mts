@@ -1,34 +1,36 @@
-/* The manual's tables and curves of `lab paper gmc-resnet20 --scale full`. headlines.mts writes them. */
+/* The manual's table and curves of GMC against DGC. headlines.mts writes them. */
 
-import { publishedRows } from '../../src/extras/experiments/commands/paper/claims/gmc-resnet20.ts'
+import { effectiveClasses, meanOf, partition, type RunConfig } from '../../src/engine/index.ts'
 import { svgOf } from '../../src/extras/experiments/figures/drawing.ts'
 import { drawFigure, figureWidths } from '../../src/extras/experiments/figures/figure.ts'
 import { figureOf, methodsOf } from '../../src/extras/experiments/figures/methods.ts'
 import { markdownTable } from '../../src/library/index.ts'
-import { megabytes, storedSweep } from './main-models.mts'
+import { storedSweep } from './main-models.mts'
 
-const summary = storedSweep('gmc-resnet20-full')
+const named = (sweep: string) =>
+  methodsOf(storedSweep(sweep)).flatMap(({ config, runs }) => (config ? { config, runs, name: config.algorithm.id.toUpperCase() } : []))
 
-const percentAsPublished = (fraction?: number | null) => `${(100 * Number(fraction)).toFixed(2)} %`
+const byEpochs = { 50: named('sweeps/gmc-50-epochs'), 200: named('gmc-resnet20-full') }
 
-const gmcRows = methodsOf(summary).flatMap(({ config, runs }) =>
-  runs.map((run) => ({ config, run, paper: publishedRows[String(run.settings.algorithm)] })),
-)
+const percentAsPublished = (fraction?: number | null) => (typeof fraction === 'number' ? `${(100 * fraction).toFixed(2)} %` : '-')
+
+/** The stored summaries lack the effective classes, which follow from the seed. */
+function classesOf(config: RunConfig): string {
+  const { counts } = partition({ ...config, scheme: 'dirichlet', classCounts: new Array(10).fill(5_000) })
+  return meanOf(counts.map(effectiveClasses)).toFixed(1)
+}
 
 export function gmcTable(): string {
-  const rows = gmcRows.map(({ config, run, paper }) => [
-    paper.name,
-    String(config?.learningRate),
-    ...[run.accuracy?.averaged, paper.accuracy / 100, run.relativeCommunicationCost, paper.rcc / 100].map(percentAsPublished),
-    megabytes([Number(run.sentBytes?.payload)]),
-  ])
-  return markdownTable(['algorithm', 'rate', 'accuracy', 'published', 'RCC', 'published', 'sent by all'], rows, { isAligned: false })
+  const rows = Object.values(byEpochs)
+    .flat()
+    .map(({ name, config, runs: [run] }) => [
+      ...[name, config.epochs, classesOf(config), config.learningRate].map(String),
+      name !== 'DMSGD' && 'ratio' in config.compressor ? `1/${1 / config.compressor.ratio}` : '1',
+      ...[run.accuracy?.averaged, run.relativeCommunicationCost, run.relativeUnicastCost].map(percentAsPublished),
+    ])
+  const header = ['algorithm', 'epochs', 'classes', 'rate', 'ratio', 'accuracy', 'RCC', 'unicast RCC']
+  return markdownTable(header, rows, { isAligned: false })
 }
 
-export function gmcCurves(): string {
-  const methods = methodsOf(summary).map((method) => ({
-    ...method,
-    name: `${publishedRows[String(method.config?.algorithm.id)].name}, rate ${method.config?.learningRate}`,
-  }))
-  return svgOf(drawFigure(figureOf(methods, 'epochs').figure, figureWidths.page))
-}
+export const gmcCurves = (epochs: keyof typeof byEpochs): string =>
+  svgOf(drawFigure(figureOf(byEpochs[epochs], 'epochs').figure, figureWidths.page))

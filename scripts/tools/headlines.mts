@@ -58,7 +58,8 @@ export const resultFiles = (): Record<string, string> => ({
   'docs/results.md': withTables('docs/results.md', [trackingTable(), gmcTable()]),
   'docs/figures/main-models.svg': bytesFigure(),
   'docs/figures/workers.svg': workersFigure(),
-  'docs/figures/gmc-curves.svg': gmcCurves(),
+  'docs/figures/gmc-curves.svg': gmcCurves(200),
+  'docs/figures/gmc-50-epochs.svg': gmcCurves(50),
 })
 
 if (process.argv[1] === fileURLToPath(import.meta.url))

@@ -14,12 +14,6 @@ const base: Sweep['base'] = {
 }
 const masked = { id: 'dgc', masking: true }
 
-/** The rows of the paper's Table 2 that the scale `full` repeats, by algorithm: accuracy and RCC in percent. */
-export const publishedRows: Record<string, { name: string; accuracy: number; rcc: number }> = {
-  gmc: { name: 'GMC', accuracy: 86.51, rcc: 0.64 },
-  dgc: { name: 'DGC without masking', accuracy: 81.93, rcc: 0.65 },
-}
-
 /** Puts a number of our own beside a published one. The paper gives no learning rates: those of `night` were the best of several after one epoch. */
 export const gmcResnet20: Claim = {
   name: 'gmc-resnet20',
@@ -55,14 +49,14 @@ export const gmcResnet20: Claim = {
       more: [{ algorithm: 'gmc' }],
       less: [{ algorithm: 'dgc', 'algorithm.masking': true }],
       from: 0,
-      published: { more: [publishedRows.gmc.accuracy], less: [67.13], place: 'Table 2' },
+      published: { more: [86.51], less: [67.13], place: 'Table 2' },
     },
     {
       says: 'GMC is ahead of DGC without masking on skewed data',
       more: [{ algorithm: 'gmc' }],
       less: [{ algorithm: 'dgc', 'algorithm.masking': false }],
       from: 0,
-      published: { more: [publishedRows.gmc.accuracy], less: [publishedRows.dgc.accuracy], place: 'Table 2' },
+      published: { more: [86.51], less: [81.93], place: 'Table 2' },
     },
   ],
   maps: [],
