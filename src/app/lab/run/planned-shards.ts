@@ -5,7 +5,6 @@ import {
   type Dataset,
   LabError,
   loadShardSample,
-  type Partition,
   partitionOf,
   type RunConfig,
   shapes10,
@@ -83,18 +82,9 @@ export function usePlannedShards(choice: PlannedPartition | null): PlannedShards
   return planned
 }
 
-let latest: { key: string; get: () => Promise<Partition> } | undefined
-
-/** The form and the views ask for the same partition, which takes seconds with many clients. */
-function sharedPartition(choice: PlannedPartition): Promise<Partition> {
-  const key = JSON.stringify(choice)
-  if (latest?.key !== key) latest = { key, get: fetchedOnce(async () => partitionOf(await openDataset(choice.dataset), choice)) }
-  return latest.get()
-}
-
 async function shardsOf(choice: PlannedPartition): Promise<PlannedShards> {
   try {
-    const { counts } = await sharedPartition(choice)
+    const { counts } = await partitionOf(await openDataset(choice.dataset), choice)
     return { shards: counts, problem: null }
   } catch (error) {
     // What is wrong with the data set stands beside the data set.
@@ -122,7 +112,7 @@ export function shownOf(counts: readonly number[], total: number): number[] {
 /** Those images of each worker's shard that are shown, as `images[rank][class]`. @param total of each worker; by default, some of every class */
 export async function sampledShards(choice: PlannedPartition, total?: number): Promise<Uint8Array[][][]> {
   const dataset = await openDataset(choice.dataset)
-  const partition = await sharedPartition(choice)
+  const partition = await partitionOf(dataset, choice)
   const { imageShape } = dataset.manifest
   const largest = Math.max(1, ...partition.counts.flat())
   return Promise.all(
@@ -137,7 +127,7 @@ export async function sampledShards(choice: PlannedPartition, total?: number): P
 /** Some words of each worker, by rank, from the middle of what it has of its main author. All speeches begin with the same salutation. */
 export async function sampledTexts(choice: PlannedPartition): Promise<string[]> {
   const dataset = await openDataset(choice.dataset)
-  const partition = await sharedPartition(choice)
+  const partition = await partitionOf(dataset, choice)
   const pieces = partition.pieces.map((own) =>
     own
       .toSorted((a, b) => b.count - a.count)
