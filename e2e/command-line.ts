@@ -39,8 +39,12 @@ export function startLab(
  * Runs `lab simulate`. The plain fields of the configuration become flags; those that are objects must be given in `flags`. Rejects with the
  * error output if it fails.
  */
-export async function simulate(config: RunConfigInput, flags: string, out: string): Promise<RunSummary> {
-  const plain = Object.entries(config).filter(([, value]) => typeof value !== 'object')
+export async function simulate(
+  { version, ...config }: RunConfigInput & { version?: number },
+  flags: string,
+  out: string,
+): Promise<RunSummary> {
+  const plain = Object.entries({ ...config, defaults: version }).filter(([, value]) => value !== undefined && typeof value !== 'object')
   const shared = plain.flatMap(([name, value]) => [`--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`, String(value)])
   const { code, output, errors } = await runLab('simulate', ...shared, ...flags.split(' '), '--json', '--out', out)
   if (code !== 0) throw new Error(errors)

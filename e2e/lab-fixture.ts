@@ -3,7 +3,7 @@ import { type LabServer, startServer } from '../src/cli/server/server.ts'
 import { linkedTabs, openTabs as openLinkedTabs, stateOf } from '../src/cli/tabs/pages.ts'
 import type { AutomationState, LabAutomation } from '../src/cluster/index.ts'
 import type { AutomationLink } from '../src/cluster/tab/automation.ts'
-import type { MetricEvent, RunConfigInput } from '../src/engine/index.ts'
+import { CONFIG_VERSION, type MetricEvent, type RunConfigInput } from '../src/engine/index.ts'
 
 /** A run that takes seconds, in which workers exchange after each step. */
 export const quickRun: RunConfigInput = {
@@ -17,10 +17,20 @@ export const quickRun: RunConfigInput = {
   learningRate: 0.02,
 }
 
-/** Together, these use every kernel of the backend int16. On the command line, they need `--algorithm gt-muon`. */
-export const int16Runs = (['vit', 'resnet20-bn'] as const).map(
-  (model): RunConfigInput => ({ ...quickRun, algorithm: { id: 'gt-muon' }, model, backend: 'int16', workers: 2, steps: 2, testImages: 10 }),
-)
+/**
+ * Together, these use every kernel of the backend int16. On the command line, they need `--algorithm gt-muon`. Without a version, a page would train
+ * them with the Muon of version 1, and the command line with today's.
+ */
+export const int16Runs = (['vit', 'resnet20-bn'] as const).map((model): RunConfigInput & { version: number } => ({
+  ...quickRun,
+  version: CONFIG_VERSION,
+  algorithm: { id: 'gt-muon' },
+  model,
+  backend: 'int16',
+  workers: 2,
+  steps: 2,
+  testImages: 10,
+}))
 
 interface LabFixtures {
   server: LabServer

@@ -1,5 +1,6 @@
 // What tests need of a browser that Playwright cannot control. The browser takes commands of WebDriver (https://w3c.github.io/webdriver).
 import type { ChildProcess } from 'node:child_process'
+import { runScript } from '../setup.mjs'
 
 /** A browser with one page. */
 export interface DrivenBrowser {
@@ -45,4 +46,19 @@ export function endWithProcess(programs: ChildProcess[], cleanUp = () => {}): ()
   }
   process.on('exit', end)
   return end
+}
+
+/** Runs checks that build on each other, up to the first that fails. Then prints how many have passed, and ends the process with its browsers. */
+export async function runChecks(checks: (ok: (what: string) => void) => Promise<void>): Promise<never> {
+  let passed = 0
+  const ok = (what: string) => {
+    passed++
+    console.log(`ok: ${what}`)
+  }
+  await runScript(() => checks(ok)).catch((error) => {
+    console.error(error)
+    process.exitCode = 1
+  })
+  console.log(`${passed} passed, ${process.exitCode ? 1 : 0} failed`)
+  process.exit()
 }

@@ -7,7 +7,8 @@ import { expect, int16Runs, quickRun } from '../../e2e/lab-fixture.ts'
 import { startServer } from '../../src/cli/server/server.ts'
 import type { AutomationState } from '../../src/cluster/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
-import { runScript, setUp } from '../setup.mjs'
+import { setUp } from '../setup.mjs'
+import { runChecks } from './driven-browser.mts'
 import { launchWebKit } from './launch-webkit.mts'
 import { shareComparison } from './share-comparison.mts'
 
@@ -29,10 +30,9 @@ const slowDisk = `{
   }
 }`
 
-await runScript(async () => {
+await runChecks(async (ok) => {
   await setUp({ build: true })
   const webkit = await launchWebKit()
-  const ok = (what: string) => console.log(`ok: WebKitGTK ${webkit.version} ${what}`)
   const server = await startServer()
   const run = () => webkit.evaluate<AutomationState['run']>('window.lab?.state().run')
   const isDrawn = () => webkit.evaluate<boolean>(`document.querySelector('main')?.innerText.trim().length > 0`)
@@ -45,7 +45,7 @@ await runScript(async () => {
   const { parametersSha256: expected } = await simulate(config, '--algorithm d-sum --local-steps 1', out)
 
   await shareComparison(webkit, server.url)
-  ok('leads from the first screen to a shared comparison')
+  ok(`WebKitGTK ${webkit.version} leads from the first screen to a shared comparison`)
   await webkit.open(server.url)
   await expect.poll(isDrawn).toBe(true)
 
@@ -66,4 +66,3 @@ await runScript(async () => {
   ok('draws, trains and stores after a page that was left in the middle of a write')
   webkit.close()
 })
-process.exit()
