@@ -52,6 +52,8 @@ const trials = {
     lab.writes('model.onnx', 'export', lab.model, '--onnx', 'model.onnx')
     lab.writes('model.html', 'export', lab.model, '--html', 'model.html')
   },
+  evaluate: (lab) => lab.says(/on 20 test images.*\naccuracy \d/, 'evaluate', lab.model, '--test-images', '20'),
+  exporter: (lab) => lab.writes('tabswarm_export.py', 'exporter'),
   verify(lab) {
     const cases = path.join(projectFolder, 'src/cluster/reference/cases')
     lab.says(/1 passed, 0 failed/, 'verify', path.join(cases, readdirSync(cases)[0]))
