@@ -1,6 +1,6 @@
 // Writes the section "Scaling" of docs/benchmarks.md and its table of costs, from times measured on a machine.
 
-import { Matrix } from 'ml-matrix'
+import { Matrix, SingularValueDecomposition } from 'ml-matrix'
 import {
   buildModel,
   exactTopK,
@@ -190,9 +190,17 @@ async function largest(size: number): Promise<FrameArray[]> {
 
 /** Rounds until the differences between models have shrunk to a tenth. */
 function gossipRounds(topology: TopologyName, workers: number): number {
+  if (topology === 'kautz') return roundsByPowers(new Matrix(mixingMatrix(topology, workers)).sub(1 / workers))
   const gap = gapPerRound(topology, workers)
   // All have the exact mean after a whole sequence, but not before.
   return gap === 1 ? periodOf(topology, workers) : Math.max(1, Math.ceil(Math.log(0.1) / Math.log(1 - gap)))
+}
+
+/** The eigenvalues of a matrix that is not normal only tell how fast its late rounds mix, so this takes the spectral norms of its powers. */
+function roundsByPowers(centered: Matrix): number {
+  let rounds = 1
+  for (let power = centered; new SingularValueDecomposition(power).norm2 > 0.1; power = power.mmul(centered)) rounds++
+  return rounds
 }
 
 /** Compares topologies where the number of workers is no power of two, and so agreement is harder. */
