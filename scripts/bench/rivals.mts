@@ -2,7 +2,7 @@
  * Gives the same rounds of federated averaging to the lab, Flower, pfl-research, BlazeFL and plain PyTorch, in turns. Linux only:
  *
  *     sh docs/compare/rivals/install.sh ../rivals
- *     npx tsx scripts/bench/rivals.mts ../rivals --out docs/results/rivals.csv     over an hour
+ *     npx tsx scripts/bench/rivals.mts ../rivals --turns 2 --cores 2 --out docs/results/rivals.csv     ten minutes
  *
  * `--turns 1 --cores 2 --tasks pfl --programs simd,fma,pytorch` measures less, and the lab's other engine too. The program `narrow` is `simd`
  * without wide vectors, as in a tab.
