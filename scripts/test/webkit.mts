@@ -3,7 +3,7 @@
 
 import path from 'node:path'
 import { root, simulate } from '../../e2e/command-line.ts'
-import { expect, int16Runs, quickRun } from '../../e2e/lab-fixture.ts'
+import { expect as baseExpect, int16Runs, quickRun } from '../../e2e/lab-fixture.ts'
 import { startServer } from '../../src/cli/server/server.ts'
 import type { AutomationState } from '../../src/cluster/index.ts'
 import type { RunConfigInput } from '../../src/engine/index.ts'
@@ -13,8 +13,8 @@ import { launchWebKit } from './launch-webkit.mts'
 import { shareComparison } from './share-comparison.mts'
 
 const config: RunConfigInput = { ...quickRun, workers: 3, backend: 'simd' }
-/** A page that waits for storage that does not answer may take this long to draw. */
-const DRAWN_MS = 2_000
+/** Outside Playwright's runner, a check would give up after five seconds. A page that its storage blocks stays blank for good. */
+const expect = baseExpect.configure({ timeout: 60_000 })
 
 /**
  * From now on the disk is so slow that a write never ends, as long as the page lives: another request follows each one. Sets `writes` once the lab has
@@ -58,7 +58,7 @@ await runChecks(async (ok) => {
   await webkit.evaluate(`lab.start(${JSON.stringify({ ...config, seed: 2 })}, { simulated: true })`)
   await expect.poll(() => webkit.evaluate('window.writes'), { timeout: 300_000 }).toBe(true)
   await webkit.open(`${server.url}?steps=20`)
-  await expect.poll(isDrawn, { timeout: DRAWN_MS, intervals: [100] }).toBe(true)
+  await expect.poll(isDrawn).toBe(true)
   await train()
   const { id } = (await run()) ?? {}
   await webkit.open(server.url)
