@@ -59,7 +59,7 @@ interface Options {
 
 let backend: Backend
 beforeAll(async () => {
-  backend = await openBackend(await chooseBackend('cpu'))
+  backend = await openBackend(await chooseBackend('simd'))
 })
 
 /** Returns all models of all workers after every step, one after the other. */

@@ -44,7 +44,7 @@ describe.each([
         { step: stepOf(), what: 'join', worker: 4 },
       ]
       const happenings = [...reloadAt(stored, gone, 3), ...others].sort((a, b) => a.step - b.step)
-      const { summary, states } = await runCluster({ ...config, steps: 16, testImages: 20 }, happenings)
+      const { summary, states } = await runCluster({ ...config, steps: 16, trainImages: 400, testImages: 20 }, happenings)
       expect(summary.warnings, JSON.stringify(happenings)).toEqual([])
       for (const { modelState } of states)
         expect([...(modelState ?? [])]).toEqual([...(states[0].modelState ?? [])].map((value) => expect.closeTo(value, 3)))
@@ -115,7 +115,7 @@ it('a calibration leaves the own models of the baseline without exchange as they
 })
 
 it('a drop rate loses no answer of a server', async () => {
-  const config = configOf({ steps: 4, whitening: true, dropRate: 0.9 })
+  const config = configOf({ steps: 4, trainImages: 200, whitening: true, dropRate: 0.9 })
   const [gathered, served] = [await runCluster(config), await runCluster({ ...config, aggregation: 'server' })]
   expect(served.summary.parametersSha256).toBe(gathered.summary.parametersSha256)
 })

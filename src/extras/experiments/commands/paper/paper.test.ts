@@ -21,7 +21,7 @@ it('index.ts lists every claim of the folder', () => {
 })
 
 describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, claim) => {
-  const made = (scale: Scale) => {
+  const make = (scale: Scale) => {
     const plan = planOfClaim(claim, scale, SEEDS)
     const { rows } = plan
     const { maps, compared } = judge(claim, { table: rows as unknown as SweepSummary['table'], runs: [] })
@@ -32,6 +32,9 @@ describe.each(claims.map((claim) => [claim.name, claim] as const))('%s', (_, cla
       published: besidePublished(claim, { table: rows as unknown as SweepSummary['table'], runs: [] }).map(({ published }) => published),
     }
   }
+  // Planning a large claim takes seconds.
+  const planned: Partial<Record<Scale, ReturnType<typeof make>>> = {}
+  const made = (scale: Scale) => (planned[scale] ??= make(scale))
 
   it.each(scalesOf(claim))(
     'has at scale %s each row once that its comparisons and published results need, and all runs that docs/results knows',
