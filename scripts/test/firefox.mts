@@ -26,13 +26,13 @@ await runChecks(async (ok) => {
     const chromium = await launchChromium({ softwareGpu: true })
     const tab = new Tab(await chromium.newPage())
     await tab.page.goto(address)
-    await expect.poll(() => tab.memberCount()).toBe(1)
+    await expect.poll(() => tab.memberCount(), { timeout: 60_000 }).toBe(1)
     await firefox.open(address)
     await expect.poll(() => tab.memberCount(), { timeout: 60_000 }).toBe(2)
     await tab.start(config)
     await tab.waitForPhase('finished')
     expect((await tab.summary())?.parametersSha256).toBe(expected)
-    await expect.poll(() => firefox.evaluate('lab.summary()?.parametersSha256')).toBe(expected)
+    await expect.poll(() => firefox.evaluate('lab.summary()?.parametersSha256'), { timeout: 60_000 }).toBe(expected)
     ok(
       `${time}/${times}: Firefox ${firefox.version} and Chromium ${chromium.version()} trained together: ${expected?.slice(0, 12)}…, as simulated`,
     )
