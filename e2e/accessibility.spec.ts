@@ -32,7 +32,7 @@ async function expectNameFromInputMethod(page: Page, before: string, after: stri
   await expect(page.getByRole('textbox', { name: `Name of class ${after}` })).toHaveValue(after)
 }
 
-test('axe finds nothing serious on the dashboard: before a run, in every view, in menus, in a lesson, on a phone, and where people teach', async ({
+test('axe finds nothing serious on the dashboard: before a run, in every view, in menus, in a lesson, on a phone, and where people teach @slow', async ({
   openTabs,
 }) => {
   const [tab] = await openTabs(1)

@@ -8,7 +8,7 @@ const run =
 const inTabs = '--workers 8 --train-images 800 --test-images 200 --steps 6 --evaluate-every 3'
 const learning = '--workers 3 --train-images 10000 --test-images 1000 --steps 150 --evaluate-every 0'
 
-test('eight tabs of one browser train on real CIFAR-10, and the simulation gives the same parameters to the last bit', async () => {
+test('eight tabs of one browser train on real CIFAR-10, and the simulation gives the same parameters to the last bit @slow', async () => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
   const testInfo = test.info()
   const tabs = await lab('run', inTabs, testInfo.outputPath('tabs'))

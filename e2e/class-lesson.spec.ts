@@ -21,7 +21,9 @@ async function tryToTakeOver(pupil: Tab): Promise<void> {
   await expect.poll(async () => (await pupil.state()).run?.simulated).toBe(true)
 }
 
-test('a teacher leads a whole class through a lesson: everybody sees the text, the run and their own part of it', async ({ openTabs }) => {
+test('a teacher leads a whole class through a lesson: everybody sees the text, the run and their own part of it @slow', async ({
+  openTabs,
+}) => {
   test.setTimeout(240_000)
   const tabs = await openTabs(10, '', 3)
   const [teacher, pupil, third] = tabs

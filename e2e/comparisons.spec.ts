@@ -23,7 +23,7 @@ async function saved(page: Page, menu: string, item: RegExp): Promise<string> {
   return file
 }
 
-test('after any edits, runs, comparisons, reloads and lessons, what the form shows is what trains', async ({ openTabs }) => {
+test('after any edits, runs, comparisons, reloads and lessons, what the form shows is what trains @slow', async ({ openTabs }) => {
   const [tab] = await openTabs(1, small)
   const { page } = tab
   const names = { alpha: 'Dirichlet α', steps: 'Steps per worker', learningRate: 'Learning rate', workers: 'Workers' }
@@ -74,7 +74,7 @@ test('after any edits, runs, comparisons, reloads and lessons, what the form sho
   for (const name of ['run', 'compare', ...shuffled] as const) await test.step(name, async () => void (await actions[name]()))
 })
 
-test('twelve runs have the same names, colors and bytes in all views, and their link shows and repeats them elsewhere', async ({
+test('twelve runs have the same names, colors and bytes in all views, and their link shows and repeats them elsewhere @slow', async ({
   openTabs,
   context,
   browser,

@@ -114,7 +114,7 @@ test('the main settings and the main view are in sight; plots share zoom and cur
   await expect(page).toHaveURL(/weightDecay=0.002/)
 })
 
-test('three clicks compare two algorithms with three seeds in real tabs; it survives a reload, and lab sweep gives the same table', async ({
+test('three clicks compare two algorithms with three seeds in real tabs; it survives a reload, and lab sweep gives the same table @slow', async ({
   openTabs,
 }) => {
   const [first, second] = await openTabs(2)
@@ -154,7 +154,7 @@ test('three clicks compare two algorithms with three seeds in real tabs; it surv
   await expect(rows).toHaveText([/GT-DSUM/])
 })
 
-test('a comparison with controls is made by keyboard, cancelled, and finished by whoever gets its link', async ({
+test('a comparison with controls is made by keyboard, cancelled, and finished by whoever gets its link @slow', async ({
   openTabs,
   context,
   browser,

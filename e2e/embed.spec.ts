@@ -39,7 +39,7 @@ function blockStorageInFrames(): void {
   for (const name of ['localStorage', 'sessionStorage', 'indexedDB']) Object.defineProperty(window, name, { get })
 }
 
-test('an article on another site shows three runs that wait for the reader, and hears their heights and results', async ({
+test('an article on another site shows three runs that wait for the reader, and hears their heights and results @slow', async ({
   server,
   page,
 }) => {

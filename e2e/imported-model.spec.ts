@@ -58,7 +58,9 @@ test('a gray model learns from Parquet with a tab for each writer, and the page 
   expect(tab.problems).toEqual([])
 })
 
-test('a PyTorch model trains to the same weights from the form, in lab run, in the simulator and in a sweep', async ({ openTabs }) => {
+test('a PyTorch model trains to the same weights from the form, in lab run, in the simulator and in a sweep @slow', async ({
+  openTabs,
+}) => {
   const [inTabs, simulated, swept, sweep] = ['tabs', 'simulated', 'swept', 'sweep.yaml'].map((name) => test.info().outputPath(name))
   const { parametersSha256 } = await summaryOf('simulate', '--model', file, ...flags, '--steps', '6', '--out', simulated)
   expect(await summaryOf('run', '--model', file, ...flags, '--steps', '6', '--out', inTabs)).toMatchObject({ parametersSha256 })

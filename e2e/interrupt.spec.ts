@@ -13,7 +13,7 @@ function interrupted(args: string[], signal: NodeJS.Signals) {
   return ended
 }
 
-test('a run in tabs goes on after Ctrl-C and SIGTERM, and ends with the simulator’s model', async () => {
+test('a run in tabs goes on after Ctrl-C and SIGTERM, and ends with the simulator’s model @slow', async () => {
   const out = test.info().outputPath('results')
   const flags = '--workers 2 --algorithm gt-muon --value-bits 4 --steps 600 --train-images 200 --test-images 10 --batch-size 4'
   const settings = [...`${flags} --evaluate-every 0 --backend simd --json --out`.split(' '), out]

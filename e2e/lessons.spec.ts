@@ -67,7 +67,7 @@ test('a lesson is found in the list, gone through with real runs, reloaded in be
   await expect(page).not.toHaveURL(/lesson=/)
 })
 
-test('the story of label skew ends with three curves, and with workers that name the classes again', async ({ openTabs }) => {
+test('the story of label skew ends with three curves, and with workers that name the classes again @slow', async ({ openTabs }) => {
   const [tab] = await openTabs(1, '?lesson=label-skew-and-its-cure&step=1')
   const accuracies: number[] = []
   for (const step of [1, 2, 3]) {
@@ -157,7 +157,7 @@ const homework = encodeLesson({
   ],
 })
 
-test('three tabs share the runs of an assignment, and what one of them hands in is checked', async ({
+test('three tabs share the runs of an assignment, and what one of them hands in is checked @slow', async ({
   openTabs,
   browser,
   server,

@@ -30,7 +30,7 @@ test.afterAll(async () => {
   await lab.close?.()
 })
 
-test('the examples of the manual print the same in Node and in a page of another site', async ({ page }) => {
+test('the examples of the manual print the same in Node and in a page of another site @slow', async ({ page }) => {
   const imports = JSON.stringify({ imports: { tabswarm: `${lab.url}library/tabswarm.js` } })
   await page.goto(addressOf(`<script type="importmap">${imports}</script>`))
   const examples = examplesIn('js', lab.url)

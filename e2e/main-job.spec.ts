@@ -13,11 +13,11 @@ async function choose(page: Page, field: string, option: RegExp): Promise<void> 
   await page.getByRole('option', { name: option }).first().click()
 }
 
-for (const { model, option } of [
+for (const { model, option, tag = [] } of [
   { model: 'resnet20-gn', option: /^ResNet20 \(GroupNorm/ },
-  { model: 'vit', option: /ViT/ },
+  { model: 'vit', option: /ViT/, tag: ['@slow'] },
 ])
-  test(`four tabs learn CIFAR-10 with ${model}, and nothing is set but data set and model`, async ({ openTabs }) => {
+  test(`four tabs learn CIFAR-10 with ${model}, and nothing is set but data set and model`, { tag }, async ({ openTabs }) => {
     test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
     test.setTimeout(30 * 60_000)
     expect((await runLab('datasets', 'cifar10')).code).toBe(0)
@@ -94,7 +94,7 @@ test('what a newcomer has chosen while alone is what the tabs train when a secon
   await expect(banner(page)).toContainText(/Start: 2 workers, .*ViT/)
 })
 
-test('the form follows a fifth tab, warns of a poor graph, and the tabs train what it shows, as the simulator does', async ({
+test('the form follows a fifth tab, warns of a poor graph, and the tabs train what it shows, as the simulator does @slow', async ({
   openTabs,
 }) => {
   const small = { dataset: 'shapes10', trainImages: 400, testImages: 10, steps: 3, calibrationImages: 10 }

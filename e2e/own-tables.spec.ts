@@ -37,7 +37,7 @@ function inGerman([header, ...rows]: string[][]): Buffer {
 const chooser = (page: Page) => page.getByLabel('Choose a CSV or Excel file')
 const part = (page: Page, name: string) => page.getByRole('region', { name, exact: true })
 
-test('three people learn from a table each, of which no row leaves them, and get the model of lab simulate', async ({
+test('three people learn from a table each, of which no row leaves them, and get the model of lab simulate @slow', async ({
   browser,
   server,
 }, testInfo) => {

@@ -33,7 +33,7 @@ async function dropFolder(page: Page, folder: string): Promise<void> {
   await session.detach()
 }
 
-test('two tabs teach a model to write from their own texts, of which nothing leaves them, and a third tab gets it too', async ({
+test('two tabs teach a model to write from their own texts, of which nothing leaves them, and a third tab gets it too @slow', async ({
   openTabs,
   context,
 }, testInfo) => {

@@ -17,7 +17,7 @@ test.afterEach(async ({ browser }) => {
 const banner = (page: Page) => page.getByRole('banner')
 const lessonOf = (page: Page) => page.getByRole('region', { name: 'Lesson', exact: true })
 
-test('four people on one server do four things without noticing each other; one joins another, who is not taken along', async ({
+test('four people on one server do four things without noticing each other; one joins another, who is not taken along @slow', async ({
   browser,
 }) => {
   const looks = await visit(browser, server.address)

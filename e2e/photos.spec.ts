@@ -43,7 +43,7 @@ async function cifarPhotos(names: string[], count: number) {
   return Promise.all(names.map((name) => Promise.all(Array.from({ length: count }, (_, i) => photo(name, i)))))
 }
 
-test('five tabs teach three things with ten photos each, behind the photo network', async ({ context, openTabs }, info) => {
+test('five tabs teach three things with ten photos each, behind the photo network @slow', async ({ context, openTabs }, info) => {
   const cifar = (await findFileDataset(datasetsFolder, 'cifar10')) ?? (await findUsualSource(cifarFormats.cifar10))
   test.skip(!cifar, 'CIFAR-10 is neither prepared nor at hand')
   await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
@@ -95,7 +95,7 @@ test('five tabs teach three things with ten photos each, behind the photo networ
   expect(downloads, 'for all tabs of a browser, and after a reload').toBe(1)
 })
 
-test('two tabs fine-tune with LoRA and personal heads as Node does, and export their models', async ({ context, openTabs }, info) => {
+test('two tabs fine-tune with LoRA and personal heads as Node does, and export their models @slow', async ({ context, openTabs }, info) => {
   await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
   const [tab] = await openTabs(2)
   const { page } = tab

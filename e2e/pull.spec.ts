@@ -37,7 +37,9 @@ async function drawnAfter(tab: Tab, settings: Parameters<Tab['start']>[0]) {
   return { angle, alignment }
 }
 
-test('in real tabs, the bold arrows line up with tracking and fan out without, and a tab that leaves is marked', async ({ openTabs }) => {
+test('in real tabs, the bold arrows line up with tracking and fan out without, and a tab that leaves is marked @slow', async ({
+  openTabs,
+}) => {
   const tabs = await openTabs(4, '', 1)
   const [first] = tabs
   const [early, late] = [await drawnAfter(first, { ...tracked, steps: 1 }), await drawnAfter(first, tracked)]

@@ -1,7 +1,7 @@
 import { violations } from './axe.ts'
 import { expect, test } from './lab-fixture.ts'
 
-test('a picture is found from its gradient, and neither from a sum behind masks nor through noise', async ({ server, page }) => {
+test('a picture is found from its gradient, and neither from a sum behind masks nor through noise @slow', async ({ server, page }) => {
   const problems: string[] = []
   page.on('pageerror', (error) => problems.push(error.message))
   await page.goto(new URL('reconstruction.html', server.url).href)

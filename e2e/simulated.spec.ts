@@ -5,7 +5,7 @@ import type { LabAutomation } from '../src/cluster/index.ts'
 import { inNode } from './in-node.ts'
 import { entriesIn, expect, quickRun, Tab, test } from './lab-fixture.ts'
 
-test('one tab shows how data would be dealt, and trains a simulated cluster that can be paused and survives a reload, to the parameters of a simulation in Node', async ({
+test('one tab shows how data would be dealt, and trains a simulated cluster that can be paused and survives a reload, to the parameters of a simulation in Node @slow', async ({
   openTabs,
 }) => {
   const query = new URLSearchParams({ trainImages: '600', testImages: '100', steps: '300', batchSize: '8', evaluateEvery: '100' })

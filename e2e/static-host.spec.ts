@@ -62,7 +62,7 @@ function recordIceServers(): void {
   Object.assign(globalThis, { iceServers, RTCPeerConnection: recording })
 }
 
-test('on a host that only hands out files one can simulate, take a lesson, meet, learn from ZIP files of 64 x 64 images what nobody sees at 32 x 32, and take all of it along', async ({
+test('on a host that only hands out files one can simulate, take a lesson, meet, learn from ZIP files of 64 x 64 images what nobody sees at 32 x 32, and take all of it along @slow', async ({
   context,
   browser,
 }) => {

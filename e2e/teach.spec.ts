@@ -87,7 +87,10 @@ async function expectNoPictureSent(first: Page, second: Page): Promise<void> {
   expect(bytes).toBeGreaterThan(1_000_000)
 }
 
-test('a room teaches a model what no tab could have taught it, and no picture leaves its tab', async ({ openTabs, context }, info) => {
+test('a room teaches a model what no tab could have taught it, and no picture leaves its tab @slow', async ({
+  openTabs,
+  context,
+}, info) => {
   await context.addInitScript(recordSent)
   const asked: Request[] = []
   context.on('request', (request) => asked.push(request))

@@ -5,7 +5,7 @@ import { expect, test } from './lab-fixture.ts'
 
 test.use({ viewport: { width: 1440, height: 900 } })
 
-test('the tutorial ends in a difference that its seeds decide, and its command runs as it is printed', async ({ openTabs }) => {
+test('the tutorial ends in a difference that its seeds decide, and its command runs as it is printed @slow', async ({ openTabs }) => {
   test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
   test.setTimeout(15 * 60_000)
   const text = await readFile(path.join(root, 'docs/tutorials/first-comparison.md'), 'utf8')

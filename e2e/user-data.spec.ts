@@ -97,7 +97,7 @@ test('a folder of PNG files gives one model in the page, lab simulate, lab run a
   expect((await tab.summary())?.parametersSha256).toBe(hash)
 })
 
-test('a CSV file gives one MLP in the page, lab simulate, lab run and the library', async ({ openTabs }) => {
+test('a CSV file gives one MLP in the page, lab simulate, lab run and the library @slow', async ({ openTabs }) => {
   const towns = [flats(330), flats(300)]
   const file = await csvOf(towns.flatMap((rows, town) => rows.map((row) => ({ town: 'AB'[town], ...row }))))
   const [tab] = await openTabs(1)
@@ -131,7 +131,7 @@ test('a CSV file gives one MLP in the page, lab simulate, lab run and the librar
   expect(await hashInLibrary({}, data)).toBe(hash)
 })
 
-test('three tabs train on a table each with secure aggregation and DP, and then validate together with a lab worker', async ({
+test('three tabs train on a table each with secure aggregation and DP, and then validate together with a lab worker @slow', async ({
   openTabs,
 }) => {
   const files = await Promise.all([250, 200, 150, 120].map((count) => csvOf(flats(count))))

@@ -1,6 +1,7 @@
 // `npm test`: runs set-up, and then checks and tests in named stages. The last line is `N passed, N failed`, followed by `, N skipped` if there
 // are any. What went wrong stands right above it.
-// `npm test -- --only node|browser|e2e|checks` runs some of the stages. `--quick`, `--full` and `--full --rest` choose another suite (test/suites.mjs).
+// `npm test -- --only node|browser|e2e|checks` runs some of the stages. `--quick` and `--full` choose another suite (test/suites.mjs), and
+// `--rest`, `--medium` or `--slow` a part of the full one.
 import { spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -55,8 +56,7 @@ function readReport(name) {
 }
 
 await runScript(async () => {
-  const { only, quick, full, rest } = options()
-  const suite = suites[rest ? 'rest' : full ? 'full' : quick ? 'quick' : 'core']
+  const { only, suite } = options()
   const filters = { node: suite.unitFilter, browser: suite.unitFilter, e2e: suite.e2eFilter }
   const wanted = stages
     .filter(({ group }) => (only === undefined || group === only) && suite.groups.includes(group))
@@ -134,15 +134,17 @@ function options() {
   let values
   try {
     const flag = { type: 'boolean' }
-    values = parseArgs({ options: { only: { type: 'string' }, quick: flag, full: flag, rest: flag } }).values
+    values = parseArgs({ options: { only: { type: 'string' }, quick: flag, full: flag, rest: flag, medium: flag, slow: flag } }).values
   } catch (error) {
-    throw new SetupError(`npm test: ${error.message}; allowed: --only ${groups.join('|')}, --quick, --full, --rest`)
+    throw new SetupError(`npm test: ${error.message}; allowed: --only ${groups.join('|')}, --quick, --full, --rest, --medium, --slow`)
   }
-  const { only, quick, full, rest } = values
-  if (rest && !full) throw new SetupError('npm test: got --rest alone; allowed: with --full')
+  const { only, quick, full } = values
+  const [part, second] = ['rest', 'medium', 'slow'].filter((name) => values[name])
+  if (part && !full) throw new SetupError(`npm test: got --${part} alone; allowed: with --full`)
+  if (second) throw new SetupError(`npm test: got --${part} and --${second}; allowed: one of them`)
   if (quick && full) throw new SetupError('npm test: got --quick and --full; allowed: one of them')
   if (only !== undefined && !groups.includes(only)) throw new SetupError(`npm test: --only got "${only}"; allowed: ${groups.join(', ')}`)
-  return values
+  return { only, suite: suites[part ?? (full ? 'full' : quick ? 'quick' : 'core')] }
 }
 
 function inOneLine(text) {

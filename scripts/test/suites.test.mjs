@@ -16,3 +16,11 @@ it('the rest is everything that `npm test` leaves out', () => {
     ['--grep-invert', '@core'],
   ])
 })
+
+it('each test of the rest is either medium or slow', () => {
+  const { rest, medium, slow } = suites
+  expect([...medium.unitFilter, ...slow.unitFilter].sort()).toEqual([...new Set(rest.unitFilter)].sort())
+  const chooses = ([flag, pattern], title) => new RegExp(pattern).test(title) === (flag === '--grep')
+  const suitesOf = (title) => ['core', 'medium', 'slow'].filter((name) => chooses(suites[name].e2eFilter, title))
+  expect(['trains @core', 'trains', 'trains @slow'].map(suitesOf)).toEqual([['core'], ['medium'], ['slow']])
+})
