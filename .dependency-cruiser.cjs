@@ -18,6 +18,11 @@ const entryPoints = [
   '^src/library/api/',
 ]
 
+/** These are declared by a workspace, where dependency-cruiser does not look. `npm start` does not install them. */
+const toolsetPackages = ['tests', 'manual', 'webgpu']
+  .flatMap((toolset) => Object.keys(require(`./toolsets/${toolset}/package.json`).devDependencies))
+  .map((name) => `(^|node_modules/)${name}(/|$)`)
+
 const forbid = (name, from, to) => ({ name, severity: 'error', from, to })
 const inOrder = (parent, folders) =>
   folders
@@ -65,7 +70,12 @@ module.exports = {
     forbid(
       'only-declared-packages',
       { pathNot: '^scripts/library[.]mjs$' },
-      { dependencyTypes: ['npm-no-pkg', 'npm-unknown', 'unknown', 'undetermined'] },
+      { dependencyTypes: ['npm-no-pkg', 'npm-unknown', 'unknown', 'undetermined'], pathNot: toolsetPackages },
+    ),
+    forbid(
+      'product-without-toolsets',
+      { path: '^src/', pathNot: tests },
+      { path: toolsetPackages, dependencyTypesNot: ['type-only', 'type-import'] },
     ),
     forbid('product-without-test-code', { path: '^src/', pathNot: tests }, { path: tests }),
   ],

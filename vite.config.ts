@@ -65,25 +65,6 @@ function staticHostFiles(): Plugin {
   }
 }
 
-/**
- * The data sets that are part of the lab, for static hosts and for the npm package. Their files are compressed already. They are missing if set-up had no
- * network.
- */
-function ownDatasets(): Plugin {
-  return {
-    name: 'tabswarm-own-datasets',
-    apply: 'build',
-    async generateBundle() {
-      const folder = 'public/datasets/speeches'
-      const names = existsSync(folder) ? readdirSync(folder).filter((name) => /\.(bin|json)$/.test(name)) : []
-      for (const name of names) {
-        const file = `datasets/speeches/${name}`
-        this.emitFile({ type: 'asset', fileName: file, source: await readFile(`public/${file}`) })
-      }
-    },
-  }
-}
-
 /** Writes a brotli and a gzip file beside every file that gets much smaller. The lab's server sends them, and so do web hosts that look for them. */
 function compressedFiles(): Plugin {
   // Higher qualities take seconds of every build, and save a few percent.
@@ -163,6 +144,7 @@ function unsharedEntries(): Plugin {
 
 /** Mantine's components have their styles in sheets of their own, which src/app/base/styles/mantine.css lists. A build in which one is missing fails. */
 function mantineStyles(): Plugin {
+  const findClasses = (text: string) => new Set(text.match(/\bm_\w+/g))
   return {
     name: 'tabswarm-mantine-styles',
     apply: 'build',
@@ -170,10 +152,12 @@ function mantineStyles(): Plugin {
       const files = Object.values(bundle)
       const scripts = files.map((file) => (file.type === 'chunk' ? file.code : '')).join('\n')
       const styles = files.map((file) => (file.type === 'asset' && file.fileName.endsWith('.css') ? file.source : '')).join('\n')
+      const usedClasses = findClasses(scripts)
+      const styledClasses = findClasses(styles)
       const folder = 'node_modules/@mantine/core/styles'
       for (const sheet of readdirSync(folder).filter((name) => /^\w+\.css$/.test(name)))
-        for (const [selector, name] of (await readFile(path.join(folder, sheet), 'utf8')).matchAll(/\.(m_\w+)/g))
-          if (scripts.includes(name) && !styles.includes(selector))
+        for (const name of findClasses(await readFile(path.join(folder, sheet), 'utf8')))
+          if (usedClasses.has(name) && !styledClasses.has(name))
             this.error(`src/app/base/styles/mantine.css lacks ${sheet}, which a page uses`)
     },
   }
@@ -218,12 +202,16 @@ function classifierPage(): Plugin {
 }
 
 function library(): Plugin {
+  let files: ReturnType<typeof libraryFiles> | undefined
   return {
     name: 'tabswarm-library',
     apply: 'build',
+    // esbuild works in a process of its own, beside Vite.
+    buildStart() {
+      if (existsSync('src/library/api')) files = libraryFiles()
+    },
     async generateBundle() {
-      if (!existsSync('src/library/api')) return
-      for (const [name, source] of Object.entries(await libraryFiles()))
+      for (const [name, source] of Object.entries((await files) ?? {}))
         this.emitFile({ type: 'asset', fileName: `library/${name}`, source })
     },
   }
@@ -294,7 +282,6 @@ export default defineConfig({
     labServer(),
     pagesAtRoot(),
     staticHostFiles(),
-    ownDatasets(),
     policyInPages(),
     zodWithoutEval(),
     mantineStyles(),
@@ -302,7 +289,7 @@ export default defineConfig({
     library(),
     compressedFiles(),
   ],
-  // Prepared data sets (hundreds of megabytes) are served as they are, never copied into the build, except for the lab's own.
+  // Prepared data sets (hundreds of megabytes) are served as they are, never copied into the build.
   publicDir: false,
   // The lab also works below a path, as on a static host.
   base: './',

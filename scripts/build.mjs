@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { addManual, projectFolder, runScript, setUp } from './setup.mjs'
+import { completeBuild, projectFolder, runScript, setUp } from './setup.mjs'
 
 const flags = process.argv.slice(2)
 const { outDir = 'dist', help } = parseArgs({
@@ -15,5 +15,5 @@ const vite = path.join(projectFolder, 'node_modules/vite/bin/vite.js')
 await runScript(async () => {
   if (flags.length === 0) return setUp({ build: true, manual: true })
   process.exitCode = spawnSync(process.execPath, [vite, 'build', ...flags], { stdio: 'inherit' }).status ?? 1
-  if (process.exitCode === 0 && !help) await addManual(outDir, console.log)
+  if (process.exitCode === 0 && !help) await completeBuild(outDir, console.log)
 })

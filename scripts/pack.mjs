@@ -1,9 +1,11 @@
 // Builds the content of the npm package, so that users need not build anything. npm runs this script as `prepack` for `npm pack`, and as `prepare`
 // when somebody installs the lab from a git address. npm also runs `prepare` for `npm ci` and `npm link` in a checkout, where there is nothing to
 // pack. It can be recognized by npm_package_resolved, which only contains the folder's path if the folder becomes a package.
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import path from 'node:path'
 import { bundleLab } from './run-lab.mjs'
+import { remove } from './setup/files.mjs'
 import { filesIn, projectFolder, runScript, setUp } from './setup.mjs'
 
 const FONT = 'KaTeX_SansSerif-Regular.ttf'
@@ -27,7 +29,7 @@ const leftOut = [
 
 await runScript(async () => {
   await setUp({ build: true, manual: true, stream: process.stderr })
-  rmSync(lib, { recursive: true, force: true })
+  await remove(lib)
   const { metafile } = await bundleLab({
     outdir: lib,
     external: leftOut,
@@ -41,7 +43,7 @@ await runScript(async () => {
   writeFileSync(path.join(lib, 'licenses.txt'), licensesOf(Object.keys(metafile.inputs)))
   for (const file of ['src/library/tabswarm.d.ts', 'src/library/schema-settings.d.ts', 'scripts/playwright.d.mts']) copyForRequire(file)
   // Programs can import every file of the package, and earlier releases had this one there.
-  cpSync(path.join(projectFolder, 'src/extras/experiments/figures', FONT), path.join(projectFolder, 'src/export', FONT))
+  await cp(path.join(projectFolder, 'src/extras/experiments/figures', FONT), path.join(projectFolder, 'src/export', FONT))
 })
 
 /** Before version 5.8, TypeScript lets CommonJS use only types whose file says that they are CommonJS. */

@@ -1,7 +1,7 @@
 // Where the lab writes: into its own folder or, if that belongs to another user or is on a read-only disk, into one of this user's own, which has the
 // same subfolders. This file needs packages, so set-up loads it only when they are installed.
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import envPaths from 'env-paths'
 import { canWrite, projectFolder, SetupError } from './project.mjs'
@@ -47,7 +47,7 @@ export function link(name) {
   const place = path.join(ownFolder, name)
   if (existsSync(place)) return
   // a link to what is no longer there
-  rmSync(place, { force: true })
+  if (lstatSync(place, { throwIfNoEntry: false })) unlinkSync(place)
   symlinkSync(path.join(projectFolder, name), place, 'junction')
 }
 

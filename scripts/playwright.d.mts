@@ -77,6 +77,8 @@ export interface Summary {
   config: Record<string, unknown>
   /** about settings that have no effect, or less than their names promise */
   notes?: string[]
+  /** which copy of a published data set was read */
+  datasetCopy?: { source: string; orderChecksum: number }
   workers: { rank: number; backend: string; reason: string; adapter: string | null; steps: number; accuracy: number | null }[]
   steps: number
   accuracy: { mean: number; worst: number; averaged: number | null } | null

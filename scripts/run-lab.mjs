@@ -1,13 +1,14 @@
 // Runs the command line from a bundle of a few files, because Node takes four times as long to load hundreds of sources.
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { filesIn, hashOf, projectFolder, SetupError } from './setup.mjs'
+import { projectFolder, SetupError } from './project.mjs'
+import { filesIn, hashOf, inProject, remove, renameWithRetries } from './setup/files.mjs'
+import { listSources } from './setup/pages.mjs'
 
-const inProject = (...names) => path.join(projectFolder, ...names)
 /** The bundle in the npm package, which has no sources. pack.mjs creates it. */
 const packed = inProject('lib')
 const entryPoints = {
@@ -53,9 +54,7 @@ export async function bundleFolder() {
 
 /** The folder with a bundle of the current sources, which is built if necessary. */
 async function freshBundle() {
-  const sources = filesIn(inProject('src')).filter(
-    (file) => !/\.test\.tsx?$/.test(file) && !file.startsWith(inProject('src', 'app')) && !/\.(tsx|css)$/.test(file),
-  )
+  const sources = listSources().filter((file) => !file.startsWith(inProject('src', 'app')) && !/\.(tsx|css)$/.test(file))
   const name = hashOf([...sources, ...filesIn(inProject('scripts')), inProject('package-lock.json')]).slice(0, 16)
   const ready = inProject('.cache/lab', name)
   if (existsSync(ready)) return ready
@@ -70,17 +69,18 @@ async function build(bundle) {
   mkdirSync(bundles, { recursive: true })
   for (const name of readdirSync(bundles)) {
     const old = path.join(bundles, name)
-    if (Date.now() - statSync(old).mtimeMs > KEPT_MS) rmSync(old, { recursive: true, force: true })
+    if (Date.now() - statSync(old).mtimeMs > KEPT_MS) await remove(old)
   }
   // Built in a temporary folder and renamed, so that an interrupted build is never loaded.
   const aside = `${bundle}-${process.pid}-${performance.now()}`
   await bundleLab({ outdir: aside, runsIn: bundle, packages: 'external' })
   try {
-    renameSync(aside, bundle)
+    if (!existsSync(bundle)) await renameWithRetries(aside, bundle)
   } catch (error) {
-    rmSync(aside, { recursive: true, force: true })
     // Another process or thread may have built the same bundle first.
     if (!existsSync(bundle)) throw error
+  } finally {
+    await remove(aside)
   }
 }
 

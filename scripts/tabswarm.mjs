@@ -4,7 +4,7 @@ import { runLab } from './run-lab.mjs'
 import { checkNode, runScript } from './setup.mjs'
 
 await runScript(async () => {
-  checkNode()
+  checkNode({ builds: false })
   const args = process.argv.slice(2)
   const [first = ''] = args
   const isServe = first === '' || (first.startsWith('-') && !['-h', '--help'].includes(first))

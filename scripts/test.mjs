@@ -3,10 +3,12 @@
 // `npm test -- --only node|browser|e2e|checks` runs some of the stages. `--quick` and `--full` choose another suite (test/suites.mjs), and
 // `--rest`, `--medium` or `--slow` a part of the full one.
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, stripVTControlCharacters } from 'node:util'
+import { remove } from './setup/files.mjs'
+import { allToolsets } from './setup/packages.mjs'
 import { canWrite, configFlags, projectFolder, runScript, SetupError, seconds, setUp } from './setup.mjs'
 import { suites } from './test/suites.mjs'
 
@@ -21,12 +23,12 @@ const stages = [
   // TypeScript 7 is seven times as fast as version 5, which is installed too, because dependency-cruiser needs its API.
   { group: 'checks', name: 'types', command: [bin('typescript-7/bin/tsc'), '--noEmit'] },
   { group: 'checks', name: 'imports', command: [bin('dependency-cruiser/bin/dependency-cruise.mjs'), 'src', 'e2e', 'scripts'] },
-  { group: 'node', name: 'unit tests in Node', report: 'node', command: vitest('node') },
+  { group: 'node', name: 'unit tests in Node', needs: { speeches: true }, report: 'node', command: vitest('node') },
   { group: 'browser', name: 'unit tests in Chromium', needs: { chromium: true }, report: 'browser', command: vitest('browser') },
   {
     group: 'e2e',
     name: 'whole product in Chromium',
-    needs: { chromium: true, build: true },
+    needs: { chromium: true, build: true, speeches: true },
     report: 'e2e',
     command: [bin('@playwright/test/cli.js'), 'test', '--reporter', 'list,./scripts/test/playwright-report.mjs'],
   },
@@ -64,7 +66,7 @@ await runScript(async () => {
   // vitest.config.ts reads this variable.
   process.env.TABSWARM_TESTS_WITHOUT = suite.without.join(' ')
   if (!only) process.stdout.write(`${suite.announced}\n`)
-  rmSync(reports, { recursive: true, force: true })
+  await remove(reports)
   mkdirSync(reports, { recursive: true })
 
   const total = { passed: 0, skipped: 0, problems: [] }
@@ -94,7 +96,7 @@ await runScript(async () => {
 /** Prepares what stages need. @returns false if that failed, which the user has then been told */
 async function makeReady(needs) {
   try {
-    const { chromium } = await setUp(needs)
+    const { chromium } = await setUp({ ...needs, toolsets: allToolsets })
     if (chromium) process.env.TABSWARM_CHROMIUM = chromium
     return true
   } catch (error) {

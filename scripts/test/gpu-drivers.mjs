@@ -10,7 +10,7 @@ const drivers = ['lavapipe', 'swiftshader']
 await runScript(async () => {
   const [only, ...rest] = process.argv.slice(2)
   if (only && !drivers.includes(only)) throw new SetupError(`npm run test:gpu-drivers: got "${only}"; allowed: ${drivers.join(', ')}`)
-  await setUp()
+  await setUp({ toolsets: ['tests', 'webgpu'] })
   for (const name of only ? [only] : drivers) {
     // Lavapipe compiles twice as fast for narrow vectors. Its subgroups then have 4 lanes.
     const env = { LP_NATIVE_VECTOR_WIDTH: '128', ...process.env, ...driverEnvironment(name), TABSWARM_GPU_DRIVER: name }

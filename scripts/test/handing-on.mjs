@@ -34,7 +34,7 @@ await runScript(async () => {
     process.stdout.write(`${note}\n`)
   }
   try {
-    await setUp({ build: true, manual: true, chromium: true })
+    await setUp({ toolsets: ['tests'], build: true, manual: true, chromium: true })
     const tarball = pack()
     await stage('npm package', () => tryPackage(tarball))
     await stage('npm package without optional packages', () => tryWithoutOptional(tarball))

@@ -18,12 +18,13 @@ beforeAll(async () => {
     'scripts/project.mjs',
     'scripts/widen-kernels.mjs',
     'scripts/setup.mjs',
+    'scripts/setup',
     'scripts/chromium.mjs',
     'node_modules/env-paths',
     'node_modules/is-safe-filename',
   ])
     await cp(path.join(projectFolder, name), path.join(project, name), { recursive: true })
-  const lock = { packages: { 'node_modules/missing': { version: '1.0.0' } } }
+  const lock = { packages: { '': { devDependencies: { missing: '1' } }, 'node_modules/missing': { version: '1.0.0' } } }
   await writeFile(path.join(project, 'package-lock.json'), JSON.stringify(lock), { mode: 0o444 })
   await mkdir(path.join(project, 'public/datasets/cifar10'), { recursive: true })
   await mkdir(path.join(folder, 'home'))

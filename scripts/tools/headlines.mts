@@ -4,7 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'csv-parse/sync'
+import { mainJobTexts } from '../../src/app/front/texts.ts'
 import { projectFolder } from '../../src/cli/system/paths.ts'
+import { findAlgorithm, meanOf } from '../../src/engine/index.ts'
 import { recordsPage } from '../../src/extras/experiments/commands/records.ts'
 import { markdownTable } from '../../src/library/index.ts'
 import { gmcCurves, gmcTable } from './gmc-table.mts'
@@ -42,6 +44,29 @@ function headlines(): string {
   return markdownTable(['model', 'algorithm', 'workers', 'epochs', 'seeds', 'accuracy', 'sent by one'], rows, { isAligned: false })
 }
 
+/** The accuracies that the start page announces: means over the seeds. A run's name is its recipe, algorithm, length and data set. */
+function measuredRuns(): string {
+  const runs = linesOf('workers').flatMap((run): (typeof run)[] => {
+    if (['full', 'seeds'].includes(run.group)) return [{ ...run, name: 'cifar10-resnet20 gt-muon full cifar10' }]
+    return run.group === 'start page' ? [run] : []
+  })
+  const distinct = new Map(runs.map((run) => [`${run.name} ${run.workers}`, run]))
+  const means = [...distinct.values()].map(({ name, workers }) => {
+    const seeds = runs.filter((run) => run.name === name && run.workers === workers)
+    return { name, workers: Number(workers), accuracy: Number(meanOf(seeds.map((run) => Number(run.accuracy))).toFixed(4)) }
+  })
+  return `${JSON.stringify(means, null, 2)}\n`
+}
+
+function shortRunsTable(): string {
+  const accuracyOf = (name: string) => percent(linesOf('workers').flatMap((run) => (run.name === name ? Number(run.accuracy) : [])))
+  const rows = Object.keys(mainJobTexts.algorithms).map((id) => [
+    findAlgorithm(id)?.title ?? id,
+    ...['cifar10', 'shapes10'].map((dataset) => accuracyOf(`cifar10-resnet20 ${id} short ${dataset}`)),
+  ])
+  return markdownTable(['algorithm', 'CIFAR-10, 0.7 epochs', 'demo, 48 steps'], rows, { isAligned: false })
+}
+
 function withTables(page: string, tables: string[]): string {
   const [first, ...rest] = read(page).split(/(?<=headlines\.mts writes this table -->\n\n)(?:\|.*\n)+/)
   if (rest.length !== tables.length) throw new Error(`${page} marks ${rest.length} tables; expected ${tables.length}`)
@@ -51,11 +76,12 @@ function withTables(page: string, tables: string[]): string {
 /** What each file must say. */
 export const resultFiles = (): Record<string, string> => ({
   'README.md': withTables('README.md', [headlines()]),
-  'docs/cifar10.md': withTables('docs/cifar10.md', [workersTable(), algorithmTable()]).replace(
+  'docs/cifar10.md': withTables('docs/cifar10.md', [shortRunsTable(), workersTable(), algorithmTable()]).replace(
     /^## Leaderboard\n.*?(?=\n## )/ms,
     () => `#${leaderboard}`,
   ),
   'docs/results.md': withTables('docs/results.md', [trackingTable(), gmcTable()]),
+  'src/app/front/measured-runs.json': measuredRuns(),
   'docs/figures/main-models.svg': bytesFigure(),
   'docs/figures/workers.svg': workersFigure(),
   'docs/figures/gmc-curves.svg': gmcCurves(200),

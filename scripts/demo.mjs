@@ -1,0 +1,8 @@
+// `npm run demo`: set-up, then `lab run --recipe demo` with the same flags.
+import { runLab } from './run-lab.mjs'
+import { runScript, setUp } from './setup.mjs'
+
+await runScript(async () => {
+  await setUp({ wideKernels: false, stream: process.stderr })
+  await runLab(['run', '--recipe', 'demo', ...process.argv.slice(2)])
+})

@@ -1,0 +1,114 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import fs from 'node:fs/promises'
+import { hostname, tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { inProject, remove, renameWithRetries } from '../setup/files.mjs'
+import { withLock } from '../setup/lock.mjs'
+import { planInstallation } from '../setup/packages.mjs'
+import { runProgram, runStep } from '../setup/steps.mjs'
+import { checkNode } from '../setup.mjs'
+
+let folder
+beforeEach(async () => {
+  folder = await fs.mkdtemp(path.join(tmpdir(), 'tabswarm-'))
+})
+afterEach(async () => {
+  vi.useRealTimers()
+  vi.restoreAllMocks()
+  vi.unstubAllEnvs()
+  await remove(folder)
+})
+
+it('takes only those versions of Node for which the bundler has a binary', () => {
+  for (const version of ['20.19.0', '22.12.0', '24.1.0']) expect(() => checkNode({ version })).not.toThrow()
+  for (const version of ['18.20.0', '20.18.3', '21.7.3', '22.11.0']) expect(() => checkNode({ version })).toThrow(`${version}; allowed:`)
+  expect(() => checkNode({ version: '22.11.0', builds: false })).not.toThrow()
+})
+
+describe('packages', () => {
+  const lock = readFileSync(inProject('package-lock.json'), 'utf8')
+  /** Pretends that all locked packages are installed, except those that match. */
+  function installAllBut(missing, changed = {}) {
+    const entries = Object.entries(JSON.parse(lock).packages).filter(([name]) => !missing.test(name))
+    for (const [name] of entries) mkdirSync(path.join(folder, name), { recursive: true })
+    const packages = { ...Object.fromEntries(entries), ...changed }
+    writeFileSync(path.join(folder, 'node_modules/.package-lock.json'), JSON.stringify({ packages }))
+  }
+  const plan = (...toolsets) => planInstallation(toolsets, folder)?.join(' ')
+  beforeEach(() => writeFileSync(path.join(folder, 'package-lock.json'), lock))
+
+  it('come without toolsets at the first start, and a toolset is added on first use', () => {
+    expect(plan()).toBe('ci --workspaces=false')
+    installAllBut(/vitest|vitepress/)
+    expect(plan('webgpu')).toBeUndefined()
+    expect(plan('webgpu', 'manual')).toBe('install --no-save --include-workspace-root --workspace=toolsets/manual')
+  })
+
+  it('are installed again after an update, with the toolsets that were there', () => {
+    installAllBut(/vitest|vitepress/, { 'node_modules/react': { version: '1.0.0' } })
+    expect(plan()).toBe('ci --include-workspace-root --workspace=toolsets/webgpu')
+  })
+
+  it('are installed again if npm has skipped the bundler’s binary', () => {
+    installAllBut(/@rolldown\/binding/)
+    expect(plan()).toMatch(/^ci /)
+  })
+
+  it('are installed without the variable that a nested npm refuses', async () => {
+    vi.stubEnv('npm_config_allow_scripts', 'esbuild')
+    const program = 'process.exit(process.env.npm_config_allow_scripts ? 1 : 0)'
+    await expect(runProgram(process.execPath, ['--eval', program], 'It is set.')).resolves.toBeUndefined()
+  })
+})
+
+it('says every five seconds that a step is still working', async () => {
+  vi.useFakeTimers()
+  const lines = []
+  await runStep(
+    'building',
+    (line) => lines.push(line),
+    () => vi.advanceTimersByTimeAsync(11_000),
+  )
+  vi.advanceTimersByTime(60_000)
+  expect(lines).toEqual(['building', 'still building, 5 s', 'still building, 10 s'])
+})
+
+it('renames on Windows when the virus scanner has let go', async () => {
+  const rename = (platform) => renameWithRetries(path.join(folder, 'a'), path.join(folder, 'b'), { platform })
+  const busy = Object.assign(new Error('busy'), { code: 'EPERM' })
+  mkdirSync(path.join(folder, 'a'))
+  vi.spyOn(fs, 'rename').mockRejectedValueOnce(busy).mockRejectedValueOnce(busy).mockRejectedValueOnce(busy)
+  await expect(rename('linux')).rejects.toBe(busy)
+  await rename('win32')
+  expect(await fs.readdir(folder)).toEqual(['b'])
+  await expect(rename('win32')).rejects.toThrow('ENOENT')
+})
+
+describe('a lock', () => {
+  const lockFile = () => path.join(folder, 'download.lock')
+
+  it('does not expire while its holder lives', async () => {
+    const order = []
+    let waits = 0
+    const hold = async () => {
+      await expect.poll(() => waits > 40 || order.length > 0).toBe(true)
+      order.push('first')
+    }
+    const first = withLock(lockFile(), hold, { tickMs: 20 })
+    await withLock(lockFile(), async () => order.push('second'), { tickMs: 20, onWait: () => waits++ })
+    await first
+    expect(order).toEqual(['first', 'second'])
+    expect(await fs.readdir(folder)).toEqual([])
+  })
+
+  it.each([
+    ['at once if its process has ended', 999_999_999, 0],
+    ['after a while if another process now has its id', process.pid, 30],
+  ])('is taken over %s', async (_, pid, waits) => {
+    writeFileSync(lockFile(), `${pid} ${hostname()} killed`)
+    const onWait = vi.fn()
+    expect(await withLock(lockFile(), async () => 'done', { tickMs: 1, onWait })).toBe('done')
+    expect(onWait).toHaveBeenCalledTimes(waits)
+  })
+})
