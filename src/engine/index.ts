@@ -5,7 +5,7 @@ export { pullOf } from './algorithms/pull.ts'
 export type { Algorithm, AlgorithmDefinition, AlgorithmParts, StepContext } from './algorithms/types.ts'
 export { directionOf, watchedStep } from './algorithms/watch.ts'
 export { chooseBackend, isOnGpu, isWgsl } from './backends/choose.ts'
-export { hasHalves } from './backends/gpu.ts'
+export { hasHalves, setWebGpuInstaller } from './backends/gpu.ts'
 export { loadEstimate, loadNeeds, openBackend, openCpu, openGpuBeside, openHelper, profileStep } from './backends/index.ts'
 export { plainVectors } from './backends/plain/vector.ts'
 export type { KernelTime, StepProfile } from './backends/step-profile.ts'
@@ -49,8 +49,10 @@ export { clientsInMemory, openClients } from './data/clients.ts'
 export {
   type Dataset,
   type DatasetManifest,
+  type HuggingFaceVersion,
   type ImageShape,
   imageBytes,
+  type NamedBytes,
   type OfficialFiles,
   type OpenDataset,
   type PublishedFile,
@@ -84,7 +86,7 @@ export {
 } from './data/own-format.ts'
 export { MAX_INDICES_FILE_LENGTH, ownIndicesOf, readIndices } from './data/own-indices.ts'
 export { partitionByOwner } from './data/owners.ts'
-export { effectiveClasses, type Partition, partition } from './data/partition.ts'
+export { effectiveClasses, findMainClasses, type Partition, partition } from './data/partition.ts'
 export { nextTokenBatch, PASSAGE_BYTES, passagesIn, passageWriter } from './data/passages.ts'
 export { type PreparedDataset, preparedFileNames, prepareImages } from './data/prepare.ts'
 export { preparedDataset } from './data/prepared-dataset.ts'
@@ -265,6 +267,7 @@ export {
 } from './trainer/communicator.ts'
 export { noisyGradient } from './trainer/dp-sgd.ts'
 export {
+  type DatasetCopy,
   type EvaluationEvent,
   evaluationEvent,
   type FinishedEvent,

@@ -1,13 +1,13 @@
 /* Makes sure that the packed backbone is in the folder of data sets: finds or downloads the published file, and packs it. */
 
 import { createHash } from 'node:crypto'
-import { mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { renameWithRetries } from '../../../scripts/setup/files.mjs'
 import { backbone, LabError, messageOf, packBackbone } from '../../engine/index.ts'
 import { datasetsFolder, downloadsFolder, shownCommand } from '../system/paths.ts'
 import { progressLine } from '../system/progress.ts'
-import { download } from './download.ts'
-import { type DownloadProgress, describeDownload } from './download-progress.ts'
+import { downloadAndUse, throughHubEndpoint } from './download-files.ts'
 import type { EnsureDatasetOptions } from './prepare-dataset.ts'
 
 const { packed, published } = backbone
@@ -26,16 +26,20 @@ export const hasBackbone = async (root = datasetsFolder): Promise<boolean> => (a
 
 /** Resolves with the packed backbone. If it is missing or damaged, prepares it first. @throws LabError `model` */
 export async function ensureBackbone(options: EnsureDatasetOptions = {}): Promise<Uint8Array> {
-  const kept = await readFile(path.join(options.root ?? datasetsFolder, packed.path)).catch(() => null)
-  return kept && sha256Of(kept) === packed.sha256 ? kept : prepareBackbone(options)
+  const findResult = async () => {
+    const kept = await readFile(path.join(options.root ?? datasetsFolder, packed.path)).catch(() => null)
+    return kept && sha256Of(kept) === packed.sha256 ? kept : null
+  }
+  return (await findResult()) ?? downloadBackbone(options, findResult)
 }
 
-/** Packs the published file, and stores the result. @throws LabError `model`; the reason of `signal` when it fires */
-export async function prepareBackbone({ root = datasetsFolder, from, ...options }: BackboneOptions): Promise<Uint8Array> {
-  const source = from ?? (await downloaded(options))
+/** Prepares the backbone, even if it is there. @throws LabError `model`; the reason of `signal` when it fires */
+export const prepareBackbone = ({ from, ...options }: BackboneOptions): Promise<Uint8Array> =>
+  from ? packAndStore(from, options) : downloadBackbone(options, async () => null)
+
+async function packAndStore(source: string, { root = datasetsFolder, ...options }: EnsureDatasetOptions): Promise<Uint8Array> {
   const size = await sizeOf(source)
   const original = size === published.bytes ? await readFile(source) : null
-  if (!from) await rm(source, { force: true })
   if (!original || sha256Of(original) !== published.sha256)
     throw new LabError('model', `${source} ${size === undefined ? 'is not there' : 'is another file'}; expected a copy of ${published.url}`)
   options.onProgress?.({ stage: 'convert', fraction: 0, detail: '' })
@@ -46,24 +50,21 @@ export async function prepareBackbone({ root = datasetsFolder, from, ...options 
   await mkdir(path.dirname(target), { recursive: true })
   await writeFile(path.join(path.dirname(target), 'NOTICE.txt'), `${backbone.credit}.\n${backbone.page}\n${backbone.license}\n`)
   await writeFile(temporary, file)
-  await rename(temporary, target)
+  await renameWithRetries(temporary, target)
   return file
 }
 
-async function downloaded({ onProgress, signal }: EnsureDatasetOptions): Promise<string> {
+function downloadBackbone(options: EnsureDatasetOptions, findResult: () => Promise<Uint8Array | null>): Promise<Uint8Array> {
   const file = path.join(downloadsFolder, published.fileName)
-  const report = (progress: DownloadProgress) => onProgress?.(describeDownload(progress, published.bytes))
-  // Hugging Face's own tools read this variable. The checksum is pinned, so no mirror has to be trusted.
-  const endpoint = process.env.HF_ENDPOINT?.replace(/\/+$/, '')
-  const mirrored = endpoint ? { url: endpoint + new URL(published.url).pathname, mirrors: [published.url] } : {}
-  await download({ ...published, ...mirrored, file }, { onProgress: report, signal }).catch((cause: unknown) => {
-    signal?.throwIfAborted()
+  const use = () => packAndStore(file, options).finally(() => rm(file, { force: true }))
+  const sources = [{ folder: downloadsFolder, files: [throughHubEndpoint(published)], use }]
+  return downloadAndUse({ ...options, sources, findResult }).catch((cause: unknown) => {
+    options.signal?.throwIfAborted()
     const advice = `With a copy of its model.safetensors: ${shownCommand} datasets backbone --from FILE`
     throw new LabError('model', `The pretrained backbone could not be downloaded: ${messageOf(cause).replace(/\.$/, '')}. ${advice}`, {
       cause,
     })
   })
-  return file
 }
 
 /** Resolves with the packed backbone, and shows the progress if it has to be downloaded. @throws LabError `model` */

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { zipSync } from 'fflate'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { skipBackoffPauses } from '../../cluster/datasets/backoff.fixture.ts'
 import { simulate } from '../../cluster/index.ts'
 import { IMAGE_BYTES, officialArchive, officialFiles, pickled } from '../../engine/data/sets/cifar.fixture.ts'
 import { gzipped, idxFiles } from '../../engine/data/sets/idx.fixture.ts'
@@ -30,6 +31,8 @@ import { prepareDataset } from './prepare-dataset.ts'
 import { storePrepared } from './store.ts'
 import { findUsualSource } from './usual-source.ts'
 
+skipBackoffPauses()
+
 const { cifar10, cifar100 } = cifarFormats
 const { mnist, 'fashion-mnist': fashion } = idxFormats
 const shared = path.resolve(projectFolder, '../shared/datasets')
@@ -40,7 +43,7 @@ beforeEach(async () => {
   folder = await mkdtemp(path.join(tmpdir(), 'tabswarm-'))
   root = path.join(folder, 'prepared')
   vi.stubEnv('TABSWARM_DATASETS', '')
-  vi.stubEnv('KERAS_HOME', '')
+  for (const name of ['KERAS_HOME', 'HF_HOME', 'HF_HUB_CACHE', 'XDG_CACHE_HOME']) vi.stubEnv(name, '')
 })
 afterEach(async () => {
   vi.unstubAllEnvs()
@@ -252,7 +255,7 @@ describe('the Python version of CIFAR', () => {
     const server = createServer((_request, response) => response.writeHead(503).end())
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-    const format = { ...cifar10, downloads: [{ ...cifar10.archive, url, mirrors: [] }] }
+    const format = { ...cifar10, huggingFace: undefined, downloads: [{ ...cifar10.archive, url, mirrors: [] }] }
     const told = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
     const options = { root, downloadsRoot: folder }
     try {

@@ -1,3 +1,14 @@
+import { formatDuration } from '../system/progress.ts'
+
+export interface DatasetProgress {
+  /** `wait`: another process is downloading the same files */
+  stage: 'wait' | 'download' | 'check' | 'unpack' | 'convert' | 'store'
+  /** how much of the stage is done */
+  fraction: number
+  /** for the user, such as `35 min left, 12 of 170 MB` */
+  detail: string
+}
+
 /** How a download is going. */
 export interface DownloadProgress {
   storedBytes: number
@@ -18,13 +29,8 @@ export function describeDownload({ storedBytes, awaitedBytes, bytesPerSecond, ho
       ? `${amount} from ${host}`
       : bytesPerSecond === 0
         ? `${amount}, waiting for ${host}`
-        : `${timeText(awaitedBytes / bytesPerSecond)} left, ${amount}, ${speedText(bytesPerSecond)} from ${host}`
+        : `${formatDuration(awaitedBytes / bytesPerSecond)} left, ${amount}, ${speedText(bytesPerSecond)} from ${host}`
   return { stage: 'download' as const, fraction: storedBytes / totalBytes, detail }
-}
-
-function timeText(seconds: number): string {
-  if (seconds < 90) return `${Math.ceil(seconds)} s`
-  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`
 }
 
 const speedText = (bytesPerSecond: number) =>

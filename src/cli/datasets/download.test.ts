@@ -7,6 +7,7 @@ import path from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Download, download } from './download.ts'
 import type { DownloadProgress } from './download-progress.ts'
+import { diagnoseFailure } from './route.ts'
 
 const content = randomBytes(300_000)
 const sha256 = createHash('sha256').update(content).digest('hex')
@@ -96,13 +97,14 @@ it('stops when told, keeping what came', async () => {
   expect(await readdir(folder)).toEqual(['a.tar.gz.part'])
 })
 
-it('leaves a download to the process that is at it', async () => {
-  const what = await from((_request, response) => response.end(content))
-  await writeFile(`${what.file}.lock`, String(process.ppid))
-  await expect(download(what)).rejects.toThrow(/already downloading/)
-  await writeFile(`${what.file}.lock`, '999999999')
-  await download(what)
-  expect(await readdir(folder)).toEqual(['a.tar.gz'])
+it.each([
+  ['CERT_HAS_EXPIRED', /has expired, or this computer's clock is wrong, which says 2\d{3}-/],
+  ['CERT_NOT_YET_VALID', /not valid yet, or this computer's clock/],
+  ['ERR_TLS_CERT_ALTNAME_INVALID', /login page/],
+  ['SELF_SIGNED_CERT_IN_CHAIN', /NODE_EXTRA_CA_CERTS/],
+])('explains %s, and does not try again', (code, reason) => {
+  const error = new Error('fetch failed', { cause: Object.assign(new Error(), { code }) })
+  expect(diagnoseFailure(error)).toEqual({ reason: expect.stringMatching(reason), isTransient: false })
 })
 
 describe('behind a proxy', () => {

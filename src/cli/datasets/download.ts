@@ -5,12 +5,13 @@
 
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { copyFile, mkdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, rm, stat, truncate } from 'node:fs/promises'
 import path from 'node:path'
+import { renameWithRetries } from '../../../scripts/setup/files.mjs'
+import { TransientError } from '../../cluster/index.ts'
 import { LabError, type PublishedFile } from '../../engine/index.ts'
 import type { DownloadProgress } from './download-progress.ts'
 import { type Mirror, nextMirror, shouldLeave } from './mirrors.ts'
-import { isAlive } from './store.ts'
 import { type Outcome, transfer } from './transfer.ts'
 
 const TICK_MS = 1_000
@@ -33,15 +34,14 @@ export interface DownloadOptions {
 }
 
 /**
- * Downloads a file, or continues an interrupted download. Goes on to another mirror when one is slow or fails.
+ * Downloads a file, or continues an interrupted download. Goes on to another mirror when one is slow or fails. This is one attempt:
+ * download-files.ts has the lock and the backoff.
  * @throws LabError `dataset` that says what each mirror did, when all have failed; the reason of `signal` when it fires
  */
 export async function download(what: Download, options: DownloadOptions = {}): Promise<void> {
   await mkdir(path.dirname(what.file), { recursive: true })
-  await withLock(`${what.file}.lock`, what.url, async () => {
-    const downloader = new Downloader(what, options)
-    await downloader.run().finally(() => downloader.tidyUp())
-  })
+  const downloader = new Downloader(what, options)
+  await downloader.run().finally(() => downloader.tidyUp())
 }
 
 class Downloader {
@@ -65,10 +65,11 @@ class Downloader {
       if ((await this.accept(this.part)).kind === 'complete') return
       await rm(this.part)
     }
+    const bytesAtFirst = await sizeOf(this.part)
     for (;;) {
       const start = await sizeOf(this.part)
       const mirror = nextMirror(this.mirrors, { bytes, storedBytes: start })
-      if (!mirror) throw new LabError('dataset', `${this.mirrors.map(({ failure }) => failure).join('; ')}.`)
+      if (!mirror) throw this.describeFailure({ madeProgress: start > bytesAtFirst })
       let outcome = await this.fetch(mirror, this.part, start, bytes)
       // A mirror may be left in the moment of its last bytes.
       if ((await sizeOf(this.part)) === bytes) outcome = await this.verify(mirror, start)
@@ -76,8 +77,17 @@ class Downloader {
       if (outcome.kind === 'left') continue
       if (outcome.kind === 'wrong') await truncate(this.part, start)
       const hasAdvanced = (await sizeOf(this.part)) > start
-      if (!hasAdvanced || ++mirror.breaks > MAX_BREAKS) mirror.failure = outcome.reason
+      if (hasAdvanced && ++mirror.breaks <= MAX_BREAKS) continue
+      mirror.failure = outcome.reason
+      mirror.retry = outcome.retry
     }
+  }
+
+  private describeFailure({ madeProgress }: { madeProgress: boolean }): LabError {
+    const message = this.mirrors.map(({ failure }) => failure).join('; ')
+    const waitsMs = this.mirrors.flatMap(({ retry }) => (retry ? (retry.retryAfterMs ?? 0) : []))
+    if (waitsMs.length === 0) return new LabError('dataset', message)
+    return new TransientError('dataset', message, { madeProgress, retryAfterMs: Math.max(...waitsMs) })
   }
 
   async tidyUp(): Promise<void> {
@@ -115,30 +125,13 @@ class Downloader {
     const { bytes, sha256: expected } = this.what
     const sha256 = await sha256OfFile(file, this.options.signal)
     if (sha256 !== expected) return { kind: 'wrong', reason: `${origin}: sha256 of bytes 0 to ${bytes} is ${sha256}, expected ${expected}` }
-    await rename(file, this.what.file)
+    await renameWithRetries(file, this.what.file)
     await rm(this.part, { force: true })
     return { kind: 'complete' }
   }
 
   private report({ url, bytesPerSecond = 0 }: Mirror, storedBytes: number, position: number): void {
     this.options.onProgress?.({ storedBytes, awaitedBytes: this.what.bytes - position, bytesPerSecond, host: new URL(url).host })
-  }
-}
-
-/** Lets only one process at a time write a download. The lock file contains its process id. */
-async function withLock(lock: string, url: string, action: () => Promise<void>): Promise<void> {
-  try {
-    await writeFile(lock, String(process.pid), { flag: 'wx' })
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    const holder = Number(await readFile(lock, 'utf8').catch(() => ''))
-    if (holder > 0 && isAlive(holder)) throw new LabError('dataset', `process ${holder} is already downloading ${url}; wait for it.`)
-    await writeFile(lock, String(process.pid))
-  }
-  try {
-    await action()
-  } finally {
-    await rm(lock, { force: true })
   }
 }
 

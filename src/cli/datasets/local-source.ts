@@ -7,7 +7,8 @@ import { fileFormatOf, LabError, type OfficialFiles, type PublishedSet } from '.
 
 /** A place on this machine that holds the official files of a data set. */
 export interface LocalSource {
-  kind: 'archive' | 'folder'
+  /** `parquet` is a folder with the files of Hugging Face */
+  kind: 'archive' | 'folder' | 'parquet'
   path: string
   /** whether the files may contain fewer records than the official ones */
   partial: boolean
@@ -25,8 +26,43 @@ export async function findLocalSource(format: PublishedSet, place: string, parti
   const info = await stat(place).catch((error: unknown) => {
     throw new LabError('dataset', `${place}: no such file or folder.`, { cause: error })
   })
+  if (info.isFile() && place.endsWith('.parquet')) return findParquet(format, path.dirname(place), partial)
   if (info.isFile() && format.archive && !fileFormatOf(format).officialName(place)) return { kind: 'archive', path: place, partial }
   if (info.isFile()) return findFolder(format, path.dirname(place), [''], partial)
+  return searchFolder(format, place, partial, MAX_DEPTH)
+}
+
+const MAX_DEPTH = 2
+
+/** Also looks into subfolders that are named after the data set, because many programs unpack an archive into a folder of its name. */
+async function searchFolder(format: PublishedSet, folder: string, partial: boolean, depth: number): Promise<LocalSource | null> {
+  const found = (await findOfficial(format, folder, partial)) ?? (await findParquet(format, folder, partial))
+  if (found || depth === 0) return found
+  // Kaggle calls every download archive.zip.
+  const likelyName = new RegExp(`${format.name.replace(/-|(?<=\D)(?=\d)/g, '.?')}(?!\\d)|^archive`, 'i')
+  for (const name of await listNames(folder)) {
+    const below = likelyName.test(name) && (await searchFolder(format, path.join(folder, name), partial, depth - 1))
+    if (below && !(await isOther(format, below))) return below
+  }
+  return null
+}
+
+/** @param folder the one with the files, a clone of their repository, or its folder in the cache of Hugging Face */
+export async function findParquet({ huggingFace }: PublishedSet, folder: string, partial = false): Promise<LocalSource | null> {
+  if (!huggingFace) return null
+  const snapshots = (await listNames(path.join(folder, 'snapshots'))).map((revision) => `snapshots/${revision}/plain_text`)
+  for (const candidate of ['', 'plain_text', ...snapshots].map((name) => path.join(folder, name))) {
+    const file = path.join(candidate, huggingFace.train.fileName)
+    if (!(await isFile(file))) continue
+    const { hasOtherColumns } = await import('./cifar-parquet.ts')
+    if (!(await hasOtherColumns(file))) return { kind: 'parquet', path: candidate, partial }
+  }
+  return null
+}
+
+const listNames = (folder: string): Promise<string[]> => readdir(folder).catch(() => [])
+
+async function findOfficial(format: PublishedSet, place: string, partial: boolean): Promise<LocalSource | null> {
   const { archive, ownersFile, python } = format
   const archives = archive ? [archive.fileName, ...(ownersFile ? [ownersFile, 'matlab.zip'] : [])] : []
   const withParts = (names: string[]) => names.flatMap((name) => [name, `${name}-part`])
@@ -47,12 +83,15 @@ async function findFolder(format: PublishedSet, place: string, names: string[], 
 }
 
 async function findArchive(place: string, names: string[], partial: boolean): Promise<LocalSource | null> {
-  for (const file of names.map((name) => path.join(place, name))) if (await isFile(file)) return { kind: 'archive', path: file, partial }
+  const asBrowsersSave = names.map((name) => name.replace(/\.tar\.gz$/, '.tar'))
+  for (const file of [...names, ...asBrowsersSave].map((name) => path.join(place, name)))
+    if (await isFile(file)) return { kind: 'archive', path: file, partial }
   return null
 }
 
 /** Whether what was found belongs to another data set. */
 export async function isOther(format: PublishedSet, { kind, path: place }: LocalSource): Promise<boolean> {
+  if (kind === 'parquet') return false
   const files = kind === 'archive' ? [await fileAt(place)] : await separateFiles(format, place)
   return fileFormatOf(format).isOther(format, files)
 }
@@ -75,7 +114,7 @@ export async function looksOfficial(format: PublishedSet, folder: string): Promi
 /** Finds an official file in a folder. Some may be compressed, and may have been renamed a little. */
 async function findFile(format: PublishedSet, folder: string, fileName: string): Promise<string | null> {
   const { officialName } = fileFormatOf(format)
-  const names = (await readdir(folder).catch(() => [])).filter((name) => officialName(name) === fileName)
+  const names = (await listNames(folder)).filter((name) => officialName(name) === fileName)
   // The official name itself comes first. And `train`, a file of CIFAR-100, is also a common name for a folder.
   for (const file of [fileName, ...names].map((name) => path.join(folder, name))) if (await isFile(file)) return file
   return null

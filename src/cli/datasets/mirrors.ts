@@ -1,5 +1,7 @@
 /* Decides which address of a file to download from, by what each has shown so far. */
 
+import type { RetryHints } from '../../cluster/index.ts'
+
 /** With more than this still to wait, other mirrors are worth a try. */
 const MAX_WAIT_SECONDS = 60
 /** A mirror that was left must promise to save a fifth of the time, so that two of about the same speed do not take turns. */
@@ -18,6 +20,8 @@ export interface Mirror {
   breaks: number
   /** why it was given up */
   failure?: string
+  /** present if that failure may pass */
+  retry?: RetryHints | null
 }
 
 /** How far a download is. */

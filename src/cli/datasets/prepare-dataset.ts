@@ -1,8 +1,9 @@
 /* Makes sure that a data set is there: finds or downloads its official files, and stores them in the form that workers read. */
 
-import { rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { prepareSpeeches } from '../../../scripts/setup/speeches.mjs'
+import { logTo } from '../../../scripts/setup.mjs'
 import {
   type Dataset,
   type DatasetManifest,
@@ -17,21 +18,15 @@ import {
   prepareImages,
   speeches,
 } from '../../engine/index.ts'
-import { datasetsFolder, downloadsFolder, shownCommand } from '../system/paths.ts'
-import { download } from './download.ts'
-import { type DownloadProgress, describeDownload } from './download-progress.ts'
+import { datasetsFolder, downloadsFolder, isPackage, shownCommand } from '../system/paths.ts'
+import { type DownloadSource, downloadAndUse, throughHubEndpoint } from './download-files.ts'
+import type { DatasetProgress } from './download-progress.ts'
 import { findFileDataset, openFileDataset } from './file-dataset.ts'
 import { fileAt, type LocalSource, readOfficialFolder } from './local-source.ts'
 import { storePrepared } from './store.ts'
 import { findUsualSource } from './usual-source.ts'
 
-export interface DatasetProgress {
-  stage: 'download' | 'check' | 'unpack' | 'convert' | 'store'
-  /** how much of the stage is done */
-  fraction: number
-  /** for the user, such as `35 min left, 12 of 170 MB` */
-  detail: string
-}
+export type { DatasetProgress }
 
 export interface PrepareDatasetOptions {
   /** folder of data sets, in which `<name>/` is created */
@@ -60,22 +55,63 @@ export class DownloadError extends LabError {
  * @throws LabError `dataset` naming the file and byte offset of an error; the reason of `signal` when it fires
  */
 export async function prepareDataset(format: PublishedSet, options: PrepareDatasetOptions): Promise<DatasetManifest> {
+  const { source, signal } = options
+  if (!source) return prepareFromDownload(format, options)
   try {
-    return await prepareFromSource(format, options)
+    const origin = source.kind === 'parquet' ? `of Hugging Face's ${format.huggingFace?.repository}` : path.basename(source.path)
+    return await convertAndStore(format, source, `local copy ${origin}`, options)
   } catch (error) {
-    if (!options.source?.isOptional || !(error instanceof LabError) || options.signal?.aborted) throw error
+    signal?.throwIfAborted()
+    if (!source.isOptional || !(error instanceof LabError)) throw error
     process.stderr.write(`\nDownloading ${format.title}, because the copy on this machine cannot be used: ${error.message}\n`)
-    return prepareFromSource(format, { ...options, source: null })
+    return prepareFromDownload(format, options)
   }
 }
 
-async function prepareFromSource(format: PublishedSet, options: PrepareDatasetOptions): Promise<DatasetManifest> {
-  const { root, source, signal, onProgress = () => {} } = options
-  const partial = source?.partial ?? false
-  const files = await readFiles(format, options)
-  const prepared = await prepareImages(format, files, {
-    partial,
-    source: source ? `local copy ${path.basename(source.path)}` : `official ${addressOf(format)}`,
+async function prepareFromDownload(format: PublishedSet, options: PrepareDatasetOptions): Promise<DatasetManifest> {
+  const { onProgress, signal } = options
+  const sources = listDownloadSources(format, options)
+  return downloadAndUse({ sources, findResult: () => findKept(format, options), onProgress, signal }).catch((cause: unknown) => {
+    signal?.throwIfAborted()
+    throw new DownloadError(format, cause)
+  })
+}
+
+/** Hugging Face comes first, because the official host of CIFAR-10 can take most of an hour. */
+function listDownloadSources(format: PublishedSet, options: PrepareDatasetOptions): DownloadSource<DatasetManifest>[] {
+  const { name, archive, downloads, huggingFace } = format
+  const { downloadsRoot = downloadsFolder } = options
+  // Separate files get a folder, because those of another data set may have the same names.
+  const folder = path.join(downloadsRoot, name)
+  // Downloads have been checked.
+  const convert = (kind: LocalSource['kind'], place: string, origin: string) => () =>
+    convertAndStore(format, { kind, path: place, partial: false }, origin, { ...options, skipChecksum: true })
+  const [{ url }] = downloads
+  const official = archive
+    ? {
+        folder: downloadsRoot,
+        files: downloads,
+        isKept: archive.hasOthers,
+        use: convert('archive', path.join(downloadsRoot, archive.fileName), `official archive ${url}`),
+      }
+    : { folder, files: downloads, use: convert('folder', folder, `official files at ${new URL('.', url)}`) }
+  if (!huggingFace) return [official]
+  const files = [huggingFace.train, huggingFace.test].map(throughHubEndpoint)
+  return [{ folder, files, use: convert('parquet', folder, `Hugging Face's ${huggingFace.repository}`) }, official]
+}
+
+/** The manifest of a prepared data set that must not be replaced. */
+async function findKept({ name }: PublishedSet, { root, unlessThere }: PrepareDatasetOptions): Promise<DatasetManifest | null> {
+  const dataset = unlessThere ? await findFileDataset(root, name) : null
+  return dataset?.manifest ?? null
+}
+
+/** @param origin where the files come from, for the manifest */
+async function convertAndStore(format: PublishedSet, source: LocalSource, origin: string, options: PrepareDatasetOptions) {
+  const { root, signal, onProgress = () => {} } = options
+  const prepared = await prepareImages(format, await readFiles(format, source, options), {
+    partial: source.partial,
+    source: origin,
     onProgress: (fraction) => onProgress({ stage: 'convert', fraction, detail: '' }),
     pause: async () => {
       await nextTurn()
@@ -83,72 +119,24 @@ async function prepareFromSource(format: PublishedSet, options: PrepareDatasetOp
     },
   })
   onProgress({ stage: 'store', fraction: 0, detail: '' })
-  if (!options.unlessThere || !(await findFileDataset(root, format.name))) await storePrepared(root, prepared, signal)
+  const kept = await findKept(format, options)
+  if (!kept) await storePrepared(root, prepared, signal)
   onProgress({ stage: 'store', fraction: 1, detail: '' })
-  if (!source) await removeDownloads(format, options)
-  return prepared.manifest
+  return kept ?? prepared.manifest
 }
 
-const addressOf = ({ downloads }: PublishedSet) =>
-  downloads.length === 1 ? `archive ${downloads[0].url}` : `files at ${new URL('.', downloads[0].url)}`
-
-async function readFiles(format: PublishedSet, options: PrepareDatasetOptions): Promise<OfficialFiles> {
-  const { source, skipChecksum, signal, onProgress } = options
-  if (source?.kind === 'folder') return readOfficialFolder(format, source.path, source.partial)
-  const folder = source ? '' : await downloadFiles(format, options)
-  if (!format.archive) return readOfficialFolder(format, folder, false)
-  const file = await fileAt(source?.path ?? path.join(folder, format.archive.fileName))
-  try {
-    return await fileFormatOf(format).read(format, [file], {
-      // Downloads have been checked.
-      skipChecksum: skipChecksum || !source,
-      onProgress(stage, fraction) {
-        signal?.throwIfAborted()
-        onProgress?.({ stage, fraction, detail: '' })
-      },
-    })
-  } catch (error) {
-    signal?.throwIfAborted()
-    throw error
+async function readFiles(format: PublishedSet, source: LocalSource, options: PrepareDatasetOptions): Promise<OfficialFiles> {
+  const onProgress = (stage: DatasetProgress['stage'], fraction: number) => {
+    options.signal?.throwIfAborted()
+    options.onProgress?.({ stage, fraction, detail: '' })
   }
-}
-
-/** Downloads the official files and returns their folder. Files that an interrupted attempt has completed are kept. */
-async function downloadFiles(format: PublishedSet, options: PrepareDatasetOptions): Promise<string> {
-  const { downloads } = format
-  const { signal, onProgress } = options
-  const folder = downloadFolder(format, options)
-  const total = downloads.reduce((sum, { bytes }) => sum + bytes, 0)
-  let complete = 0
-  for (const { fileName, ...published } of downloads) {
-    const file = path.join(folder, fileName)
-    const later = total - complete - published.bytes
-    const report = ({ storedBytes, awaitedBytes, ...pace }: DownloadProgress) =>
-      onProgress?.(describeDownload({ ...pace, storedBytes: complete + storedBytes, awaitedBytes: awaitedBytes + later }, total))
-    const isThere = await stat(file).then(
-      ({ size }) => size === published.bytes,
-      () => false,
-    )
-    if (!isThere)
-      await download({ ...published, file }, { onProgress: report, signal }).catch((cause: unknown) => {
-        signal?.throwIfAborted()
-        throw new DownloadError(format, cause)
-      })
-    complete += published.bytes
+  if (source.kind === 'folder') return readOfficialFolder(format, source.path, source.partial)
+  if (source.kind === 'parquet' && format.huggingFace) {
+    const { readCifarParquet } = await import('./cifar-parquet.ts')
+    return readCifarParquet(format, format.huggingFace, source.path, (fraction) => onProgress('unpack', fraction))
   }
-  return folder
+  return fileFormatOf(format).read(format, [await fileAt(source.path)], { skipChecksum: options.skipChecksum, onProgress })
 }
-
-async function removeDownloads(format: PublishedSet, options: PrepareDatasetOptions): Promise<void> {
-  // Downloading it again for the next data set would take long.
-  if (format.archive?.hasOthers) return
-  const folder = downloadFolder(format, options)
-  for (const { fileName } of format.downloads) await rm(path.join(folder, fileName), { force: true })
-}
-
-/** Data sets of several files have a folder each, because their files may have the same names. */
-const downloadFolder = ({ name, downloads }: PublishedSet, { downloadsRoot = downloadsFolder }: PrepareDatasetOptions) =>
-  downloads.length === 1 ? downloadsRoot : path.join(downloadsRoot, name)
 
 export interface EnsureDatasetOptions {
   root?: string
@@ -164,13 +152,20 @@ export async function ensureDataset(
   name: string,
   { root = datasetsFolder, onProgress, signal }: EnsureDatasetOptions = {},
 ): Promise<Dataset> {
-  if (name === speeches.name) return openFileDataset(root, name)
-  if (!isFormatName(name)) throw new LabError('dataset', `got data set "${name}"; allowed: ${[speeches.name, ...formatNames].join(', ')}`)
-  try {
-    return await openFileDataset(root, name)
-  } catch {
-    const format = datasetFormats[name]
-    await prepareDataset(format, { root, source: await findUsualSource(format), onProgress, signal, unlessThere: true })
+  if (name === speeches.name) {
+    // The packed lab has them.
+    if (!isPackage) await prepareSpeeches(logTo(process.stderr))
     return openFileDataset(root, name)
   }
+  if (!isFormatName(name)) throw new LabError('dataset', `got data set "${name}"; allowed: ${[speeches.name, ...formatNames].join(', ')}`)
+  const prepared = await findFileDataset(root, name)
+  if (prepared) return prepared
+  const format = datasetFormats[name]
+  try {
+    await prepareDataset(format, { root, source: await findUsualSource(format), onProgress, signal, unlessThere: true })
+  } catch (cause) {
+    if (!(cause instanceof DownloadError)) throw cause
+    throw new LabError('dataset', `${cause.message}\nThe demo needs no download: ${shownCommand} run --recipe demo`, { cause })
+  }
+  return openFileDataset(root, name)
 }

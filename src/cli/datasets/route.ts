@@ -2,17 +2,27 @@
 
 import { LabError } from '../../engine/index.ts'
 
-/** The message of the innermost cause, because the error itself only says `fetch failed`. */
-export function causeOf(error: unknown): string {
+/** Why a request has failed. The error itself only says `fetch failed`, so this looks at its innermost cause. */
+export function diagnoseFailure(error: unknown): { reason: string; isTransient: boolean } {
   let cause = error as Error & { code?: unknown }
   while (cause.cause instanceof Error) cause = cause.cause
   const { code, message } = cause
-  if (typeof code !== 'string') return message
-  if (/CERT|SIGNATURE/.test(code))
-    return `${code}: Node does not know the authority that signed the certificate, perhaps your network's own; name its file in NODE_EXTRA_CA_CERTS`
-  if (message.includes('407')) return 'HTTP 407: it wants a name and a password, as in http://NAME:PASSWORD@proxy.example:3128'
+  if (typeof code !== 'string') return { reason: message, isTransient: true }
+  if (/CERT|SIGNATURE/.test(code)) return { reason: `${code}: ${explainCertificate(code, message)}`, isTransient: false }
+  if (/\(407\)/.test(message))
+    return { reason: 'HTTP 407: it wants a name and a password, as in http://NAME:PASSWORD@proxy.example:3128', isTransient: false }
   // For errors of undici, the library behind `fetch`, the message says more than the code.
-  return code.startsWith('UND_') ? message : code
+  return { reason: code.startsWith('UND_') ? message : code, isTransient: true }
+}
+
+function explainCertificate(code: string, message: string): string {
+  const clock = `or this computer's clock is wrong, which says ${new Date().toISOString().slice(0, 10)}`
+  if (code === 'CERT_HAS_EXPIRED') return `the host's certificate has expired, ${clock}`
+  if (code === 'CERT_NOT_YET_VALID') return `the host's certificate is not valid yet, ${clock}`
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return "the certificate is that of another host, perhaps of your network's login page"
+  if (/SELF_SIGNED|ISSUER|UNTRUSTED|LEAF_SIGNATURE/.test(code))
+    return "Node does not know the authority that signed the certificate, perhaps your network's own; name its file in NODE_EXTRA_CA_CERTS"
+  return message
 }
 
 /** The way to a server on the internet: directly, or through a proxy. */

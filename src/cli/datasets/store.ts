@@ -1,5 +1,7 @@
-import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { renameWithRetries } from '../../../scripts/setup/files.mjs'
+import { isAlive } from '../../../scripts/setup/lock.mjs'
 import { PART_BYTES, type PreparedDataset, preparedFileNames, storedFiles } from '../../engine/index.ts'
 
 const TEMPORARY = /^\.(?<name>.+)-preparing-(?<pid>\d+)$/
@@ -31,8 +33,8 @@ export async function storePrepared(
     await writeFile(path.join(temporary, 'manifest.json'), `${JSON.stringify(manifest, null, 2)}\n`, { signal })
     signal?.throwIfAborted()
     // Another process may be reading the data set that is there: it must not be without one while the old files are deleted.
-    await rename(target, replaced).catch(() => {})
-    await rename(temporary, target)
+    await renameWithRetries(target, replaced).catch(() => {})
+    await renameWithRetries(temporary, target)
     await rm(replaced, { recursive: true, force: true })
   } catch (error) {
     await rm(temporary, { recursive: true, force: true })
@@ -46,15 +48,5 @@ async function removeAbandoned(root: string): Promise<void> {
   for (const entry of await readdir(root)) {
     const pid = TEMPORARY.exec(entry)?.groups?.pid
     if (pid && !isAlive(Number(pid))) await rm(path.join(root, entry), { recursive: true, force: true })
-  }
-}
-
-/** Whether a process with this id is running, even as another user. */
-export function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return true
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }

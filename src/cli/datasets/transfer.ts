@@ -1,8 +1,9 @@
 /* One request to one mirror: writes what comes into a file, and measures how fast it comes. */
 
 import { constants, open } from 'node:fs/promises'
+import { type RetryHints, readRetryHints } from '../../cluster/index.ts'
 import type { Mirror } from './mirrors.ts'
-import { causeOf, routeTo } from './route.ts'
+import { diagnoseFailure, routeTo } from './route.ts'
 
 const STALL_TIMEOUT_MS = 30_000
 /** The speed is the mean over this many ticks. */
@@ -24,8 +25,8 @@ export interface Transfer {
   signal?: AbortSignal
 }
 
-/** `broken`: what came may be right. `wrong`: the mirror does not have this file. */
-export type Outcome = { kind: 'complete' } | { kind: 'left' } | { kind: 'broken' | 'wrong'; reason: string }
+/** `broken`: what came may be right. `wrong`: the mirror does not have this file. `retry`: a later request may succeed. */
+export type Outcome = { kind: 'complete' } | { kind: 'left' } | { kind: 'broken' | 'wrong'; reason: string; retry?: RetryHints | null }
 
 /** Also notes in `mirror` how fast it is, and whether it answers range requests. @throws the reason of `signal`; errors of the disk */
 export async function transfer(mirror: Mirror, { file, bytes, start, end, tickMs, onTick, signal }: Transfer): Promise<Outcome> {
@@ -52,8 +53,9 @@ export async function transfer(mirror: Mirror, { file, bytes, start, end, tickMs
     if (isLeft) ending.abort()
   }, tickMs)
   const stall = setTimeout(() => ending.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)), STALL_TIMEOUT_MS)
-  const broken = (why: string): Outcome => ({
+  const broken = (why: string, retry: RetryHints | null = {}): Outcome => ({
     kind: 'broken',
+    retry,
     reason: receivedBytes
       ? `the download from ${host}${through} broke off at byte ${position} (${why})`
       : `${host} cannot be reached${through} (${why})`,
@@ -66,7 +68,7 @@ export async function transfer(mirror: Mirror, { file, bytes, start, end, tickMs
       signal: signal ? AbortSignal.any([signal, ending.signal]) : ending.signal,
     })
     const fault = faultOf(response, start, bytes)
-    if (fault) return { kind: 'wrong', reason: `${mirror.url}: ${fault}${through}` }
+    if (fault) return { kind: 'wrong', reason: `${mirror.url}: ${fault}${through}`, retry: readRetryHints(response) }
     mirror.hasRanges = response.status === 206
     if (!mirror.hasRanges) position = 0
     for await (const chunk of response.body as unknown as AsyncIterable<Uint8Array>) {
@@ -84,7 +86,9 @@ export async function transfer(mirror: Mirror, { file, bytes, start, end, tickMs
     signal?.throwIfAborted()
     // No other mirror helps against a full disk.
     if ((error as NodeJS.ErrnoException).syscall === 'write') throw error
-    return isLeft ? { kind: 'left' } : broken(causeOf(ending.signal.aborted ? ending.signal.reason : error))
+    if (isLeft) return { kind: 'left' }
+    const { reason, isTransient } = diagnoseFailure(ending.signal.aborted ? ending.signal.reason : error)
+    return broken(reason, isTransient ? {} : null)
   } finally {
     clearInterval(ticker)
     clearTimeout(stall)

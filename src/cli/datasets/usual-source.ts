@@ -6,7 +6,7 @@ import path from 'node:path'
 import { LabError, type PublishedSet, type PythonVersion } from '../../engine/index.ts'
 import { projectFolder, userFolder } from '../system/paths.ts'
 import { meantInput } from '../system/user-paths.ts'
-import { findLocalSource, isOther, type LocalSource, looksOfficial } from './local-source.ts'
+import { findLocalSource, findParquet, isOther, type LocalSource, looksOfficial } from './local-source.ts'
 
 /** The folders from which the search starts. */
 export interface Surroundings {
@@ -16,8 +16,8 @@ export interface Surroundings {
 }
 
 /**
- * Looks for a copy in the usual places: the one that TABSWARM_DATASETS names, `shared/datasets` beside the project's folder, and where Keras and
- * torchvision put their downloads.
+ * Looks for a copy in the usual places: the one that TABSWARM_DATASETS names, `shared/datasets` beside the project's folder, and where Keras,
+ * torchvision and Hugging Face put their downloads.
  */
 export async function findUsualSource(
   format: PublishedSet,
@@ -31,9 +31,20 @@ export async function findUsualSource(
     })
     // TABSWARM_DATASETS may name the files of another data set.
     if (source && !(await isOther(format, source))) return source
+    process.stderr.write(`TABSWARM_DATASETS names ${place}, which has no ${format.title}; looking elsewhere.\n`)
   }
   const shared = await findLocalSource(format, path.resolve(around.project, '../shared/datasets')).catch(() => null)
-  return shared ?? (format.python ? findPythonCopy(format, format.python, around) : null)
+  const official = shared ?? (format.python && (await findPythonCopy(format, format.python, around)))
+  return official ?? findInHubCache(format, around)
+}
+
+async function findInHubCache(format: PublishedSet, { home }: Surroundings): Promise<LocalSource | null> {
+  if (!format.huggingFace) return null
+  const { HF_HUB_CACHE, HF_HOME, XDG_CACHE_HOME } = process.env
+  const hubHome = HF_HOME || path.join(XDG_CACHE_HOME || path.join(home, '.cache'), 'huggingface')
+  const cache = HF_HUB_CACHE || path.join(hubHome, 'hub')
+  const found = await findParquet(format, path.join(cache, `datasets--${format.huggingFace.repository.replace('/', '--')}`))
+  return found && { ...found, isOptional: true }
 }
 
 /** Only official names count here: `data` is a common name, and a `train.bin` in it could be anything. */

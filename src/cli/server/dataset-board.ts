@@ -1,12 +1,21 @@
+/* What a server knows of its data sets: which are ready, how far the others are, and why one has failed. Pages follow it through /api/datasets. */
+
 import { backbone, datasetFormats, type FormatName, formatNames, messageOf, speeches } from '../../engine/index.ts'
 import type { DatasetStatus, DatasetStatuses } from '../../library/index.ts'
-import { BACKBONE, hasBackbone, prepareBackbone } from '../datasets/backbone.ts'
+import { BACKBONE, ensureBackbone, hasBackbone } from '../datasets/backbone.ts'
 import { findFileDataset } from '../datasets/file-dataset.ts'
-import { type DatasetProgress, DownloadError, prepareDataset } from '../datasets/prepare-dataset.ts'
+import {
+  type DatasetProgress,
+  DownloadError,
+  type EnsureDatasetOptions,
+  ensureDataset,
+  prepareDataset,
+} from '../datasets/prepare-dataset.ts'
 import { findUsualSource } from '../datasets/usual-source.ts'
 import { shownCommand } from '../system/paths.ts'
 
 const stageTexts: Record<DatasetProgress['stage'], string> = {
+  wait: 'waiting',
   download: 'downloading',
   check: 'checking the archive',
   unpack: 'unpacking',
@@ -15,142 +24,115 @@ const stageTexts: Record<DatasetProgress['stage'], string> = {
 }
 
 /** What a server can prepare. The backbone lies among the data sets, and pages follow it like one. */
-type Preparable = FormatName | typeof BACKBONE
+type Preparable = FormatName | typeof speeches.name | typeof BACKBONE
+
+const described = { ...datasetFormats, [speeches.name]: speeches, [BACKBONE]: backbone }
 
 const shapes10: DatasetStatus = { title: 'Shapes-10', state: 'ready', fraction: 1, message: 'Built in; nothing to download.' }
 
-/** Knows which data sets are prepared, and prepares missing ones in the background. */
 export class DatasetBoard {
-  /** Progress or failure of data sets that are not ready yet. */
-  private readonly notes = new Map<Preparable, DatasetStatus>()
-  private readonly aborting = new AbortController()
-  private readonly running = new Set<Promise<unknown>>()
+  /** Progress or failure of data sets that are not ready. */
+  private readonly notes = new Map<Preparable, Omit<DatasetStatus, 'title'>>()
+  private readonly running = new Map<Preparable, { ended: Promise<void>; cancel: AbortController }>()
 
-  /** @param photos whether pages are offered the backbone */
+  /** @param offersBackbone whether pages are offered the backbone */
   constructor(
     private readonly root: string,
-    private readonly photos = false,
+    private readonly offersBackbone = false,
   ) {}
 
-  /** Checks the folder each time, because `lab datasets` may have prepared a data set in the meantime. */
+  /** Whether a page may make the server download this. Other data sets are up to whoever runs the server. */
+  mayRequest(name: string): name is Preparable {
+    return name === 'cifar10' || name === speeches.name || (name === BACKBONE && this.offersBackbone)
+  }
+
   async statuses(): Promise<DatasetStatuses> {
-    const entries = await Promise.all(([...formatNames, BACKBONE] as const).map(async (name) => [name, await this.statusOf(name)] as const))
-    return { shapes10, speeches: await this.statusOfSpeeches(), ...Object.fromEntries(entries) }
+    const names = [speeches.name, ...formatNames, BACKBONE] as const
+    const entries = await Promise.all(names.map(async (name) => [name, await this.statusOf(name)] as const))
+    return { shapes10, ...Object.fromEntries(entries) }
   }
 
-  /** Set-up gets the speeches, which takes a network. */
-  private async statusOfSpeeches(): Promise<DatasetStatus> {
-    const { title } = speeches
-    const ready = await findFileDataset(this.root, speeches.name)
-    if (ready) return { title, state: 'ready', fraction: 1, message: `From ${ready.manifest.source}.` }
-    return {
-      title,
-      state: 'unavailable',
-      fraction: 0,
-      message: 'Missing, because there was no network when the lab was set up. Start it again.',
-    }
-  }
-
+  /** Checks the folder each time, because `lab datasets` may have prepared a data set in the meantime. */
   async statusOf(name: Preparable): Promise<DatasetStatus> {
-    const { title } = name === BACKBONE ? backbone : datasetFormats[name]
-    if (name === BACKBONE && !this.photos) return { title, state: 'unavailable', fraction: 0, message: 'The lab was started without it.' }
+    const { title } = described[name]
+    const missing = { title, state: 'unavailable', fraction: 0 } as const
+    if (name === BACKBONE && !this.offersBackbone) return { ...missing, message: 'The lab was started without it.' }
+    // Read first: a preparation that ends while the folder is checked must not look as if it had never begun.
     const note = this.notes.get(name)
-    if (note?.state === 'preparing') return note
-    const source =
-      name === BACKBONE ? (await hasBackbone(this.root)) && backbone.page : (await findFileDataset(this.root, name))?.manifest.source
-    if (source) return { title, state: 'ready', fraction: 1, message: `From ${source}.` }
-    return note ?? { title, state: 'unavailable', fraction: 0, message: `Not prepared; run: ${shownCommand} datasets ${name}` }
+    const source = await this.findSource(name)
+    if (source) {
+      // Somebody may have brought a copy during a slow download.
+      this.running.get(name)?.cancel.abort()
+      return { title, state: 'ready', fraction: 1, message: `From ${source}.` }
+    }
+    const canRequest = this.mayRequest(name)
+    if (note) return { title, canRequest, ...note }
+    if (name === speeches.name || name === BACKBONE)
+      return { ...missing, canRequest, state: 'on-demand', message: 'Downloaded on first use.' }
+    return { ...missing, canRequest, message: `Not prepared; run: ${shownCommand} datasets ${name}` }
+  }
+
+  private async findSource(name: Preparable): Promise<string | undefined> {
+    if (name === BACKBONE) return (await hasBackbone(this.root)) ? backbone.page : undefined
+    return (await findFileDataset(this.root, name))?.manifest.source
   }
 
   /**
-   * Prepares a data set if it is missing. Never rejects: an error becomes the data set's status.
+   * Prepares a data set if it is missing, or waits for the preparation under way. Never rejects: an error becomes the data set's status.
    * @param onProgress reports progress to the terminal as well
    */
   async prepare(name: Preparable, onProgress?: (progress: DatasetProgress) => void): Promise<DatasetStatus> {
-    const present = await this.statusOf(name)
-    if (present.state !== 'unavailable') return present
-    const work = name === BACKBONE ? this.preparePhotos(onProgress) : this.prepareMissing(name, onProgress)
-    this.running.add(work)
-    await work
-    this.running.delete(work)
+    if (!this.running.has(name)) {
+      const cancel = new AbortController()
+      const ended = this.prepareWithNotes(name, cancel.signal, onProgress).finally(() => this.running.delete(name))
+      this.running.set(name, { ended, cancel })
+    }
+    await this.running.get(name)?.ended
     return this.statusOf(name)
   }
 
-  private async preparePhotos(tell?: (progress: DatasetProgress) => void): Promise<void> {
-    const { title } = backbone
-    const note = (status: Omit<DatasetStatus, 'title'>) => this.notes.set(BACKBONE, { title, ...status })
+  private async prepareWithNotes(name: Preparable, signal: AbortSignal, log?: (progress: DatasetProgress) => void): Promise<void> {
+    const { title } = described[name]
+    let hasDownloaded = false
     const onProgress = (progress: DatasetProgress) => {
-      tell?.(progress)
-      note(underWay(title, progress, true))
+      log?.(progress)
+      hasDownloaded ||= progress.stage === 'download'
+      const message = `${title}: ${stageTexts[progress.stage]}${progress.detail && ` (${progress.detail})`}.`
+      this.notes.set(name, { state: 'preparing', fraction: overallFraction(progress, hasDownloaded), message })
     }
-    note({ state: 'preparing', fraction: 0, message: `${title}: ${stageTexts.download}.` })
-    await prepareBackbone({ root: this.root, signal: this.aborting.signal, onProgress }).then(
-      () => this.notes.delete(BACKBONE),
-      (error) => note({ state: 'unavailable', fraction: 0, message: messageOf(error) }),
-    )
-  }
-
-  private async prepareMissing(name: FormatName, onProgress?: (progress: DatasetProgress) => void): Promise<void> {
-    const format = datasetFormats[name]
-    const { title } = format
-    const note = (status: Pick<DatasetStatus, 'state' | 'fraction' | 'message'>) => this.notes.set(name, { title, ...status })
-    note({ state: 'preparing', fraction: 0, message: `Looking for ${title}.` })
-    let downloading = false
+    this.notes.set(name, { state: 'preparing', fraction: 0, message: `${title}: starting.` })
     try {
-      await prepareDataset(format, {
-        root: this.root,
-        source: await findUsualSource(format),
-        signal: this.aborting.signal,
-        onProgress: (progress) => {
-          onProgress?.(progress)
-          downloading ||= progress.stage === 'download'
-          note(underWay(title, progress, downloading))
-        },
-      })
+      if (!(await this.findSource(name))) await prepareMissing(name, { root: this.root, signal, onProgress })
       this.notes.delete(name)
     } catch (error) {
-      const reason = messageOf(error).replace(/\.$/, '')
-      const message =
-        error instanceof DownloadError
-          ? `${reason} (until then, the lab goes on with Shapes-10).`
-          : `${title} could not be prepared: ${reason}; the lab goes on with Shapes-10.`
-      note({ state: 'unavailable', fraction: 0, message })
+      const namesItself = error instanceof DownloadError || name === BACKBONE || name === speeches.name
+      const message = namesItself ? messageOf(error) : `${title} could not be prepared: ${messageOf(error)}`
+      this.notes.set(name, { state: 'unavailable', fraction: 0, message })
     }
   }
 
   /** Cancels all preparations, and resolves when their temporary files are removed. */
   async close(): Promise<void> {
-    this.aborting.abort()
-    await Promise.all(this.running)
+    const preparations = [...this.running.values()]
+    for (const { cancel } of preparations) cancel.abort()
+    await Promise.all(preparations.map(({ ended }) => ended))
   }
 }
 
-function underWay(title: string, progress: DatasetProgress, downloading: boolean): Omit<DatasetStatus, 'title'> {
-  const detail = progress.detail ? ` (${progress.detail})` : ''
-  return { state: 'preparing', fraction: overall(progress, downloading), message: `${title}: ${stageTexts[progress.stage]}${detail}.` }
+async function prepareMissing(name: Preparable, options: Required<EnsureDatasetOptions>): Promise<unknown> {
+  if (name === BACKBONE) return ensureBackbone(options)
+  if (name === speeches.name) return ensureDataset(name, options)
+  const format = datasetFormats[name]
+  return prepareDataset(format, { ...options, source: await findUsualSource(format), unlessThere: true })
 }
 
-/** Progress over all stages, weighted by the time that they typically take. A download takes longer than everything else. */
-function overall({ stage, fraction }: DatasetProgress, downloading: boolean): number {
-  const shares: [DatasetProgress['stage'], number][] = downloading
-    ? [
-        ['download', 0.9],
-        ['check', 0],
-        ['unpack', 0.05],
-        ['convert', 0.03],
-        ['store', 0.02],
-      ]
-    : [
-        ['download', 0],
-        ['check', 0.1],
-        ['unpack', 0.2],
-        ['convert', 0.5],
-        ['store', 0.2],
-      ]
-  let before = 0
-  for (const [name, share] of shares) {
-    if (name === stage) return before + share * fraction
-    before += share
-  }
-  return before
+const DOWNLOAD_SHARE = 0.9
+/** Where each stage after the download begins and ends, by the time that they typically take. */
+const localStages = { check: [0, 0.1], unpack: [0.1, 0.3], convert: [0.3, 0.8], store: [0.8, 1] }
+
+function overallFraction({ stage, fraction }: DatasetProgress, hasDownloaded: boolean): number {
+  if (stage === 'download' || stage === 'wait') return DOWNLOAD_SHARE * fraction
+  const [start, end] = localStages[stage]
+  const local = start + (end - start) * fraction
+  return hasDownloaded ? DOWNLOAD_SHARE + (1 - DOWNLOAD_SHARE) * local : local
 }

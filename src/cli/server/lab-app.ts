@@ -4,7 +4,7 @@ import path from 'node:path'
 import express, { type ErrorRequestHandler, type Express, Router } from 'express'
 import compressedStatic from 'express-static-gzip'
 import { FORMER_ASSETS, placeFor } from '../../../scripts/places.mjs'
-import { NOT_YET } from '../../cluster/index.ts'
+import { NOT_YET, PROGRESS_HEADER } from '../../cluster/index.ts'
 import { backbone, speeches } from '../../engine/index.ts'
 import { type LabSettings, SETTINGS_FILE } from '../../p2p/index.ts'
 import { BACKBONE } from '../datasets/backbone.ts'
@@ -32,7 +32,7 @@ export interface LabAppOptions {
   settings?: (request: IncomingMessage) => LabSettings
   /** host names besides localhost: of this lab, and of pages elsewhere that use its signaling */
   allow?: readonly string[]
-  /** whether pages are offered the backbone, once it is in the folder of data sets; default: no */
+  /** whether pages are offered the backbone, which is downloaded on first use; default: no */
   photos?: boolean
   /** what the program that has started the server answers itself */
   routes?: Router
@@ -60,7 +60,7 @@ export function createLabApp(
       response.set({
         'Access-Control-Allow-Origin': origin,
         'Access-Control-Allow-Headers': 'Range',
-        'Access-Control-Expose-Headers': 'Content-Range',
+        'Access-Control-Expose-Headers': `Content-Range, ${PROGRESS_HEADER}`,
       })
     if (method === 'OPTIONS') response.sendStatus(204)
     else next()
@@ -143,16 +143,28 @@ const urlOf = (text: string) => (URL.canParse(text) ? new URL(text) : null)
 
 const shown = (text = 'nothing') => JSON.stringify(text.slice(0, 100))
 
-/** `GET /api/datasets` (DatasetStatuses) and `/datasets/<name>/<file>` with HTTP ranges. */
+/** `GET /api/datasets` (DatasetStatuses), `POST /api/datasets/<name>`, and `/datasets/<name>/<file>` with HTTP ranges. */
 function datasetRoutes(root: string, board: DatasetBoard): Router {
   const router = Router()
   router.get('/api/datasets', async (_request, response) => {
     response.set('Cache-Control', 'no-store').json(await board.statuses())
   })
+  router.post('/api/datasets/:name', ({ params: { name } }, response) => {
+    if (!board.mayRequest(name)) return void response.status(403).json({ error: `${shown(name)} cannot be requested by a page` })
+    void board.prepare(name)
+    response.status(202).json({})
+  })
   router.get(`/datasets/${backbone.packed.path}`, async (_request, response, next) => {
-    const { state, message } = await board.statusOf(BACKBONE)
-    if (state === 'ready') next()
-    else response.status(NOT_YET).set('Cache-Control', 'no-store').type('text').send(message)
+    if ((await board.statusOf(BACKBONE)).state === 'on-demand') void board.prepare(BACKBONE)
+    const { state, fraction, message } = await board.statusOf(BACKBONE)
+    if (state === 'ready') return next()
+    if (state === 'preparing') response.set(PROGRESS_HEADER, String(fraction))
+    response.status(NOT_YET).set('Cache-Control', 'no-store').type('text').send(message)
+  })
+  // The speeches take only seconds, so the request waits for them.
+  router.get(`/datasets/${speeches.name}/manifest.json`, async (_request, _response, next) => {
+    await board.prepare(speeches.name)
+    next()
   })
   // `no-store`, because the browser's cache would let only one tab at a time read a file.
   const setHeaders = (response: ServerResponse) => response.setHeader('Cache-Control', 'no-store')

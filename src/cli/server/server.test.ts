@@ -52,7 +52,7 @@ describe('pages', () => {
     await mkdir(path.join(fresh, 'assets'), { recursive: true })
     await writeFile(path.join(fresh, 'index.html'), '<title>new</title>')
     await writeFile(path.join(fresh, 'assets/a-5678.js'), 'let b')
-    replaceBuild(built, fresh, formerAssets)
+    await replaceBuild(built, fresh, formerAssets)
     const texts = await Promise.all(['/', '/assets/a-5678.js', '/assets/a-1234.js'].map(async (place) => (await get(place)).text()))
     expect(texts).toEqual(['<title>new</title>', 'let b', script])
   })
@@ -123,11 +123,17 @@ describe('data sets', () => {
     expect((await statuses()).cifar10).toMatchObject({ title: 'CIFAR-10', state: 'ready', fraction: 1 })
   })
 
+  it('lets a page ask for CIFAR-10, but not for other downloads', async () => {
+    const request = async (name: string) => (await fetch(`${lab.url}api/datasets/${name}`, { method: 'POST' })).status
+    expect([await request('mnist'), await request('photo-network'), await request('cifar10')]).toEqual([403, 403, 202])
+    await expect.poll(async () => (await lab.board.statusOf('cifar10')).state).toBe('ready')
+  })
+
   it('says why one could not be prepared', async () => {
     await writeFile(path.join(folder, 'local/cifar-10-batches-bin-part/test_batch.bin'), 'short')
     const { state, message } = await lab.board.prepare('cifar10')
     expect(state).toBe('unavailable')
-    expect(message).toMatch(/could not be prepared: .*test_batch\.bin: .*the lab goes on with Shapes-10/)
+    expect(message).toMatch(/could not be prepared: .*test_batch\.bin: /)
     expect((await (await get('/api/datasets')).json()).cifar10.message).toBe(message)
   })
 })

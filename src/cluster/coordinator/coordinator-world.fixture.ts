@@ -72,7 +72,7 @@ export class Page {
     return this.orders.map((order) => order.type)
   }
 
-  ready(checksums = facts.checksums, browser = 'Chrome 156', stepMs?: number): void {
+  ready(checksums: typeof facts.checksums & { datasetOrder?: number } = facts.checksums, browser = 'Chrome 156', stepMs?: number): void {
     this.coordinator.onWorker({ type: 'ready', run: this.run, browser, backend, ...facts, checksums, stepMs })
   }
 

@@ -153,10 +153,10 @@ function withNewcomers(known: HostKnowledge): Decision | null {
   if (stillComing.length < coming.length) return { coming: stillComing }
 
   const ready = coming.filter(({ id, since }) => reportSince(id, since)?.facts)
-  const strangers = ready.filter(({ id }) => !isSame(reportOf(id)?.facts?.checksums, facts?.checksums))
-  if (strangers.length > 0) {
-    const [{ id }] = strangers
-    const message = `${nameOf(status, id)} (${reportOf(id)?.browser}) cannot take part: it works out other shards or starting weights. Update its browser.`
+  for (const { id } of ready) {
+    const reason = explainMismatch(reportOf(id)?.facts?.checksums, facts?.checksums)
+    if (reason === null) continue
+    const message = `${nameOf(status, id)} (${reportOf(id)?.browser}) cannot take part: ${reason}`
     return { coming: coming.filter((other) => other.id !== id), refused: [...status.refused, id], message }
   }
   if (ready.length > 0) {
@@ -247,6 +247,21 @@ function whilePreparing(known: HostKnowledge, reports: WorkerReports): Decision 
   return { phase: 'failed', message: `${what}. Reload or close such a tab, then start again.` }
 }
 
+type Checksums = NonNullable<RunStatus['facts']>['checksums']
+
+const SAME_COPY_ADVICE = 'Give all workers the same files, or let them load the data set from the lab’s server.'
+
+/** Workers of releases before 0.4 do not report the order of their copy. */
+const areOtherCopies = (a?: Checksums, b?: Checksums) =>
+  a?.datasetOrder !== undefined && b?.datasetOrder !== undefined && a.datasetOrder !== b.datasetOrder
+
+/** Why a worker with these checksums cannot join a run; null if it can. */
+function explainMismatch(ofWorker?: Checksums, ofRun?: Checksums): string | null {
+  if (areOtherCopies(ofWorker, ofRun)) return `it has another copy of the data set. ${SAME_COPY_ADVICE}`
+  const agrees = workedOut.every(([key]) => ofWorker?.[key] === ofRun?.[key])
+  return agrees ? null : 'it works out other shards or starting weights. Update its browser.'
+}
+
 /** Names of what the workers' checksums cover. */
 const workedOut = [
   ['shards', 'shards'],
@@ -255,6 +270,10 @@ const workedOut = [
 
 /** Names the workers whose shards or weights differ from those of most others: together they would train nonsense. Null if all agree. */
 function disagreement(status: RunStatus, reports: WorkerReports): string | null {
+  const first = reports.find(({ report }) => report?.facts?.checksums.datasetOrder !== undefined)
+  const other = reports.find(({ report }) => areOtherCopies(report?.facts?.checksums, first?.report?.facts?.checksums))
+  if (first && other)
+    return `${nameOf(status, other.id)} has another copy of the data set than ${nameOf(status, first.id)}. ${SAME_COPY_ADVICE}`
   for (const [key, what] of workedOut) {
     const groups = new Map<number | undefined, string[]>()
     for (const { id, report } of reports) {
@@ -308,5 +327,3 @@ export function firstStatus(
     facts: null,
   }
 }
-
-const isSame = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b)

@@ -26,8 +26,8 @@ const runFacts = z.object({
   /** shards[rank][class]: number of images. */
   shards: z.array(z.array(count).max(1_000)).max(MAX_TABS),
   shardSize: count,
-  /** Checksums of all shards, and of the weights with which every worker starts. */
-  checksums: z.object({ shards: count, weights: count }),
+  /** Checksums of all shards, of the weights with which every worker starts, and of the order of a published data set. */
+  checksums: z.object({ shards: count, weights: count, datasetOrder: count.optional() }),
 })
 
 const phases = ['preparing', 'running', 'paused', 'finished', 'stopped', 'failed'] as const

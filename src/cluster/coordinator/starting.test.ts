@@ -101,6 +101,27 @@ describe('starting', () => {
     for (const page of world.pages) expect(page.types()).toEqual(['prepare', 'stop'])
   })
 
+  it('is refused if two tabs have different copies of the data set', async () => {
+    const pages = await world.prepared(3)
+    for (const [i, datasetOrder] of [undefined, 5, 6].entries()) pages[i].ready({ shards: 1, weights: 2, datasetOrder })
+    await world.settle()
+    expect(pages[0].state).toMatchObject({
+      phase: 'failed',
+      message: expect.stringMatching(/^Tab 3 has another copy of the data set than Tab 2/),
+    })
+  })
+
+  it('takes a worker that does not report its copy, but no latecomer with another one', async () => {
+    const [a, b] = await world.prepared(2)
+    a.ready({ shards: 1, weights: 2, datasetOrder: 5 })
+    b.ready()
+    await world.settle()
+    const late = await world.comeLate()
+    late.ready({ shards: 1, weights: 2, datasetOrder: 6 })
+    await world.settle(2_000)
+    expect(a.state).toMatchObject({ phase: 'running', message: expect.stringContaining('cannot take part: it has another copy') })
+  })
+
   it('names both browsers where there are only two', async () => {
     const [a, b] = await world.prepared(2)
     a.ready()

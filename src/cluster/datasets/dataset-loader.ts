@@ -4,6 +4,7 @@ import {
   byteTable,
   classCountsOf,
   type Dataset,
+  type DatasetCopy,
   type Examples,
   hasClients,
   imageBytes,
@@ -36,8 +37,15 @@ export function datasetLoader({ openDataset, loadBackbone }: DataPlace = {}): Da
     opened.set(config.dataset, opening)
     const load = hasClients(config) ? clientData : shardData
     const data = await load(config, worker, await opening, (fraction) => onProgress?.('data', fraction))
-    return { ...data, loadWeights: loadBackbone }
+    const datasetCopy = config.dataset === 'shapes10' ? undefined : await identifyCopy(await opening)
+    return { ...data, datasetCopy, loadWeights: loadBackbone }
   }
+}
+
+/** The record numbers are sorted by class, so they differ if the labels came in another order. */
+async function identifyCopy(dataset: Dataset): Promise<DatasetCopy> {
+  const { buffer, byteOffset, byteLength } = await dataset.trainRecords()
+  return { source: dataset.manifest.source.slice(0, 500), orderChecksum: crc32(new Uint8Array(buffer, byteOffset, byteLength)) }
 }
 
 async function shardData(config: RunConfig, worker: number, dataset: Dataset, onProgress: (fraction: number) => void): Promise<WorkerData> {

@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto'
 import { afterEach, expect, it, vi } from 'vitest'
 import { backbone } from '../../engine/index.ts'
-import { fetchBackbone } from './fetch-backbone.ts'
+import { skipBackoffPauses } from './backoff.fixture.ts'
+import { fetchBackbone, NOT_YET, PROGRESS_HEADER } from './fetch-backbone.ts'
+
+skipBackoffPauses()
 
 const LAB = 'https://static.example/lab/datasets/'
 
@@ -58,4 +61,14 @@ it('begins again with a server that has no range requests, and gives up if it ge
   await expect(fetchBackbone(LAB)).rejects.toThrow(whole)
   hubAnswers(() => sending(file.subarray(0, 10), 200, false))
   await expect(fetchBackbone(LAB)).rejects.toThrow('from huggingface.co (connection reset)')
+})
+
+it('waits for as long as the lab’s server is downloading, and shows its progress', async () => {
+  let asked = 0
+  vi.spyOn(globalThis, 'fetch').mockImplementation(async () =>
+    ++asked <= 20 ? new Response('', { status: NOT_YET, headers: { [PROGRESS_HEADER]: String(asked / 20) } }) : new Response(file),
+  )
+  const onBytes = vi.fn()
+  await expect(fetchBackbone(LAB, onBytes)).rejects.toThrow(whole)
+  expect(onBytes).toHaveBeenNthCalledWith(20, backbone.published.bytes, backbone.published.bytes)
 })

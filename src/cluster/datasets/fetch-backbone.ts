@@ -8,18 +8,19 @@ import { bytesToHex } from '@noble/hashes/utils.js'
 import { type IDBPDatabase, openDB } from 'idb'
 import { backbone, LabError, messageOf, packBackbone, sleep } from '../../engine/index.ts'
 import type { DataPlace } from '../worker/data-loader.ts'
+import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
 import { browserDatasets } from './fetch-dataset.ts'
 
 const { packed, published } = backbone
 
-/** The answer of a lab's server that lacks the network. Its pages do not go elsewhere, because the server gets it for all of them. */
+/** The answer of a lab's server that lacks the backbone. Its pages do not go elsewhere, because the server gets it for all of them. */
 export const NOT_YET = 202
+/** With that answer while the server is downloading: the fraction that it has. */
+export const PROGRESS_HEADER = 'Tabswarm-Progress'
 
 /** Another page can block a database for good. */
 const STORAGE_WAIT_MS = 10_000
 const STALL_TIMEOUT_MS = 30_000
-/** A download that breaks is continued this often, if it has brought new bytes each time. */
-const MAX_BREAKS = 5
 
 type OnBytes = (got: number, total: number) => void
 
@@ -83,20 +84,24 @@ async function bytesAt(
   isMissing: (response: Response) => boolean,
 ): Promise<Uint8Array | null> {
   const file = new Uint8Array(expected.bytes)
-  const failure = (why: string, cause?: unknown) =>
-    new LabError('model', `the pretrained backbone could not be loaded from ${new URL(url).host} (${why})`, { cause })
-  let [got, hash] = [0, sha256.create()]
-  for (let breaks = 0; ; breaks++) {
-    const before = got
+  const explain = (why: string) => `the pretrained backbone could not be loaded from ${new URL(url).host} (${why})`
+  const failure = (why: string) => new LabError('model', explain(why))
+  let got = 0
+  let furthestByte = 0
+  let hash = sha256.create()
+  return withBackoff(async () => {
+    furthestByte = Math.max(furthestByte, got)
     const stall = new AbortController()
     const watch = () => setTimeout(() => stall.abort(new Error(`nothing came for ${STALL_TIMEOUT_MS / 1000} s`)), STALL_TIMEOUT_MS)
     let timer = watch()
     try {
       const headers: HeadersInit = got > 0 ? { Range: `bytes=${got}-` } : {}
       const response = await fetch(url, { cache: 'no-store', referrerPolicy: 'no-referrer', headers, signal: stall.signal })
-      if (response.status === NOT_YET) throw new LabError('model', `the server has no pretrained backbone yet. ${await response.text()}`)
+      if (response.status === NOT_YET) throw await explainNotYet(response, onBytes)
       if (isMissing(response)) return null
       const refusal = refusalIn(response)
+      const hints = readRetryHints(response)
+      if (refusal && hints) throw new TransientError('model', explain(refusal), hints)
       if (refusal || !response.body) throw failure(refusal ?? 'an empty answer')
       // A server without range requests sends the whole file again.
       if (response.status !== 206) [got, hash] = [0, sha256.create()]
@@ -115,12 +120,21 @@ async function bytesAt(
       return file
     } catch (cause) {
       if (cause instanceof LabError) throw cause
-      if (got <= before || breaks === MAX_BREAKS) throw failure(messageOf(cause), cause)
+      throw new TransientError('model', explain(messageOf(cause)), { cause, madeProgress: got > furthestByte })
     } finally {
       clearTimeout(timer)
       stall.abort()
     }
-  }
+  })
+}
+
+/** A tab waits for as long as the server is downloading, and shows that progress as its own. */
+async function explainNotYet(response: Response, onBytes?: OnBytes): Promise<LabError> {
+  const message = `the server has no pretrained backbone yet. ${await response.text()}`
+  const fraction = response.headers.get(PROGRESS_HEADER)
+  if (fraction === null) return new LabError('model', message)
+  onBytes?.(Math.round(Number(fraction) * published.bytes), published.bytes)
+  return new TransientError('model', message, { madeProgress: true })
 }
 
 /** Data sets and the backbone as a lab's server offers them. */

@@ -4,7 +4,10 @@ import { gzipSync } from 'node:zlib'
 import { afterEach, expect, it } from 'vitest'
 import { IMAGE_BYTES, officialFiles } from '../../engine/data/sets/cifar.fixture.ts'
 import { cifarFormats, type PreparedDataset, prepareImages } from '../../engine/index.ts'
+import { skipBackoffPauses } from './backoff.fixture.ts'
 import { browserDatasets, openFetchDataset } from './fetch-dataset.ts'
+
+skipBackoffPauses()
 
 const { cifar10 } = cifarFormats
 let server: Server | undefined
@@ -145,5 +148,20 @@ it('asks again when a connection breaks', async () => {
   let asked = 0
   const flaky = await serve((request, response) => (++asked < 3 ? request.socket.destroy() : response.end(JSON.stringify(manifest))))
   await expect(openFetchDataset(flaky, 'cifar10')).resolves.toMatchObject({ manifest: { name: 'cifar10' } })
+  expect(asked).toBe(3)
+})
+
+it('asks again for images after HTTP 503, and after an answer that breaks off', async () => {
+  const { manifest, files } = await prepared()
+  const labels = files['test-labels.bin']
+  let asked = 0
+  const flaky = await serve((request, response) => {
+    if (request.url?.endsWith('manifest.json')) return response.end(JSON.stringify(manifest))
+    asked++
+    if (asked === 1) return response.writeHead(503).end()
+    if (asked === 2) return response.write(labels.subarray(0, 1), () => response.destroy())
+    response.end(labels)
+  })
+  expect(await (await openFetchDataset(flaky, 'cifar10')).testLabels()).toEqual(labels)
   expect(asked).toBe(3)
 })

@@ -1,10 +1,9 @@
 /* Reads a prepared data set from a web server, as tabs do. */
 
 import { type Dataset, LabError, type OpenDataset, parseManifest, preparedDataset, type StoredFile } from '../../engine/index.ts'
+import { readRetryHints, TransientError, withBackoff } from './backoff.ts'
 import { openOpfsDataset } from './opfs-dataset.ts'
 
-const ATTEMPTS = 3
-const PAUSE_MS = 300
 /** Whole files stay in memory for this long after the last read: long enough for a shard, and not for the whole run. */
 const KEEP_FILES_MS = 30_000
 
@@ -16,7 +15,13 @@ const KEEP_FILES_MS = 30_000
  */
 export async function openFetchDataset(datasetsUrl: string, name: string): Promise<Dataset> {
   const base = `${datasetsUrl.replace(/\/+$/, '')}/${name}`
-  const place = `${base}/manifest.json`
+  const manifest = await withBackoff(() => fetchManifest(`${base}/manifest.json`, name))
+  const files = new RemoteFiles(base)
+  // With forty tabs loading at once, one connection usually breaks, and no worker can start before all are ready.
+  return preparedDataset(manifest, (file, start, count) => withBackoff(() => files.read(file, start, count)))
+}
+
+async function fetchManifest(place: string, name: string) {
   const response = await request(place)
   // Some hosts answer requests for missing files with a web page.
   if (response.status === 404 || response.headers.get('Content-Type')?.startsWith('text/html')) {
@@ -24,9 +29,7 @@ export async function openFetchDataset(datasetsUrl: string, name: string): Promi
     throw new LabError('dataset', `the server has no data set "${name}" yet; prepare it with: npm run lab -- datasets ${name}`)
   }
   if (!response.ok) throw new LabError('dataset', `${place}: HTTP ${response.status} ${response.statusText}`)
-  const manifest = parseManifest(await response.text(), place, name)
-  const files = new RemoteFiles(base)
-  return preparedDataset(manifest, (file, start, count) => files.read(file, start, count))
+  return parseManifest(new TextDecoder().decode(await bodyOf(place, response)), place, name)
 }
 
 /** The files of one data set. Once the host has ignored a range, each file is fetched whole, and all reads share it. */
@@ -112,25 +115,22 @@ function exactly(url: string, bytes: Uint8Array, expected: number): Uint8Array {
   throw new LabError('dataset', `${url}: got ${bytes.length} bytes, expected ${expected}; prepare the data set again.`)
 }
 
-/**
- * Uses `no-store` by default, because with the browser's cache only one tab at a time could read a file. Broken connections are tried again: with forty
- * tabs loading at once one usually breaks, and no worker can start before all are ready.
- */
+/** Uses `no-store` by default, because with the browser's cache only one tab at a time could read a file. @throws TransientError */
 async function request(url: string, init?: RequestInit): Promise<Response> {
-  for (let attempt = 1; ; attempt++)
-    try {
-      return await fetch(url, { cache: 'no-store', ...init })
-    } catch (error) {
-      if (attempt === ATTEMPTS) throw new LabError('dataset', `${url}: no answer from the server; is it still running?`, { cause: error })
-      await new Promise((resolve) => setTimeout(resolve, attempt * PAUSE_MS))
-    }
+  const response = await fetch(url, { cache: 'no-store', ...init }).catch((cause: unknown) => {
+    throw new TransientError('dataset', `${url}: no answer from the server; is it still running?`, { cause })
+  })
+  const hints = readRetryHints(response)
+  if (!hints) return response
+  await response.body?.cancel().catch(() => {})
+  throw new TransientError('dataset', `${url}: HTTP ${response.status} ${response.statusText}; try again in a few minutes.`, hints)
 }
 
 async function bodyOf(url: string, response: Response): Promise<Uint8Array> {
   try {
     return new Uint8Array(await response.arrayBuffer())
   } catch (error) {
-    throw new LabError('dataset', `${url}: the connection broke while the data came; try again.`, { cause: error })
+    throw new TransientError('dataset', `${url}: the connection broke while the data came; try again.`, { cause: error })
   }
 }
 

@@ -3,6 +3,7 @@
 import {
   type BackendChoice,
   budgetOf,
+  type DatasetCopy,
   type FinishedEvent,
   hasClients,
   isAttacker,
@@ -42,6 +43,8 @@ export interface RunSummary {
   notes?: string[]
   /** invariants that the last evaluation found broken (warnings.ts); absent in older files */
   warnings?: string[]
+  /** of a published data set, once the run has finished; absent in older files */
+  datasetCopy?: DatasetCopy
   workers: {
     rank: number
     backend: string
@@ -54,6 +57,8 @@ export interface RunSummary {
     personalizedAccuracy?: number
     /** of its shard, once it has finished */
     effectiveClasses?: number
+    /** as in FinishedEvent */
+    mainClasses?: number[]
     /** for regression */
     r2?: number
     /** mean cross-entropy on the test images, in nats; absent in older files */
@@ -160,6 +165,7 @@ export function summarize(
       ...(typeof evaluation?.r2 === 'number' && { r2: evaluation.r2 }),
       ...(typeof evaluation?.personalizedAccuracy === 'number' && { personalizedAccuracy: evaluation.personalizedAccuracy }),
       ...(finished?.effectiveClasses !== undefined && { effectiveClasses: finished.effectiveClasses }),
+      ...(finished?.mainClasses && { mainClasses: finished.mainClasses }),
       loss: evaluation?.loss ?? null,
       imagesPerSecond: finished?.imagesPerSecond ?? null,
       sentBytes: finished?.sentBytes ?? sentUpTo(last),
@@ -186,6 +192,7 @@ export function summarize(
     config: storedConfig(config),
     notes,
     warnings: warningsOf(config, evaluations),
+    ...(finished[0]?.datasetCopy && { datasetCopy: finished[0].datasetCopy }),
     workers,
     steps: furthest,
     accuracy: result?.accuracy ?? null,

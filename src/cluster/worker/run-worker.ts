@@ -84,7 +84,7 @@ export interface TrainingFacts {
   shards: number[][]
   shardSize: number
   /** Checksums of what each worker computes for itself and all must have alike. */
-  checksums: { shards: number; weights: number }
+  checksums: { shards: number; weights: number; datasetOrder?: number }
   selfTest: SelfTest | null
   /** The time of a gradient step, if it was measured. */
   stepMs?: number
@@ -161,6 +161,7 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     ...waysBack(options, exchange, place, start.shared),
     device,
     classCounts: hasClients(config) || taskOf(config) === 'regression' ? undefined : data.counts[worker],
+    datasetCopy: data.datasetCopy,
     denseDown: definition.denseDown ?? false,
     randomness: (step) =>
       hasPublicNoise(config, options.repeatable ?? false) ? randomStream(config.seed, 'noise', worker, step) : secretStream(),
@@ -179,7 +180,11 @@ async function prepare(options: NumberedOptions, exchange: WorkerExchange) {
     parameters: start.shared.parameters.length,
     shards: data.counts,
     shardSize: data.shardSize,
-    checksums: { shards: data.checksum, weights: start.checksum },
+    checksums: {
+      shards: data.checksum,
+      weights: start.checksum,
+      ...(data.datasetCopy && { datasetOrder: data.datasetCopy.orderChecksum }),
+    },
     selfTest,
   }
   return { trainer, facts, examples: data.identity, shownImages: batches.shown() }

@@ -46,6 +46,13 @@ export interface PythonVersion {
   archive: Omit<PublishedFile, 'url'>
 }
 
+/** The same images as Parquet files on Hugging Face. Their rows have another order than the official records. */
+export interface HuggingFaceVersion {
+  repository: string
+  train: PublishedFile
+  test: PublishedFile
+}
+
 /** What is known of a data set that others have published, whatever its files look like. */
 export interface PublishedSet extends ImageFormat {
   name: string
@@ -63,6 +70,7 @@ export interface PublishedSet extends ImageFormat {
   /** what all files are packed into; `hasOthers` if those of other data sets are in it too */
   archive?: PublishedFile & { hasOthers?: boolean }
   python?: PythonVersion
+  huggingFace?: HuggingFaceVersion
   /** what to download */
   downloads: PublishedFile[]
 }

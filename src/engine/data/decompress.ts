@@ -2,7 +2,7 @@ import { LabError } from '../base/errors.ts'
 import type { NamedBytes } from './dataset.ts'
 
 /** The largest official file, the training images of EMNIST ByClass, has 547 MB, so anything much larger is not one of them. */
-const MAX_UNPACKED_BYTES = 640 * 2 ** 20
+export const MAX_UNPACKED_BYTES = 640 * 2 ** 20
 
 interface Packed {
   /** deflate is the format of zlib, as in MATLAB files */

@@ -319,3 +319,9 @@ export function effectiveClasses(counts: readonly number[]): number {
   const total = sum(counts)
   return total && exp(sum(counts.map((count) => count && (count / total) * ln(total / count))))
 }
+
+/** The labels that each make up at least a twentieth of a shard, the most frequent first. */
+export function findMainClasses(counts: readonly number[]): number[] {
+  const minCount = Math.max(1, sum(counts) / 20)
+  return [...counts.keys()].filter((label) => counts[label] >= minCount).sort((a, b) => counts[b] - counts[a])
+}

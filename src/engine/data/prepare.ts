@@ -28,6 +28,8 @@ export interface PrepareOptions {
 }
 
 const IMAGES_PER_PAUSE = 1_000
+/** Two black images of CIFAR in a row, or eight of MNIST. */
+const MIN_HOLE_BYTES = 6_144
 
 /**
  * Checks the official files and rearranges them. Images get the order height, width, channel. Training images are sorted by class and,
@@ -61,10 +63,12 @@ export async function prepareImages(format: PublishedSet, files: OfficialFiles, 
   /** Owners are numbered in the order in which they appear. */
   const numberOf = new Map<number, number>()
   let firstRecord = 0
-  for (const records of train) {
+  for (const [file, records] of train.entries()) {
+    const checkImage = watchForHoles(files.train[file]?.name ?? format.title, options)
     for (let record = 0; record < records.count; record++) {
       const position = nextOfClass[records.labelOf(record)]++
       records.copyImage(record, trainBytes, position * size)
+      checkImage(record, trainBytes.subarray(position * size, (position + 1) * size))
       originalRecordsView.setUint32(position * 4, firstRecord + record, true)
       if (owners) {
         const owner = records.ownerOf?.(record) ?? 0
@@ -79,12 +83,15 @@ export async function prepareImages(format: PublishedSet, files: OfficialFiles, 
   const testBytes = new Uint8Array(testRecords * size)
   const testLabels = new Uint8Array(testRecords)
   let position = 0
-  for (const records of test)
+  for (const [file, records] of test.entries()) {
+    const checkImage = watchForHoles(files.test[file]?.name ?? format.title, options)
     for (let record = 0; record < records.count; record++, position++) {
       records.copyImage(record, testBytes, position * size)
+      checkImage(record, testBytes.subarray(position * size, (position + 1) * size))
       testLabels[position] = records.labelOf(record)
       await step()
     }
+  }
 
   const part = options.partial ? ` (a part: ${trainRecords} training and ${testRecords} test images)` : ''
   const manifest: DatasetManifest = {
@@ -111,6 +118,20 @@ export async function prepareImages(format: PublishedSet, files: OfficialFiles, 
       'test.bin': testBytes,
       'test-labels.bin': testLabels,
     },
+  }
+}
+
+/** An interrupted copy can leave a file at its full size, with zeros where it was not written. Returns a check for the file's images, in their order. */
+function watchForHoles(fileName: string, { partial }: PrepareOptions): (record: number, image: Uint8Array) => void {
+  let blackImages = 0
+  return (record, image) => {
+    blackImages = image.some((value) => value !== 0) ? 0 : blackImages + 1
+    if (partial || blackImages * image.length < MIN_HOLE_BYTES) return
+    const advice = 'Copy it again, or pass --part if black images are meant.'
+    throw new LabError(
+      'dataset',
+      `${fileName}: damaged: several images from record ${record + 1 - blackImages} on are all zeros. ${advice}`,
+    )
   }
 }
 

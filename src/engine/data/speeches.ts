@@ -2,8 +2,8 @@ import type { ImageFormat } from './dataset.ts'
 import { textFormat } from './passages.ts'
 
 /**
- * State of the Union addresses from 1790 to 2021. The prepared data set is part of the lab, in public/datasets/speeches, which
- * scripts/prepare-speeches.mts has written. Its classes are the presidents.
+ * State of the Union addresses from 1790 to 2021. A checkout prepares them on first use, with
+ * scripts/prepare-speeches.mts, and the packed lab has them. Its classes are the presidents.
  */
 export const speeches: ImageFormat & { name: 'speeches'; title: string; credit: string; classNames: string[] } = {
   ...textFormat,

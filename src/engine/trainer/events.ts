@@ -160,6 +160,10 @@ export type RefusedEvent = z.output<typeof refusedEvent>
 const waitedFor = z.object({ rank: count, ms: measured })
 export type WaitedFor = z.output<typeof waitedFor>
 
+/** Which copy of a published data set a worker has read. Copies whose training examples are in another order give other shards. */
+const datasetCopy = z.object({ source: z.string().max(500), orderChecksum: count })
+export type DatasetCopy = z.output<typeof datasetCopy>
+
 /** This worker has finished the run. */
 const finishedEvent = z.object({
   type: z.literal('finished'),
@@ -180,6 +184,10 @@ const finishedEvent = z.object({
   waitedFor: z.array(waitedFor).max(1_024).default([]),
   /** of this worker's shard; absent for regression, with clients, and in older files */
   effectiveClasses: z.number().min(0).optional(),
+  /** labels that each make up at least a twentieth of this worker's shard, the most frequent first; absent as above, and for the user's own data */
+  mainClasses: z.array(count).max(20).optional(),
+  /** absent for built-in and the user's own data, and in older files */
+  datasetCopy: datasetCopy.optional(),
   /** training images of this worker per second, without evaluations and pauses */
   imagesPerSecond: measured,
   seconds: measured,

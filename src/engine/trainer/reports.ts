@@ -1,6 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
-import { effectiveClasses } from '../data/partition.ts'
+import { effectiveClasses, findMainClasses } from '../data/partition.ts'
+import { userDataOf } from '../modalities/index.ts'
 import { differentialPrivacyOf, dpSgdOf } from '../protection/privacy.ts'
 import { hasClients } from '../settings/fields/clients.ts'
 import type { JointEvaluation } from './evaluation.ts'
@@ -13,7 +14,10 @@ import type { TrainerParts } from './trainer.ts'
 /** Creates and sends a worker's metric events. */
 export class Reports {
   constructor(
-    private readonly parts: Pick<TrainerParts, 'worker' | 'config' | 'batches' | 'classCounts' | 'communicator' | 'onEvent' | 'onInsight'>,
+    private readonly parts: Pick<
+      TrainerParts,
+      'worker' | 'config' | 'batches' | 'classCounts' | 'datasetCopy' | 'communicator' | 'onEvent' | 'onInsight'
+    >,
     private readonly tally: Tally,
   ) {}
 
@@ -64,7 +68,7 @@ export class Reports {
 
   /** @param averaged parameters of the averaged model */
   finished(steps: number, averaged: Float32Array): void {
-    const { worker, config, batches, classCounts, communicator, onEvent } = this.parts
+    const { worker, config, batches, classCounts, datasetCopy, communicator, onEvent } = this.parts
     const seconds = this.tally.seconds()
     // Workers divide the clients of a round.
     const share = hasClients(config) ? 1 / communicator.size : shareOfSteps(config, communicator.size, worker)
@@ -78,6 +82,8 @@ export class Reports {
       serverScalars: this.tally.totals().serverScalars,
       waitedFor: [...this.tally.waitedForMs()].map(([rank, ms]) => ({ rank, ms })).sort((a, b) => b.ms - a.ms),
       ...(classCounts && { effectiveClasses: effectiveClasses(classCounts) }),
+      ...(classCounts && !userDataOf(config) && { mainClasses: findMainClasses(classCounts) }),
+      ...(datasetCopy && { datasetCopy }),
       imagesPerSecond: (steps * share * batches.imagesPerStep) / (seconds - this.tally.otherMs / 1000),
       seconds,
     })

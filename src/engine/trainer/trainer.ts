@@ -19,7 +19,7 @@ import { isQuick, nextEvaluation, quickSizesAt } from '../settings/rounds.ts'
 import { ClientRounds, type PlayedClients } from './client-rounds.ts'
 import { type Communicator, type DryRounds, RosterChanged, type RoundArray, type SentBytes } from './communicator.ts'
 import type { JointEvaluation } from './evaluation.ts'
-import type { MetricEvent } from './events.ts'
+import type { DatasetCopy, MetricEvent } from './events.ts'
 import { fineTuning } from './fine-tuning.ts'
 import type { Insight } from './insight.ts'
 import { Losses } from './losses.ts'
@@ -39,6 +39,7 @@ export interface TrainerParts {
   denseDown: boolean
   /** how many examples of each class the shard has; absent for regression and with clients */
   classCounts?: readonly number[]
+  datasetCopy?: DatasetCopy
   /** Weight of this worker in averages of models, about 1 in the mean over all. Absent: all count the same, and no weights are sent. */
   weight?: number
   device: OnDevice

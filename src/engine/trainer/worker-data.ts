@@ -1,6 +1,7 @@
 import type { ClientShards } from '../data/clients.ts'
 import type { Examples } from '../data/shard.ts'
 import type { DataShape } from '../models/types.ts'
+import type { DatasetCopy } from './events.ts'
 import type { WorkerState } from './worker-state.ts'
 
 /** What a worker learns from and is evaluated on. */
@@ -26,6 +27,7 @@ export interface WorkerData extends DataShape {
   local?: { counts: number[]; test?: Examples; split?: Examples }
   /** Checksum of what must be the same for all workers. */
   checksum: number
+  datasetCopy?: DatasetCopy
   /** What a page shows in place of `shard` and `test`; null if it may show nothing. */
   shown?: Pick<WorkerData, 'shard' | 'test'> | null
   /** What a checkpoint records of data that could change until it is continued. */

@@ -3,7 +3,7 @@
 import { type ParsedTarFileItem, parseTar } from 'nanotar'
 import { LabError } from '../../base/errors.ts'
 import type { OfficialFiles } from '../dataset.ts'
-import { decompress } from '../decompress.ts'
+import { decompress, MAX_UNPACKED_BYTES } from '../decompress.ts'
 import { type CifarFormat, type CifarName, cifarFileName, cifarFormats } from './cifar-formats.ts'
 import { baseName, type ReadOptions } from './file-format.ts'
 
@@ -13,6 +13,15 @@ export async function readCifarArchive(
   file: File,
   { skipChecksum, onProgress }: ReadOptions = {},
 ): Promise<OfficialFiles> {
+  // Some browsers decompress what they download. No checksum is published for the result, so only its records are checked.
+  if (await isPlainTar(file)) {
+    if (file.size > MAX_UNPACKED_BYTES)
+      throw new LabError(
+        'dataset',
+        `${file.name}: ${file.size} bytes; allowed: at most ${MAX_UNPACKED_BYTES}. This is not ${format.title}.`,
+      )
+    return pickFiles(format, file.name, new Uint8Array(await file.arrayBuffer()))
+  }
   if (!skipChecksum) {
     onProgress?.('check', 0)
     // The size alone reveals an incomplete file, without reading it.
@@ -20,6 +29,8 @@ export async function readCifarArchive(
   }
   return unpackCifarArchive(format, file.name, file.stream(), (read) => onProgress?.('unpack', read / file.size))
 }
+
+const isPlainTar = async (file: File) => (await file.slice(257, 262).text()) === 'ustar'
 
 const archiveOfSize = ({ archive, python }: CifarFormat, size: number) => [archive, python.archive].find(({ bytes }) => bytes === size)
 

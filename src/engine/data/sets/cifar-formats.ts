@@ -56,6 +56,11 @@ const archives = {
   },
 }
 
+const onHuggingFace = (fileName: string) => ({
+  fileName,
+  url: `https://huggingface.co/datasets/uoft-cs/cifar10/resolve/0b2714987fa478483af9968de7c934580d0bb9a2/plain_text/${fileName}`,
+})
+
 export const cifarFormats: Record<CifarName, CifarFormat> = {
   cifar10: {
     name: 'cifar10',
@@ -75,6 +80,19 @@ export const cifarFormats: Record<CifarName, CifarFormat> = {
     folders: ['cifar-10-batches-bin'],
     archive: archives.cifar10,
     downloads: [archives.cifar10],
+    huggingFace: {
+      repository: 'uoft-cs/cifar10',
+      train: {
+        ...onHuggingFace('train-00000-of-00001.parquet'),
+        sha256: '8428b53a88a11ac374111006708df51469e315a22ac6d66470afd9c78d2ae883',
+        bytes: 119_705_255,
+      },
+      test: {
+        ...onHuggingFace('test-00000-of-00001.parquet'),
+        sha256: '841389e6f2d64f28bf17310e430aebac20ec3ba611a3c5e231dc93c645ce84de',
+        bytes: 23_940_850,
+      },
+    },
     python: {
       folder: 'cifar-10-batches-py',
       archive: {

@@ -1,0 +1,73 @@
+/* How every download is tried again, in Node and in pages: with exponential backoff, and for longer once the network has been seen to work. */
+
+import { LabError, sleep } from '../../engine/index.ts'
+
+/** A computer without internet should hear so soon. */
+const PAUSES_MS = [500, 1_000, 2_000, 4_000]
+/** A download that has begun outlasts a change of Wi-Fi, or the first minutes after a laptop wakes up. */
+const PAUSES_AFTER_PROGRESS_MS = [...PAUSES_MS, 8_000, 15_000, 30_000, 30_000, 30_000, 30_000, 30_000]
+const MAX_RETRY_AFTER_MS = 30_000
+const TICK_MS = 500
+
+export interface RetryHints {
+  /** whether the failed attempt has brought new bytes */
+  madeProgress?: boolean
+  /** how long the host has asked to wait */
+  retryAfterMs?: number
+}
+
+/** A failure that may be over in a moment, such as a broken connection or HTTP 503. */
+export class TransientError extends LabError {
+  constructor(
+    kind: 'dataset' | 'model',
+    message: string,
+    readonly hints: RetryHints & ErrorOptions = {},
+  ) {
+    super(kind, message, hints)
+  }
+}
+
+export interface BackoffOptions {
+  signal?: AbortSignal
+  /** called again and again during a pause */
+  onPause?(secondsLeft: number): void
+}
+
+/** Tests replace this, so that they need not sit through the pauses. */
+export const backoffClock = { sleep }
+
+/** Repeats `attempt` while it throws a TransientError. @throws its last error; the reason of `signal` */
+export async function withBackoff<Result>(attempt: () => Promise<Result>, options: BackoffOptions = {}): Promise<Result> {
+  let pausesMs = PAUSES_MS
+  for (let failures = 0; ; failures++) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!(error instanceof TransientError)) throw error
+      const { madeProgress, retryAfterMs = 0 } = error.hints
+      if (madeProgress) {
+        pausesMs = PAUSES_AFTER_PROGRESS_MS
+        failures = 0
+      }
+      if (failures === pausesMs.length) throw error
+      await pause(Math.max(pausesMs[failures], Math.min(retryAfterMs, MAX_RETRY_AFTER_MS)), options)
+    }
+  }
+}
+
+async function pause(durationMs: number, { signal, onPause }: BackoffOptions): Promise<void> {
+  for (let leftMs = durationMs; leftMs > 0; leftMs -= TICK_MS) {
+    onPause?.(Math.ceil(leftMs / 1000))
+    await backoffClock.sleep(Math.min(leftMs, TICK_MS))
+    signal?.throwIfAborted()
+  }
+}
+
+/** The hints of an HTTP answer that is worth another request. Null for a success, and for a failure that will stay. */
+export function readRetryHints({ status, headers }: Pick<Response, 'status' | 'headers'>): RetryHints | null {
+  if (status !== 408 && status !== 429 && status < 500) return null
+  // The header has either seconds or a date.
+  const retryAfter = headers.get('Retry-After') ?? ''
+  const retryAfterMs = /^\d+$/.test(retryAfter) ? 1000 * Number(retryAfter) : Date.parse(retryAfter) - Date.now()
+  return { retryAfterMs: retryAfterMs || 0 }
+}
