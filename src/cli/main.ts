@@ -1,10 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
+import { setWebGpuInstaller } from '../engine/index.ts'
 import { commandExtras } from '../extras/commands.ts'
 import { shortLines } from './help/help-style.ts'
 import { labProgram, refuseCopiedSigns } from './program.ts'
 import { Interrupted } from './system/interrupt.ts'
 import { commandName, isPackage, projectFolder, shellWord, userFolder } from './system/paths.ts'
+import { installWebGpu } from './system/set-up.ts'
 import { widenVectors } from './system/wide-vectors.ts'
 
 /** The exit code that shells report for a process killed by SIGPIPE: 128 + 13. */
@@ -24,6 +26,7 @@ process.chdir(userFolder)
 
 try {
   widenVectors()
+  setWebGpuInstaller(installWebGpu)
   refuseCopiedSigns(process.argv.slice(2))
   await labProgram(commandExtras).parseAsync()
 } catch (error) {

@@ -1,18 +1,14 @@
 import { Command, InvalidArgumentError } from 'commander'
-import { backbone, cifarFormats } from '../../engine/index.ts'
+import { cifarFormats } from '../../engine/index.ts'
 import { ICE_EXPECTED, parseIceServer } from '../../p2p/index.ts'
-import { BACKBONE } from '../datasets/backbone.ts'
 import { AliasedOption } from '../flags/aliased-option.ts'
 import { parseNumber } from '../flags/flag-values.ts'
 import type { LabServer } from '../server/server.ts'
 import { openBrowser } from '../system/open-browser.ts'
-import { isPackage } from '../system/paths.ts'
 import { progressLine } from '../system/progress.ts'
 import { makeReady } from '../system/set-up.ts'
 
 const DEFAULT_PORT = 5173
-/** The browser opens, and the first screen times this device, before the manual's build takes a core. */
-const MANUAL_DELAY_MS = 10_000
 
 interface ServeOptions {
   port?: number
@@ -51,7 +47,7 @@ export function serveCommand(): Command {
       new AliasedOption(
         'noPhotoNetwork',
         '--no-backbone',
-        'do not download the pretrained backbone DINOv2 (88 MB, once), nor offer it to pages',
+        'do not download the pretrained backbone DINOv2 (88 MB, on first use), nor offer it to pages',
       ),
     )
     .option('--no-open', 'do not open a browser')
@@ -100,14 +96,8 @@ async function serve(options: ServeOptions): Promise<void> {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void close())
   })
   if (open) openBrowser(here)
-  if (open && !isPackage) setTimeout(prepareManual, MANUAL_DELAY_MS).unref()
-  void prepareInBackground(server, options.photoNetwork)
+  void prepareCifar(server)
   await closed
-}
-
-async function prepareManual(): Promise<void> {
-  const { manualFolder } = await import('../server/manual.ts')
-  await manualFolder().catch((error) => process.stderr.write(`${error.message}\n`))
 }
 
 async function openRelay(addresses: readonly string[], port: number | undefined) {
@@ -115,14 +105,11 @@ async function openRelay(addresses: readonly string[], port: number | undefined)
   return startRelay(addresses, port || null, () => process.stderr.write('The relay stopped unexpectedly. Restarting it.\n'))
 }
 
-async function prepareInBackground({ board }: LabServer, photos: boolean): Promise<void> {
-  const prepare = async (name: Parameters<typeof board.prepare>[0], title: string) => {
-    const line = progressLine(title)
-    const { state, message } = await board.prepare(name, ({ stage, fraction, detail }) => line.update(stage, fraction, detail))
-    line.done(state === 'ready' ? `ready. ${message}` : message.replace(/^(?:CIFAR-10|The pretrained backbone) /, ''))
-  }
-  // Both at once, because neither should wait for a slow download of the other.
-  await Promise.all([prepare('cifar10', cifarFormats.cifar10.title), photos && prepare(BACKBONE, backbone.title)])
+async function prepareCifar({ board }: LabServer): Promise<void> {
+  const line = progressLine(cifarFormats.cifar10.title)
+  const { state, message } = await board.prepare('cifar10', ({ stage, fraction, detail }) => line.update(stage, fraction, detail))
+  if (state === 'ready') line.done(`ready. ${message}`)
+  else line.tell(`${message}\nUntil then, the start page offers the built-in images, and can try the download again.`)
 }
 
 const isOpen = (host: string | undefined) => host === '0.0.0.0' || host === '::'

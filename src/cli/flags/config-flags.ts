@@ -55,7 +55,7 @@ import { withNamedFiles } from './named-files.ts'
 /** Adds --config, and one flag for each field of the run schema: `alpha` becomes --alpha, `algorithm.localSteps` becomes --local-steps. */
 export function addConfigFlags(command: Command): Command {
   command.option('--config <file>', 'begin with the config.json of an earlier run instead of the defaults; flags change it')
-  command.option('--dry-run', 'print every setting with its origin, and the notes; train nothing')
+  command.option('--dry-run', 'print the settings that affect the run, with their origins (--json: all settings); train nothing')
   addDefaultsFlag(command)
   const seen = new Set<string>()
   for (const field of [recipeField, ...allFields(runFields)]) {

@@ -1,6 +1,6 @@
 /* Examples of every command. Its help ends with them, and the manual's reference of commands shows them. */
 
-import type { Command } from 'commander'
+import type { Command, HelpContext } from 'commander'
 import type { Extras } from '../extras.ts'
 import { commandName } from '../system/paths.ts'
 
@@ -10,8 +10,8 @@ export type Example = readonly [line: string, effect: string]
 const examples: readonly Example[] = [
   ['serve --lan', 'serves the lab to other devices on the local network too'],
   ...['run', 'simulate'].flatMap((name): Example[] => [
-    [name, 'trains a tiny CNN on built-in images with four workers, in under a minute'],
-    [`${name} --recipe cifar10-resnet20`, 'trains ResNet20 on non-IID CIFAR-10 with gradient tracking and compressed gossip'],
+    [`${name} --recipe demo`, 'trains ResNet20 on built-in images in about a minute, without a download'],
+    [`${name} --recipe cifar10-resnet20`, 'trains ResNet20 on non-IID CIFAR-10, with tracking and compressed gossip'],
     [`${name} --recipe cifar10-vit --algorithm d-sum --dry-run`, 'shows what another algorithm changes, and trains nothing'],
   ]),
   ['run --workers 4 --links direct', 'lets the tabs bypass WebRTC, which is several times as fast'],
@@ -37,7 +37,7 @@ export const examplesOf = (command: Command, { commands }: Extras): Example[] =>
 
 /** Of the hundred flags of a run, those that most people need. */
 const firstFlags = `
-    --recipe NAME       cifar10-resnet20, cifar10-vit, cifar10-lora, ...
+    --recipe NAME       demo, cifar10-resnet20, cifar10-vit, cifar10-lora, ...
     --dataset NAME      shapes10, cifar10, folder:PATH, table:FILE, ...
     --model NAME        cnn-tiny, resnet20-bn, vit, ...; each brings its recipe
     --algorithm NAME    d-sum, gt-dsum, pr-sgd-m, gmc, gt-muon, fedavg, ...
@@ -48,7 +48,7 @@ const firstFlags = `
     --epochs X          the length of the run
     --learning-rate X   in place of the recipe's
     --seed N            determines every random choice
-    --dry-run           every setting with its origin, without training`
+    --dry-run           the settings and their origins, without training`
 
 /** Indented further than flags, so that programs that read the help do not take them for flags. */
 const linesOf = (some: Example[]) => some.map(([line, effect]) => `\n    # ${effect}\n    ${commandName} ${line}`).join('')
@@ -57,8 +57,19 @@ export function withExamples(program: Command, extras: Extras): Command {
   for (const command of commandsBelow(program)) {
     const own = examplesOf(command, extras)
     const first = command.options.some(({ long }) => long === '--recipe') && own.splice(0, 3)
-    if (first) command.addHelpText('before', `Examples:${linesOf(first)}\n\nThe flags that most runs need:${firstFlags}\n`)
+    if (first) addShortHelp(command, `Examples:${linesOf(first)}\n\nThe flags that most runs need:${firstFlags}\n`)
     command.addHelpText('after', `\n${first ? 'More examples' : 'Examples'}:${linesOf(own)}`)
   }
   return program
+}
+
+/** `-h` prints only this overview, which fits a screen. `--help` begins with it, and goes on with every flag. */
+function addShortHelp(command: Command, overview: string): void {
+  command.helpOption('-h, --help', '-h shows the flags that most runs need, and --help all')
+  command.addHelpText('before', overview)
+  const outputWholeHelp = command.outputHelp.bind(command)
+  command.outputHelp = (context) => {
+    if (!command.args.includes('-h') || command.args.includes('--help')) return outputWholeHelp(context as HelpContext)
+    command.configureOutput().writeOut?.(`Usage: ${commandName} ${namesOf(command)} [options]    (--help lists all of them)\n\n${overview}`)
+  }
 }

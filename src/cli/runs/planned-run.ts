@@ -21,6 +21,7 @@ import { type Extras, firstOf } from '../extras.ts'
 import { interruptSignal } from '../system/interrupt.ts'
 import { readModel } from '../system/read-files.ts'
 import { usualPlace } from '../system/user-paths.ts'
+import { demoReport } from './demo-report.ts'
 import { flagsOfOwnData, type InterruptedRun, readInterrupted } from './interrupted-run.ts'
 import { resultTable } from './result-table.ts'
 import { makeResultsFolder, type RecordedRun, type RunRecorder, recordRun } from './results.ts'
@@ -135,7 +136,11 @@ export async function carryOut<Ended extends RecordedRun>(extras: Extras, run: P
   const saved = resumed?.saved.worker ?? (trained && workersFrom(trained, config))
   const filesBeside = (name: string, model: TrainedModel) =>
     Object.assign({}, ...extras.commands.map((extra) => extra.filesBeside?.(name, model)))
-  const place = { root: out, files: user?.files, provenance: user?.provenance, notes, filesBeside }
+  let folder = out
+  const onWritten = (written: string) => {
+    folder = written
+  }
+  const place = { root: out, files: user?.files, provenance: user?.provenance, notes, filesBeside, onWritten }
   let averaged: Float32Array | null = null
   const summary = await recordRun({ ...place, from: resumed, dataFlags, links, progress, signal: interruptSignal() }, async (recorder) => {
     const onInsight = (insight: Insight) => {
@@ -148,16 +153,18 @@ export async function carryOut<Ended extends RecordedRun>(extras: Extras, run: P
     return ended
   })
   const lines = averaged && summary.status === 'finished' ? await user?.findings?.(trainedIn(config, averaged)) : []
-  return { summary, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
+  return { summary, folder, findings: (lines ?? []).map((line) => `${line}\n`).join('') }
 }
 
 /** Prints how a run has ended, and sets the exit code. @param lastLines what the command adds for people */
 export async function printResult(
-  { summary, findings }: { summary: RunSummary; findings: string },
-  { json }: RunFlags,
+  { summary, folder, findings }: { summary: RunSummary; folder: string; findings: string },
+  { json, recipe }: RunFlags,
   lastLines: () => Promise<string>,
 ) {
   if (summary.status !== 'finished') process.exitCode = 130
+  const isDemo = recipe === 'demo' && summary.config.dataset === 'shapes10' && summary.status === 'finished'
+  if (isDemo && !json) return void process.stdout.write(`${demoReport(summary, folder)}\n`)
   if (json) process.stderr.write(findings)
   process.stdout.write(json ? `${JSON.stringify(summary)}\n` : `${resultTable(summary)}\n${findings}${await lastLines()}`)
 }

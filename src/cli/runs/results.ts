@@ -75,6 +75,8 @@ export const SAVE_MS = 5_000
 export const CHECKPOINT_FILE = 'saved-run.npz'
 /** The averaged model of the last evaluation. */
 export const MODEL_FILE = 'model.safetensors'
+/** The dashboard at the end of a run in tabs. */
+export const SCREENSHOT_FILE = 'dashboard.png'
 const METRICS = 'metrics.jsonl'
 /** What each worker has reached at each evaluation, for pandas and spreadsheets. */
 const WORKERS_FILE = 'workers.csv'
@@ -287,6 +289,8 @@ export type ResultsPlace = ({ root: string } | { folder: string }) & {
   provenance?: Provenance
   notes?: string[]
   filesBeside?: CommandExtra['filesBeside']
+  /** called when the results are complete */
+  onWritten?(folder: string): void
 }
 
 /** The calls through which a run reports to `recordRun`. */
@@ -362,6 +366,7 @@ export async function recordRun<Ended extends RecordedRun>(
       return [[name, writeSafetensors(trained)], ...Object.entries(place.filesBeside?.(name, trained) ?? {})]
     })
     await results?.end(summary, { ...attachments, ...Object.fromEntries(files) })
+    if (results) place.onWritten?.(results.path)
     progress.done(`results in ${results?.path}`)
     if (results?.canGoOn && summary.status === 'stopped')
       progress.done([`to go on: ${shownCommand} ${commandFor(summary)} --resume ${shellWord(results.path)}`, ...dataFlags].join(' '))

@@ -1,4 +1,4 @@
-import { findLimit, limitText, PaceMeter, type RunPace, watchForWarnings } from '../../cluster/index.ts'
+import { findLimit, limitText, PaceMeter, type RunPace, secondsLeft, watchForWarnings } from '../../cluster/index.ts'
 import {
   bitsPerCharacter,
   countedIn,
@@ -10,12 +10,19 @@ import {
   taskOf,
 } from '../../engine/index.ts'
 import { draftOf, flagOf } from '../../library/index.ts'
-import { type ProgressLine, progressLine } from '../system/progress.ts'
+import { formatDuration, type ProgressLine, progressLine } from '../system/progress.ts'
+
+const LOG_EVERY_MS = 30_000
+/** A long step or evaluation sends no events, so the line is also drawn by the clock. */
+const REDRAW_MS = 5_000
 
 /** Shows the progress of a run on the terminal, from its metric events. */
 export class RunProgress {
   readonly paces = new PaceMeter()
-  private readonly line: ProgressLine = progressLine('run')
+  private readonly line: ProgressLine = progressLine('run', process.stderr, { maxSilenceMs: LOG_EVERY_MS })
+  private redrawing: NodeJS.Timeout | undefined
+  /** training time at the latest step, including that before a resumption */
+  private seconds = 0
   private readonly steps = new Map<number, number>()
   /** the clients that each worker plays in a long round */
   private readonly clients = new Map<number, LearningClients>()
@@ -43,6 +50,7 @@ export class RunProgress {
     for (const warning of this.warningsAt(event)) this.line.tell(`warning: ${warning}`)
     if (event.type === 'step') {
       this.steps.set(event.rank, event.step)
+      this.seconds = event.seconds
       // Workers that add noise to their gradients do not report their loss, which would reveal something about their images.
       this.loss = Number.isFinite(event.loss) ? `, ${this.lossText(event.loss)}` : ''
     } else if (event.type === 'evaluation') {
@@ -63,6 +71,7 @@ export class RunProgress {
   }
 
   private draw(): void {
+    this.redrawing ??= setInterval(() => this.draw(), REDRAW_MS).unref()
     const reported = this.steps.size === 0 ? 1 : Math.min(...this.steps.values())
     // A resumed run does not begin at 0.
     const slowest = this.steps.size < this.config.workers ? reported - 1 : reported
@@ -70,7 +79,13 @@ export class RunProgress {
     const round = learnedIn(slowest, this.clients.values())
     const clients = round ? `, ${round.learned} of ${clientsPerRound} clients` : ''
     const place = `${countedIn(this.config)} ${slowest} of ${steps}${clients}`
-    this.line.update('training', (slowest + (round?.withParts ?? 0) / clientsPerRound) / steps, `${place}${this.loss}${this.accuracy}`)
+    const left = secondsLeft(this.config, slowest, this.seconds)
+    const time = left ? `, ${formatDuration(left)} left` : ''
+    this.line.update(
+      'training',
+      (slowest + (round?.withParts ?? 0) / clientsPerRound) / steps,
+      `${place}${time}${this.loss}${this.accuracy}`,
+    )
   }
 
   private get isScoredByLoss(): boolean {
@@ -82,6 +97,7 @@ export class RunProgress {
   }
 
   done(message: string): void {
+    clearInterval(this.redrawing)
     this.line.done(message)
   }
 }

@@ -11,6 +11,7 @@ import {
   type Origin,
   type ResolveOptions,
   type RunConfig,
+  settings,
   shortened,
   standardValue,
   storedConfig,
@@ -18,7 +19,7 @@ import {
   textsOf,
   userDataOf,
 } from '../../engine/index.ts'
-import { draftOf, flagOf } from '../../library/index.ts'
+import { draftOf, flagOf, resolvedDraft } from '../../library/index.ts'
 import { type DealtData, type Earlier, type Extras, type FoundData, firstOf } from '../extras.ts'
 import { refuseChanges, resolveFlags } from '../flags/config-flags.ts'
 import { progressLine } from '../system/progress.ts'
@@ -90,10 +91,27 @@ async function resumed(flags: Flags, saved: OpenedRun, files?: FoundData): Promi
   return { config, origins, notes: [...(dealt?.notes ?? []), ...notes], user: dealt?.user }
 }
 
+/** The values with which a setting does nothing. */
+const OFF_VALUES = ['', '0', 'false', 'none']
+
+/** Leaves out settings that this run has no use for, and those that are off by default. Whatever the user has chosen stays. */
+function listEffectiveSettings({ config, origins }: Omit<RunSettings, 'notes'>): [path: string, value: string | boolean][] {
+  const draft = draftOf(config)
+  const { unused } = resolvedDraft(draft)
+  return Object.entries(draft).filter(([path, value]) => {
+    if (origins[path] === 'user' || path === 'steps') return true
+    const isOff = OFF_VALUES.includes(String(value)) || String(settings[path]?.off) === value
+    return !unused.has(path) && !(isOff && origins[path] === 'schema')
+  })
+}
+
 export function printDryRun({ config, origins, notes }: RunSettings, asJson = false): void {
   const row = (name: string, value: unknown, origin: string) =>
     `${name.padEnd(32)}${shortened(String(value)).replace(/\s+/g, ' ').padEnd(22)}  ${origin}`
-  const rows = Object.entries(draftOf(config)).map(([path, value]) => row(flagOf({ path }), standardValue(path, value), origins[path]))
-  const table = [row('setting', 'value', 'origin'), ...rows, ...notes.map((note) => `\n${note}`)].join('\n')
+  const rows = listEffectiveSettings({ config, origins }).map(([path, value]) =>
+    row(flagOf({ path }), standardValue(path, value), origins[path]),
+  )
+  const leftOut = 'Settings that are off or have no effect here are left out; --json has all.'
+  const table = [row('setting', 'value', 'origin'), ...rows, ...[...notes, leftOut].map((note) => `\n${note}`)].join('\n')
   process.stdout.write(`${asJson ? JSON.stringify({ config: storedConfig(config), origins, notes }) : table}\n`)
 }

@@ -18,10 +18,13 @@ export const labStart = `node scripts/${path.basename(labScript)}`
 export const startFolder = process.cwd()
 /**
  * The folder in which the user typed the command. npm starts scripts in the project's folder, and puts the user's folder into INIT_CWD. Other
- * programs that npm starts pass INIT_CWD on, so it only counts if the npm script is `lab` itself.
+ * programs that npm starts pass INIT_CWD on, so it only counts if the npm script is `lab` or `demo`.
  */
 export const userFolder =
-  (process.env.npm_lifecycle_event === 'lab' && startFolder === path.resolve(projectFolder) && process.env.INIT_CWD) || startFolder
+  (['lab', 'demo'].includes(process.env.npm_lifecycle_event ?? '') &&
+    startFolder === path.resolve(projectFolder) &&
+    process.env.INIT_CWD) ||
+  startFolder
 /** The beginning of a command that works when it is pasted into the user's terminal, such as `npm run lab --`. */
 export const shownCommand = startOfCommand()
 /** The same for people who see a page of the lab, which tells them nothing of this computer's folders. */
@@ -34,7 +37,7 @@ const kept = isPackage ? userData : placeFor('.cache')
 /** Prepared data sets, one folder each. */
 export const datasetsFolder = isPackage ? path.join(kept, 'datasets') : placeFor('public/datasets')
 /** The data sets that are part of the lab. */
-export const ownDatasetsFolder = path.join(projectFolder, isPackage ? 'dist/datasets' : 'public/datasets')
+export const ownDatasetsFolder = isPackage ? path.join(projectFolder, 'dist/datasets') : datasetsFolder
 /** Unfinished downloads, kept so that they can be resumed, and the archive of EMNIST, which has several data sets. */
 export const downloadsFolder = path.join(kept, 'downloads')
 /** What autotuning has found for this machine's GPU. */

@@ -13,10 +13,15 @@ export interface ProgressLine {
 const SPARSE_STEP = 0.25
 const BAR_WIDTH = 24
 const DRAW_EVERY_MS = 125
+const MAX_SILENCE_MS = 8_000
 
-/** On a terminal, one line that is redrawn. Elsewhere, such as in a log, a new line for each stage and each quarter of it. */
-export function progressLine(title: string, stream: NodeJS.WriteStream = process.stderr): ProgressLine {
-  return stream.isTTY ? terminalLine(title, stream) : sparseLines(title, stream)
+/** On a terminal, one line that is redrawn. Elsewhere, such as in a log, a new line for each stage and each quarter of it, and after `maxSilenceMs`. */
+export function progressLine(
+  title: string,
+  stream: NodeJS.WriteStream = process.stderr,
+  { maxSilenceMs = MAX_SILENCE_MS } = {},
+): ProgressLine {
+  return stream.isTTY ? terminalLine(title, stream) : sparseLines(title, stream, maxSilenceMs)
 }
 
 function terminalLine(title: string, stream: NodeJS.WriteStream): ProgressLine {
@@ -46,16 +51,24 @@ function terminalLine(title: string, stream: NodeJS.WriteStream): ProgressLine {
   }
 }
 
-function sparseLines(title: string, stream: NodeJS.WriteStream): ProgressLine {
-  let shown = ''
+function sparseLines(title: string, stream: NodeJS.WriteStream, maxSilenceMs: number): ProgressLine {
+  let writtenQuarter = ''
+  let writtenAtMs = 0
   return {
     update(stage, fraction, detail = '') {
       const quarter = `${stage} ${Math.floor(fraction / SPARSE_STEP)}`
-      if (quarter === shown) return
-      shown = quarter
+      if (quarter === writtenQuarter && performance.now() - writtenAtMs < maxSilenceMs) return
+      writtenQuarter = quarter
+      writtenAtMs = performance.now()
       stream.write(`${title}: ${stage}${fraction > 0 ? ` ${Math.floor(fraction * 100)} %` : ''}${detail ? ` (${detail})` : ''}\n`)
     },
     tell: (message) => void stream.write(`${message}\n`),
     done: (message) => void stream.write(`${title}: ${message}\n`),
   }
+}
+
+/** A rough duration, such as `35 min`. */
+export function formatDuration(seconds: number): string {
+  if (seconds < 90) return `${Math.ceil(seconds)} s`
+  return seconds < 7_200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`
 }

@@ -4,6 +4,7 @@
  */
 
 import { setFlagsFromString } from 'node:v8'
+import { hasWideKernels } from '../../../scripts/setup/kernels.mjs'
 import { SetupError } from '../../../scripts/setup.mjs'
 
 /** V8 calls this experimental, so it is used only in the versions of Node in which the kernels were tested with it (docs/benchmarks.md). */
@@ -22,7 +23,7 @@ export function hasWideVectors({ arch, version, env, config }: Machine): boolean
 
 /** This holds for all threads, and all WebAssembly that the process compiles afterwards. So only the command line calls it, never the library. */
 export function widenVectors(): void {
-  if (!hasWideVectors(process)) return
+  if (!hasWideVectors(process) || !hasWideKernels()) return
   setFlagsFromString('--experimental-wasm-revectorize')
   process.env.TABSWARM_WIDE_KERNELS = '1'
 }

@@ -4,7 +4,7 @@ import type { BrowserChoice } from '../../../scripts/playwright.d.mts'
 import { readSafetensors } from '../../cluster/index.ts'
 import { type BackendChoice, isPersonalized, type RunConfig, usesBackbone } from '../../engine/index.ts'
 import type { RunToTrain } from '../runs/planned-run.ts'
-import type { RecordedRun } from '../runs/results.ts'
+import { type RecordedRun, SCREENSHOT_FILE } from '../runs/results.ts'
 import { launchChromium } from '../system/chromium.ts'
 import { TabCluster } from './tab-cluster.ts'
 
@@ -41,7 +41,7 @@ export async function runInTabs({ config, shards, saved, progress, recorder }: R
       for (const { rank, file } of isPersonalized(config) ? await cluster.ownModels() : [{ rank: 0, file: model }])
         recorder.onInsight({ type: 'models', rank, step: summary.steps, averaged, own: readSafetensors(file).weights })
     }
-    return { summary, attachments: { 'dashboard.png': await cluster.screenshot() } }
+    return { summary, attachments: { [SCREENSHOT_FILE]: await cluster.screenshot() } }
   } finally {
     await cluster?.close()
     await browser.close()

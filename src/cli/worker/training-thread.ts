@@ -1,10 +1,11 @@
 import { availableParallelism } from 'node:os'
 import { workerData } from 'node:worker_threads'
 import { type Platform, TrainingWorker, type WorkerCommand } from '../../cluster/index.ts'
-import { chooseBackend } from '../../engine/index.ts'
+import { chooseBackend, setWebGpuInstaller } from '../../engine/index.ts'
 import { dataSources } from '../../extras/data.ts'
 import { ensureBackbone } from '../datasets/backbone.ts'
 import { ensureDataset } from '../datasets/prepare-dataset.ts'
+import { installWebGpu } from '../system/set-up.ts'
 import { inNode } from '../system/tunings.ts'
 import { startThread } from '../threads/start-thread.ts'
 import { hasGpu } from './gpu.ts'
@@ -12,6 +13,7 @@ import { folderStateStore } from './kept.ts'
 import type { TrainingThreadStart } from './start-training-thread.ts'
 
 const { backend, keepsSimd, workers }: TrainingThreadStart = workerData
+setWebGpuInstaller(installWebGpu)
 
 const choose: typeof chooseBackend = async (wish) => {
   const asked = wish === 'auto' ? backend : wish

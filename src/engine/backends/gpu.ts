@@ -11,6 +11,12 @@ export const SUBGROUPS = 'subgroups'
 const ADAPTER_PATIENCE_MS = 60_000
 
 let fromPackage: Promise<GPU | null> | null = null
+let installPackage = async () => {}
+
+/** A checkout gets the package `webgpu` on first use. Programs in Node say here how to install it. */
+export function setWebGpuInstaller(install: () => Promise<void>): void {
+  installPackage = install
+}
 
 /** Returns the WebGPU entry point, from the browser or, in Node, from the `webgpu` package. Null if there is none. */
 export async function findGpu(): Promise<GPU | null> {
@@ -59,6 +65,7 @@ export async function openDevice(halves = false): Promise<GPUDevice> {
 async function loadPackage(): Promise<GPU | null> {
   // The name is a variable, so that the package is not bundled for the browser.
   const name = 'webgpu'
+  await installPackage()
   try {
     const { create, globals } = (await import(/* @vite-ignore */ name)) as typeof import('webgpu')
     Object.assign(globalThis, globals)

@@ -58,7 +58,7 @@ const first = [
   'distanceFromStart',
 ]
 /** Fields with several values, which `flatten` spreads over columns of their own or leaves out. */
-const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars', 'model', 'gradient', 'direction']
+const structured = ['payloadByKind', 'steps', 'sentBytes', 'serverScalars', 'model', 'gradient', 'direction', 'mainClasses', 'datasetCopy']
 const fields = metricEvent.options.flatMap((event) => Object.keys(event.shape))
 const last = [
   ...['decodeMs', 'mixMs', 'personalizedAccuracy', 'copiesError', 'stateError', 'examples', 'averagedExamples'],

@@ -1,7 +1,10 @@
 /** The state of a data set on the server. */
 export interface DatasetStatus {
   title: string
-  state: 'ready' | 'preparing' | 'unavailable'
+  /** `on-demand`: the server downloads it when a page first asks for it */
+  state: 'ready' | 'preparing' | 'on-demand' | 'unavailable'
+  /** whether `POST /api/datasets/NAME` makes the server try to get it */
+  canRequest?: boolean
   /** progress of the preparation; 1 when ready */
   fraction: number
   /** one sentence for the user: where the data set came from, what is happening, or what to do */

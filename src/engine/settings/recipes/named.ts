@@ -41,18 +41,39 @@ const twoBits = { compressUpdates: true, compressor: { id: 'identity' }, valueBi
 const fourBits = { ...twoBits, valueBits: 4 } as const
 const mainJob = { dataset: 'cifar10', algorithm: { id: 'gt-muon' }, alpha: 0.1, evaluateBetweenRounds: true } as const
 
+const resnetJob = {
+  compression: fourBits,
+  // Momentum SGD loses 7 to 10 points if BatchNorm freezes this early.
+  forAlgorithm: { freezeBatchNorm: 0.75 },
+  tuned: { schedule: 'linear', learningRate: 0.015 },
+  followsWorkers: true,
+} as const
+
 export const namedRecipes = {
   usual: { title: 'None: the model’s own', help: 'only what data set, model and algorithm bring', choices: {} },
+  demo: {
+    ...resnetJob,
+    title: 'Demo: ResNet20 on built-in images',
+    help: 'the main job in about a minute, on built-in images, without a download',
+    choices: {
+      ...mainJob,
+      dataset: 'shapes10',
+      model: 'resnet20-bn',
+      trainImages: 4_000,
+      testImages: 250,
+      steps: 48,
+      batchSize: 16,
+      preferInt16: true,
+    },
+    evaluations: 2,
+    extras: { calibrationImages: 128, calibrateEvaluations: true },
+  },
   'cifar10-resnet20': {
+    ...resnetJob,
     title: 'CIFAR-10: ResNet20',
     help: 'ResNet20 on non-IID CIFAR-10 (alpha 0.1), by GT-Muon with quantized gossip',
     choices: { ...mainJob, model: 'resnet20-bn', epochs: 7, preferInt16: true },
-    compression: fourBits,
-    // Momentum SGD loses 7 to 10 points if BatchNorm freezes this early.
-    forAlgorithm: { freezeBatchNorm: 0.75 },
-    tuned: { schedule: 'linear', learningRate: 0.015 },
     evaluations: 7,
-    followsWorkers: true,
     extras: { calibrationImages: 512, calibrateEvaluations: true },
   },
   'cifar10-vit': {
@@ -140,7 +161,7 @@ export const namedTuning: Stage = (input) => {
   const isDense = chosen.valueBits === 32 && (chosen['compressor.id'] ?? compression?.compressor?.id) === 'identity'
   const hasItsAlgorithm = run.algorithm.id === choices?.algorithm?.id
   return [
-    choices?.dataset === run.dataset && part({ testImages: 10_000 }),
+    choices?.dataset === run.dataset && part({ testImages: choices.testImages ?? 10_000 }),
     forAlgorithm && hasItsAlgorithm && part(forAlgorithm),
     tuned && hasItsAlgorithm && run.model === choices?.model && part(tuned),
     ...Object.entries(extras).map(([name, value]) =>
