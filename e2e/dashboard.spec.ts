@@ -59,22 +59,61 @@ test('one click leads from the first screen with two tabs to ResNet20 on CIFAR-1
   await context.close()
 })
 
-test('the door waits for a download, and when that fails, trains on the built-in images and says so', async ({ browser, server }) => {
+test('the start page waits for CIFAR-10, asks before it trains anything else, and can try again', async ({ browser, server }) => {
   const tab = new Tab(await browser.newPage())
   const { page } = tab
   let state = 'preparing'
   await page.route('**/api/datasets', (route) =>
-    route.fulfill({ json: { cifar10: { title: 'CIFAR-10', state, fraction: 0.4, message: 'no network' } } }),
+    route.fulfill({ json: { cifar10: { title: 'CIFAR-10', state, fraction: 0.4, message: 'no network', canRequest: true } } }),
   )
-  await page.goto(server.url)
+  await page.route('**/api/datasets/cifar10', (route) => {
+    state = 'preparing'
+    return route.fulfill({ status: 202, json: {} })
+  })
+  await page.goto(`${server.url}?utm_source=newsletter`)
+  await expect(page.getByRole('heading', { level: 1, name: /federated learning/i })).toBeVisible()
   await expect(page.getByText('Getting CIFAR-10: 40 %')).toBeVisible()
+  await expect(page.getByRole('radio', { name: /^Full.*about 85 % accuracy$/ })).toBeVisible()
   await button(page, 'Train 4 workers here').press('Enter')
   await expect(button(page, 'Waiting for the data. Cancel')).toBeFocused()
   state = 'unavailable'
-  await tab.waitForStep(1)
-  expect((await tab.summary())?.config).toMatchObject({ dataset: 'shapes10', model: 'resnet20-bn' })
-  await expect(page.getByText(/CIFAR-10 is not available here, so the model learns drawn shapes/).first()).toBeVisible()
+  await expect(page.getByRole('alert')).toContainText('CIFAR-10 did not arrive, so nothing was started')
+  await page.getByText('how to bring a copy').click()
+  await expect(page.getByRole('link', { name: 'cifar-10-binary.tar.gz' })).toBeVisible()
+  expect(await violations(page)).toEqual([])
+
+  await button(page, 'Try again').click()
+  await button(page, 'Use the built-in images instead').click()
+  expect((await tab.state()).run).toBeNull()
+  await page.getByRole('radio', { name: /^GT-DSUM/ }).check()
+  await button(page, 'Train 4 workers here').click()
+  await expect
+    .poll(async () => (await tab.summary())?.config)
+    .toMatchObject({ dataset: 'shapes10', model: 'resnet20-bn', steps: 48, algorithm: { id: 'gt-dsum' } })
   await page.close()
+})
+
+test('a finished run shows its accuracy, and one click trains a control in the same tabs beside its curve', async ({ openTabs }) => {
+  const [tab] = await openTabs(2, '?recipe=demo&model=cnn-tiny&steps=3&ownModelTests=50&v=8', 1)
+  const { page } = tab
+  const train = async (name: string) => {
+    await tab.showsNextRun(() => button(page, name).click())
+    await tab.waitForPhase('finished')
+    return tab.summary()
+  }
+  const first = await train('Start')
+  await expect(page.locator('.outcome-accuracy strong')).toHaveText(`${(100 * Number(first?.accuracy?.averaged)).toFixed(1)} %`)
+  await expect(page.getByRole('img', { name: /% of them right/ }), 'five images of a class are too few').toHaveCount(0)
+  await expect(button(page, 'The full run')).toBeVisible()
+  expect(await train('The same without tracking')).toMatchObject({ simulated: false, config: { steps: 3, algorithm: { id: 'd-psgd' } } })
+  expect(await train('The same on IID shards')).toMatchObject({ simulated: false, config: { steps: 3, partition: 'iid' } })
+  await expect(page.locator('.earlier-runs li')).toHaveCount(2)
+})
+
+test('a page whose scripts are not found says what to do', async ({ page, server }) => {
+  await page.route('**/assets/**', (route) => route.fulfill({ status: 404 }))
+  await page.goto(server.url)
+  await expect(page.getByText(/add a slash to the path/)).toBeVisible()
 })
 
 test('the main settings and the main view are in sight; plots share zoom and cursor, and fill the window', async ({ openTabs }) => {

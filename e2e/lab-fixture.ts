@@ -80,7 +80,7 @@ export class Tab {
 
   /** Downloads the current run, so that it can continue later. */
   async saveRun(file: string): Promise<void> {
-    await this.page.getByRole('button', { name: 'Export' }).click()
+    await openMoreExports(this.page)
     const [saved] = await Promise.all([this.page.waitForEvent('download'), this.page.getByText('Save checkpoint').click()])
     await saved.saveAs(file)
   }
@@ -212,3 +212,9 @@ export const test = base.extend<LabFixtures>({
 })
 
 export { expect }
+
+/** Opens a run's menu “Export”, and unfolds its rarer formats. */
+export async function openMoreExports(page: Page, name = 'Export'): Promise<void> {
+  await page.getByRole('button', { name, exact: true }).click()
+  await page.getByRole('menuitem', { name: /^More/ }).click()
+}

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
 import type { Page, Request } from '@playwright/test'
 import { expectSameInNode } from './in-node.ts'
-import { entriesIn, expect, quickRun, Tab, test } from './lab-fixture.ts'
+import { entriesIn, expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
 /** A run that learns something within seconds. */
 const query = new URLSearchParams({
@@ -61,7 +61,7 @@ test('a newcomer opens the page, which is under 1 MB, brings a second tab, sees 
   await context.grantPermissions(['clipboard-read', 'clipboard-write'])
   await page.getByRole('button', { name: 'Copy link' }).click()
   const link = await page.evaluate(() => navigator.clipboard.readText())
-  await page.getByRole('button', { name: 'Export', exact: true }).click()
+  await openMoreExports(page)
   await page.getByRole('menuitem', { name: 'Copy as command' }).click()
   await expect(page.getByRole('menuitem', { name: 'Command copied' })).toBeVisible()
   expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^node scripts\/lab\.mjs simulate .*--steps 80/)
@@ -212,7 +212,7 @@ test('the form loses no setting and says what is wrong beside each field; its ru
   await expect(reader).toHaveAttribute('aria-valuetext', /^2 steps: .* \d\.\d+$/)
   await expect(page.getByRole('region', { name: 'Training loss' }).locator('.tooltip')).toContainText('step 2')
 
-  await page.getByRole('button', { name: 'Export' }).click()
+  await openMoreExports(page)
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('JSON Lines').click()])
   const lines = (await readFile(await download.path(), 'utf8'))
     .trimEnd()

@@ -10,7 +10,7 @@ import { startServer } from '../src/cli/server/server.ts'
 import { datasetsFolder } from '../src/cli/system/paths.ts'
 import { backbone, cifarFormats, messageOf, sum } from '../src/engine/index.ts'
 import { expectSameInNode } from './in-node.ts'
-import { test as base, expect, quickRun } from './lab-fixture.ts'
+import { test as base, expect, openMoreExports, quickRun } from './lab-fixture.ts'
 import { press } from './people.ts'
 
 const test = base.extend({
@@ -114,7 +114,7 @@ test('two tabs fine-tune with LoRA and personal heads as Node does, and export t
   await page.bringToFront()
   await expect(page.getByRole('heading', { name: 'Personalized accuracy' })).toBeVisible()
   const exported = async (item: string) => {
-    await press(page, 'Export')
+    await openMoreExports(page)
     const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).click()])
     await download.saveAs(info.outputPath(download.suggestedFilename()))
     return info.outputPath(download.suggestedFilename())

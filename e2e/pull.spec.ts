@@ -11,7 +11,7 @@ const job = {
   steps: 30,
   batchSize: 64,
   trainImages: 4_000,
-  testImages: 100,
+  testImages: 150,
   evaluateEvery: 10,
   backend: 'simd',
 } as const
@@ -76,7 +76,7 @@ test('the recording plays without a data set, can be scrubbed, and leads to the 
   await expect(dialog.getByRole('region', { name: 'With gradient tracking' })).toContainText(/8\d\.\d % accuracy/)
   expect(await violations(page)).toEqual([])
   await dialog.getByRole('button', { name: 'Run this in your tabs' }).click()
-  await expect.poll(async () => (await tab.summary())?.config).toMatchObject({ model: 'resnet20-bn', epochs: 7 })
+  await expect.poll(async () => (await tab.summary())?.config).toMatchObject({ model: 'resnet20-bn', dataset: 'shapes10', epochs: 10 })
   expect(tab.problems).toEqual([])
   await page.close()
 })

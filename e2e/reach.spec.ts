@@ -68,7 +68,7 @@ test('a worker more: another tab of this room, or simulated ones here; a phone o
 
   // This computer's own address invites no phone, and says how to let them in.
   await add.getByRole('button', { name: 'Phone or laptop' }).click()
-  await expect(add.getByText('npm start -- --lan')).toBeVisible()
+  await expect(add.getByText('node scripts/start.mjs --lan')).toBeVisible()
   await expect(add.getByRole('img', { name: /QR code/ })).toHaveCount(0)
 
   await first.page.getByText('Simulated here').click()

@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { runLab } from './command-line.ts'
-import { expect, quickRun, test } from './lab-fixture.ts'
+import { expect, openMoreExports, quickRun, test } from './lab-fixture.ts'
 
 test('a record from the dashboard holds there and on the command line, and a forged one does not', async ({ openTabs }, testInfo) => {
   const [tab] = await openTabs(1)
@@ -9,7 +9,7 @@ test('a record from the dashboard holds there and on the command line, and a for
   const exportAfter = async (simulated: boolean) => {
     await tab.showsNextRun(() => tab.start({ ...quickRun, workers: 3, steps: 10, backend: 'simd' }, { simulated }))
     await tab.waitForPhase('finished')
-    await page.getByRole('button', { name: 'Export' }).click()
+    await openMoreExports(page)
     await page.getByRole('menuitem', { name: /^Record/ }).click()
   }
   await exportAfter(false)

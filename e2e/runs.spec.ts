@@ -1,5 +1,5 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { expect, quickRun, Tab, test } from './lab-fixture.ts'
+import { expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
 const query = `?${new URLSearchParams({ simulated: 'true', workers: '2', backend: 'simd' })}`
 const short = { ...quickRun, workers: 2, trainImages: 200, testImages: 50, steps: 12, evaluateEvery: 4 }
@@ -55,7 +55,7 @@ test('a run is kept over a reload, replayed by keyboard, renamed, reported, dele
   const name = page.getByRole('textbox', { name: /^Name of/ })
   await name.fill('My <b>first</b> run')
   await name.press('Enter')
-  await row.getByRole('button', { name: 'Export “My <b>first</b> run”' }).click()
+  await openMoreExports(page, 'Export “My <b>first</b> run”')
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: /^Report/ }).click()])
   const report = await page.context().newPage()
   await report.setContent(await readFile(await download.path(), 'utf8'))
@@ -91,7 +91,7 @@ test('where the browser blocks site data, the tab trains all the same; a run sta
   await expect.poll(() => tab.memberCount()).toBe(1)
   await tab.start({ ...short, workers: 1, links: 'direct' })
   await tab.waitForPhase('finished')
-  await page.getByRole('button', { name: 'Export' }).click()
+  await openMoreExports(page)
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('JSON Lines').click()])
   const lines = await readFile(await download.path())
   await page.getByRole('tab', { name: 'Runs' }).click()

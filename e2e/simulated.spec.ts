@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import type { Page } from '@playwright/test'
 import type { LabAutomation } from '../src/cluster/index.ts'
 import { inNode } from './in-node.ts'
-import { entriesIn, expect, quickRun, Tab, test } from './lab-fixture.ts'
+import { entriesIn, expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
 test('one tab shows how data would be dealt, and trains a simulated cluster that can be paused and survives a reload, to the parameters of a simulation in Node @slow', async ({
   openTabs,
@@ -64,7 +64,7 @@ test('one tab shows how data would be dealt, and trains a simulated cluster that
   await seesWhereTheTimeGoes(page)
   await page.getByRole('tab', { name: 'Charts' }).click()
 
-  await page.getByRole('button', { name: 'Export' }).click()
+  await openMoreExports(page)
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('JSON Lines').click()])
   const [header] = (await readFile(await download.path(), 'utf8')).split('\n')
   expect(JSON.parse(header)).toMatchObject({ type: 'header', simulated: true, config: { workers: 4, steps: 300 } })

@@ -9,7 +9,7 @@ import { startServer } from '../src/cli/server/server.ts'
 import { builtLabFolder } from '../src/cli/system/paths.ts'
 import { backbone } from '../src/engine/index.ts'
 import { fabric } from './colored-sheets.ts'
-import { expect, Tab, test } from './lab-fixture.ts'
+import { expect, openMoreExports, Tab, test } from './lab-fixture.ts'
 
 /**
  * Serves the built lab in the same way as GitHub Pages: below a path, without the lab's own headers, and with an HTML page for missing files. Only
@@ -90,7 +90,7 @@ test('on a host that only hands out files one can simulate, take a lesson, meet,
     // Simulated workers use all cores, even though no header allows shared memory.
     await tab.waitForPhase('finished')
     expect((await tab.summary())?.simulated).toBe(true)
-    await page.getByRole('button', { name: 'Export' }).click()
+    await openMoreExports(page)
     const [report] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: /^Report/ }).click()])
     expect(await readFile(await report.path(), 'utf8')).toContain('<figure')
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { base64Of, readSafetensors } from '../src/cluster/index.ts'
-import { expect, test } from './lab-fixture.ts'
+import { expect, openMoreExports, test } from './lab-fixture.ts'
 
 // Set-up gets them from npm's registry, if it can.
 test.skip(!existsSync('public/datasets/speeches/manifest.json'), 'the speeches could not be downloaded')
@@ -48,7 +48,7 @@ test('two tabs learn to write together, and continue what somebody types', async
 
   // Everyone's model, as a file and as a page.
   const save = async (item: string) => {
-    await page.getByRole('button', { name: 'Export' }).click()
+    await openMoreExports(page)
     const [saved] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name: item }).click()])
     return readFile(await saved.path())
   }

@@ -19,6 +19,7 @@ const Page = isEmbedded ? Embedded : App
 
 const element = document.getElementById('app')
 if (!element) throw new Error('index.html has no element #app')
+element.replaceChildren()
 const root = createRoot(element)
 
 tellStrayErrors()

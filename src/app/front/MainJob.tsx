@@ -1,133 +1,116 @@
-/* The first screen's door to what the lab is for: a named recipe on CIFAR-10, in the tabs that are open. */
+/* What the lab is for, at the top of the start page: the tabs that are here, their shards, and one button that trains in them. */
 
-import { Button, Group, Progress } from '@mantine/core'
-import { FolderPlusIcon, PlayIcon } from 'lucide-react'
-import { useEffect, useMemo, useState } from 'react'
-import { backbone } from '../../engine/index.ts'
-import { lengthsOf, plannedIn, type RunLength, withLength } from '../../library/index.ts'
+import { Button, Group } from '@mantine/core'
+import { PlayIcon } from 'lucide-react'
+import { useId } from 'react'
+import { findAlgorithm } from '../../engine/index.ts'
 import { isActive } from '../base/state.ts'
 import { Choice } from '../base/widgets/Choice.tsx'
 import { RecordingButton } from '../dashboard/pull/RecordingButton.tsx'
-import { WorkerName } from '../dashboard/room/WorkerName.tsx'
-import { useActions } from '../lab/actions.ts'
-import { hasCifar } from '../lab/lessons/edition.ts'
-import { showChartsFor } from '../lab/page-actions.ts'
-import { canReachOthers } from '../lab/room/room-on-screen.ts'
-import { swarmTexts } from '../lab/room/texts.ts'
-import { checkRun } from '../lab/run/check-run.ts'
 import { isRace } from '../lab/run/race.ts'
 import { roughly, runTexts } from '../lab/run/texts.ts'
 import { useEstimate } from '../lab/run/use-estimate.ts'
 import { useLab } from '../lab/store.ts'
-import { writeUrl } from '../lab/url-state.ts'
-import { freeTabs } from '../record/cluster-view.ts'
+import { DataNotes } from './DataNotes.tsx'
+import { findMeasuredRun, type MainJobChoice } from './main-job-runs.ts'
+import { PlannedWorkers } from './PlannedWorkers.tsx'
 import { mainJobTexts as words } from './texts.ts'
+import { type MainJobState, useMainJob } from './use-main-job.ts'
+import './main-job.css'
+
+const algorithmOptions = Object.entries(words.algorithms).map(([id, detail]) => ({
+  value: id as MainJobChoice['algorithm'],
+  title: findAlgorithm(id)?.title ?? id,
+  detail,
+}))
 
 export function MainJob() {
-  const actions = useActions()
-  const [recipe, setRecipe] = useState<keyof typeof words.models>('cifar10-resnet20')
-  const [length, setLength] = useState<RunLength>('short')
-  const [isWanted, setIsWanted] = useState(false)
-  const room = useLab((state) => state.room)
-  const datasets = useLab((state) => state.datasets)
-  const onCifar = useLab(hasCifar) || datasets.cifar10?.state === 'preparing'
+  const job = useMainJob()
+  const { choice, choose } = job
   const isTraining = useLab(({ run }) => isActive(run) && !isRace(run.config))
-  const weights = recipe === 'cifar10-lora' ? datasets[backbone.folder] : undefined
-  const preparing = [datasets.cifar10, weights].find((status) => status?.state === 'preparing')
-  // A race in a tab of this browser gives way.
-  const tabs = room.tabs.filter((tab) => freeTabs(room).includes(tab) || (tab.busy && (tab.self || tab.browser === 'this')))
-  const isAlone = tabs.length <= 1
-
-  const drafts = useMemo(() => {
-    const draft = { recipe, ...(!onCifar && { dataset: 'shapes10' }) }
-    // There are few shapes, and a tenth of their epochs would be over before anything is learned.
-    return {
-      short: onCifar ? withLength(draft, 'short') : { ...draft, epochs: String(lengthsOf(draft).fullEpochs / 2) },
-      full: withLength(draft, 'full'),
-    }
-  }, [recipe, onCifar])
-  const configOf = (length: RunLength) => checkRun(drafts[length], isAlone ? null : tabs.length).config ?? plannedIn(drafts[length])
-  const { pace, secondsOf } = useEstimate(configOf('full'), isAlone)
-  const labelOf = (length: RunLength) =>
-    `${words.lengths[length]}${typeof pace === 'object' ? `: ${roughly(secondsOf(configOf(length), pace))}` : ''}`
-
-  useEffect(() => {
-    if (!isWanted || preparing || (room.phase === 'connecting' && !room.message)) return
-    setIsWanted(false)
-    showChartsFor(drafts[length], onCifar ? [] : [words.noCifar])
-    // A refusal is already on the screen.
-    actions.trainTogether(isAlone).catch(() => {})
-  }, [isWanted, preparing, room, drafts, length, isAlone, onCifar, actions])
-
-  const openTab = () =>
-    window.open(
-      writeUrl(new URL(location.href), { draft: drafts[length], simulated: false, lesson: null, room: room.name, secret: room.secret }),
-      '_blank',
-      'noopener',
-    )
   const runRecorded = () => {
-    setRecipe('cifar10-resnet20')
-    setLength('full')
-    setIsWanted(true)
+    choose({ recipe: 'cifar10-resnet20', algorithm: 'gt-muon', length: 'full' })
+    job.start()
   }
-  const title = words.title(words.models[recipe], onCifar)
+  const title = words.title(words.models[choice.recipe], choice.dataset === 'cifar10')
   return (
     <section className="main-job" aria-label={title}>
-      <Group gap="0 12px">
-        <h2>{title}</h2>
-        <RecordingButton label={words.recording} onRun={isTraining ? undefined : runRecorded} />
-      </Group>
-      <Group gap={8}>
-        <Choice label={words.model} options={words.models} value={recipe} onChange={setRecipe} />
-        <Choice
-          label={runTexts.length.label}
-          options={{ short: labelOf('short'), full: labelOf('full') }}
-          value={length}
-          onChange={setLength}
-        />
-      </Group>
-      <Group gap="4px 12px">
-        <Group component="ul" gap="2px 12px" aria-label={words.tabs}>
-          {tabs.map(({ id, name, self }, rank) => (
-            <li key={id}>
-              <WorkerName rank={rank} name={name} self={self} />
-            </li>
-          ))}
+      <div className="main-job-run">
+        <Group gap="0 12px" justify="space-between">
+          <h2>{title}</h2>
+          <RecordingButton label={words.recording} onRun={isTraining ? undefined : runRecorded} />
         </Group>
-        {canReachOthers && (
-          <Button size="compact-sm" variant="light" leftSection={<FolderPlusIcon />} onClick={openTab}>
-            {swarmTexts.add.tab}
-          </Button>
-        )}
-        <p className="dim">
-          {typeof pace === 'object' ? words.device(pace.speed.isOnGpu) : pace === 'measuring' && runTexts.length.measuring}
-        </p>
-      </Group>
-      <Button
-        className="main-job-start"
-        size="lg"
-        leftSection={<PlayIcon />}
-        disabled={isTraining || weights?.state === 'unavailable'}
-        onClick={() => setIsWanted(!isWanted)}
-      >
-        {isWanted && preparing ? words.waiting : words.train(tabs.length, configOf(length).workers)}
-      </Button>
-      {preparing && (
-        <div className="wide">
-          {words.preparing(preparing.title, preparing.fraction)}
-          <Progress size="sm" value={100 * preparing.fraction} aria-label={preparing.title} />
-        </div>
-      )}
-      {!onCifar && (
-        <p className="wide" title={datasets.cifar10?.message}>
-          {words.noCifar}
-        </p>
-      )}
-      {weights?.state === 'unavailable' && (
-        <p className="wide problem" role="alert">
-          {words.noBackbone(weights.message)}
-        </p>
-      )}
+        <PlannedWorkers job={job} />
+        <Lengths job={job} />
+        <Button
+          className="main-job-start"
+          size="lg"
+          leftSection={<PlayIcon />}
+          disabled={isTraining || job.backboneStatus?.state === 'unavailable'}
+          onClick={job.isWaitingForData ? job.cancel : job.start}
+        >
+          {job.isWaitingForData ? words.waiting : words.train(job.tabs.length, job.configAt(choice.length).workers)}
+        </Button>
+        <DataNotes job={job} />
+      </div>
+      <div className="main-job-settings">
+        <h3>{words.model}</h3>
+        <Choice label={words.model} options={words.models} value={choice.recipe} onChange={(recipe) => choose({ recipe })} />
+        <h3>{words.algorithm}</h3>
+        <DescribedChoice
+          label={words.algorithm}
+          options={algorithmOptions}
+          value={choice.algorithm}
+          onChange={(algorithm) => choose({ algorithm })}
+        />
+      </div>
     </section>
+  )
+}
+
+/** The short and the full run, each with its time on this device and its measured accuracy. */
+function Lengths({ job }: { job: MainJobState }) {
+  const { pace, secondsOf } = useEstimate(job.configAt('full'), job.isAlone)
+  const isMeasured = typeof pace === 'object'
+  const options = (['short', 'full'] as const).map((length) => {
+    const config = job.configAt(length)
+    const measured = findMeasuredRun({ ...job.choice, length }, config.workers)
+    return {
+      value: length,
+      title: isMeasured ? `${words.lengths[length]}: ${roughly(secondsOf(config, pace))}` : words.lengths[length],
+      detail: measured && words.expected(measured.accuracy, measured.workers === config.workers ? null : measured.workers),
+    }
+  })
+  return (
+    <div className="main-job-lengths">
+      <DescribedChoice
+        label={runTexts.length.label}
+        options={options}
+        value={job.choice.length}
+        onChange={(length) => job.choose({ length })}
+      />
+      <p className="dim small">{isMeasured ? words.device(pace.speed.isOnGpu) : pace === 'measuring' && runTexts.length.measuring}</p>
+    </div>
+  )
+}
+
+interface DescribedChoiceProps<Value extends string> {
+  label: string
+  options: { value: Value; title: string; detail?: string }[]
+  value: Value
+  onChange(value: Value): void
+}
+
+function DescribedChoice<Value extends string>({ label, options, value, onChange }: DescribedChoiceProps<Value>) {
+  const name = useId()
+  return (
+    <div className="described-choice" role="radiogroup" aria-label={label}>
+      {options.map((option) => (
+        <label key={option.value}>
+          <input type="radio" name={name} checked={option.value === value} onChange={() => onChange(option.value)} />
+          <strong>{option.title}</strong> <span>{option.detail}</span>
+        </label>
+      ))}
+    </div>
   )
 }

@@ -1,6 +1,6 @@
 import { createContext, useContext } from 'react'
 import { type Faults, type Run, RunRefused, type Tab } from '../../cluster/index.ts'
-import { parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
+import { parseRunConfig, type RunConfigInput, usesBackbone } from '../../engine/index.ts'
 import type { PeerId } from '../../p2p/index.ts'
 import { takeRun } from '../base/locks.ts'
 import { isActive } from '../base/state.ts'
@@ -20,7 +20,7 @@ import { pastRunTexts } from './past-runs/texts.ts'
 import { insightOf, useInsight } from './predictions/insight-store.ts'
 import { lockFor, rememberLock } from './room/lock.ts'
 import { checkRun, tabWorkers } from './run/check-run.ts'
-import { prepareFiles } from './run/data-sets.ts'
+import { prepareFiles, waitForBackbone } from './run/data-sets.ts'
 import { restoreDefaults } from './run/first-settings.ts'
 import { freeOwnTabs } from './run/own-tabs.ts'
 import type { SimulatedRun } from './run/simulated-run.ts'
@@ -50,6 +50,7 @@ export class Actions {
   /** Starts any run, after the extras have added what it needs. @throws RunRefused */
   launch = async (wanted: Launch): Promise<void> => {
     const { config, simulated, saved, brought, startInRoom } = await this.completed(wanted)
+    if (usesBackbone(config)) await waitForBackbone()
     if (simulated) return this.simulation.start(parseRunConfig(config), saved, brought)
     return startInRoom?.() ?? this.tab.coordinator.start(config, saved)
   }

@@ -48,7 +48,7 @@ export const labSettings = z.strictObject({
     .optional(),
   /** Address at which other devices reach these pages, if the page cannot know it. */
   address: z.url({ protocol: /^https?$/ }).optional(),
-  /** Command that starts the lab that serves these pages, as shown to people. Default: `npm start --`. */
+  /** Command that starts the lab that serves these pages, as shown to people. Default: `node scripts/start.mjs`. */
   command: z
     .string()
     .regex(/^[\w ./-]{1,80}$/, 'expected up to 80 letters, digits, spaces and . / -')

@@ -15,6 +15,10 @@ const TEXTS = /^(classNames|secret)=/
 const PARAMETER = /(^|&|%26)(?:amp;|amp%3B)?(room|secret|lesson)(?:=|%3D)/gi
 const ROOM_OR_SECRET = /(^|&)(room|secret)=([^&]+)/g
 
+/** What newsletters, advertisements and social networks add to a link to count its clicks. */
+const TRACKING_PARAMETER =
+  /^((utm|mtm|pk|mc|hsa|vero|oly|gad)_\w+|_+hs\w+|\w+clid|msclkid|[gw]braid|gclsrc|srsltid|igsh(id)?|mibextid|mkt_tok|li_fat_id|_g[al]|_kx|ref(_src|_url)?|trk|si)(=|$)/i
+
 /** Longer texts are no names, secrets or settings, and would take long to search. */
 const MAX_LENGTH = 1_000
 
@@ -23,7 +27,7 @@ export const withoutTail = (text: string): string => (text.length > MAX_LENGTH ?
 
 /** Repairs an address: `#room=class-7&amp;secret=abc123.` becomes `#room=class-7&secret=abc123`. Whole addresses stay as they are. */
 export function mendedLink(address: URL): URL {
-  const text = address.href.replace(/&(?:(?:amp|#38|#x26);)+/gi, '&')
+  const text = withoutTracking(address.href.replace(/&(?:(?:amp|#38|#x26);)+/gi, '&'))
   const [start, length] = placeOfHash(text)
   if (start < 0) return new URL(text)
   const fragment = text
@@ -31,6 +35,17 @@ export function mendedLink(address: URL): URL {
     .replace(PARAMETER, (_, before: string, name: string) => `${before && '&'}${name.toLowerCase()}=`)
     .replace(ROOM_OR_SECRET, (_, before: string, name: string, value: string) => `${before}${name}=${mendedWord(value)}`)
   return new URL(`${text.slice(0, start)}#${fragment}`)
+}
+
+/** Works on the text, so that the other parameters keep their encoding. */
+function withoutTracking(address: string): string {
+  const [hashStart] = placeOfHash(address)
+  const end = hashStart < 0 ? address.length : hashStart
+  const start = address.indexOf('?')
+  if (start < 0 || start > end) return address
+  const parameters = address.slice(start + 1, end).split('&')
+  const query = parameters.filter((parameter) => !TRACKING_PARAMETER.test(parameter)).join('&')
+  return `${address.slice(0, start)}${query && `?${query}`}${address.slice(end)}`
 }
 
 /** Where the fragment begins, and how many characters its # takes; -1 if there is none. */

@@ -9,10 +9,7 @@ import { stepAt } from '../../lab/lessons/place.ts'
 import { setAxis, setSmoothing } from '../../lab/page-actions.ts'
 import { endComparison, endComparisons } from '../../lab/past-runs/compare.ts'
 import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
-import { shownEnd } from '../../lab/past-runs/replay.ts'
 import { swarmTexts } from '../../lab/room/texts.ts'
-import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
-import { partitionChoiceOf, usePlannedShards } from '../../lab/run/planned-shards.ts'
 import { Slot } from '../../lab/Slot.tsx'
 import { type LabState, useLab } from '../../lab/store.ts'
 import { axisFor } from '../../record/charts/chart.ts'
@@ -22,8 +19,6 @@ import { chartsFor, namedChartsFor } from '../../record/charts/index.ts'
 import type { XAxis } from '../../record/charts/rows.ts'
 import { chartTexts } from '../../record/charts/texts.ts'
 import { ownRank } from '../../record/cluster-view.ts'
-import { conclusion } from '../../record/conclusion.ts'
-import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
 import { type Smoothing, smoothings } from '../../record/metrics/smoothing.ts'
 import { type NamedRun, namedRuns } from '../../record/past-runs/earlier-runs.ts'
 import { RunSample } from '../../record/past-runs/RunSample.tsx'
@@ -34,6 +29,7 @@ import { Shards } from '../shards/Shards.tsx'
 import { Swarm } from '../swarm/Swarm.tsx'
 import { countedOnScreen, LiveChart, useWorkerLines } from './LiveChart.tsx'
 import { Numbers } from './Numbers.tsx'
+import { Conclusion, Outcome } from './Outcome.tsx'
 import './charts.css'
 import { Group, Stack } from '@mantine/core'
 import { useMemo } from 'react'
@@ -76,7 +72,7 @@ export function Charts({ only }: { only?: readonly string[] }) {
   return (
     <Stack className="charts" gap={10}>
       <div className="main-view">
-        <Conclusion />
+        <Outcome />
         <div className="chart-grid">{drawn.slice(0, 2)}</div>
         <EarlierRuns runs={earlier} />
         <div className="chart-grid">
@@ -144,29 +140,6 @@ function ChartBar({ workers }: { workers: ChartLine[] }) {
         onChange={setAxis}
       />
     </div>
-  )
-}
-
-const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
-
-/** What a run has shown, once it is over. The element is always there, because screen readers only announce what changes inside it. */
-function Conclusion() {
-  const run = useLab((state) => state.run)
-  const end = useLab(shownEnd)
-  const earlier = useKeptRuns(({ runs }) => runs)
-  const { metrics, revision } = useLiveMetrics(evaluationsOf)
-  // Recordings may lack the shards, which follow from the settings.
-  const { shards: derived } = usePlannedShards(run && end && !run.shards ? partitionChoiceOf(run.config) : null)
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
-  const text = useMemo(
-    () =>
-      run && end && conclusion({ ...run, simulated: run.simulation !== null, end, shards: run.shards ?? derived, metrics }, earlier ?? []),
-    [run, end, derived, metrics, revision, earlier],
-  )
-  return (
-    <p className="conclusion" role="status">
-      {text}
-    </p>
   )
 }
 

@@ -1,4 +1,5 @@
 import { Box, Menu } from '@mantine/core'
+import { ChevronDownIcon, ChevronUpIcon } from 'lucide-react'
 import { type ReactNode, useState } from 'react'
 import { writeSafetensors } from '../../../cluster/index.ts'
 import { hasClients, isPersonalized, messageOf, type TrainedModel, taskOf } from '../../../engine/index.ts'
@@ -28,6 +29,7 @@ interface ExportItemsProps {
 /** Menu items with the formats for exporting a run. */
 export function ExportItems({ find, load, model = null, owner, children }: ExportItemsProps) {
   const [{ config }] = useState(find)
+  const [showsMore, setShowsMore] = useState(false)
   const titles = chartsFor(taskOf(config), hasClients(config), isPersonalized(config)).map(({ title }) => title)
   const save: RunExports['save'] = async (write) => {
     try {
@@ -50,28 +52,37 @@ export function ExportItems({ find, load, model = null, owner, children }: Expor
         {exportTexts.everything}
       </Menu.Item>
       <Menu.Divider />
-      <Menu.Label>{exportTexts.more}</Menu.Label>
-      <div className="more-exports">
-        <CopyItems find={find} />
-        {children}
-        <Menu.Item onClick={() => void saveAs('saveWorkers')}>{exportTexts.workers}</Menu.Item>
-        <Menu.Sub floatingStrategy="fixed">
-          <Menu.Sub.Target>
-            <Menu.Sub.Item>{exportTexts.sheetForm}</Menu.Sub.Item>
-          </Menu.Sub.Target>
-          <Menu.Sub.Dropdown>
-            <SheetForms />
-          </Menu.Sub.Dropdown>
-        </Menu.Sub>
-        <Menu.Item onClick={() => void saveAs('saveLines')}>{exportTexts.lines}</Menu.Item>
-        <Menu.Item onClick={() => void saveAs('saveCsv')}>{exportTexts.csv}</Menu.Item>
-        <Slot name="dataExports" given={{ save }} />
-        <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
-        <Menu.Item onClick={() => void saveAs('saveEvents')}>{exportTexts.tensorBoard}</Menu.Item>
-        <Pictures titles={titles} label={exportTexts.svg} save={(title) => void saveAs('saveSvg', title)} />
-        <Pictures titles={titles} label={exportTexts.png} save={(title) => void saveAs('savePng', title)} />
-        <Slot name="reportExports" given={{ save }} />
-      </div>
+      <Menu.Item
+        closeMenuOnClick={false}
+        aria-expanded={showsMore}
+        rightSection={showsMore ? <ChevronUpIcon size={14} /> : <ChevronDownIcon size={14} />}
+        onClick={() => setShowsMore(!showsMore)}
+      >
+        {exportTexts.more}
+      </Menu.Item>
+      {showsMore && (
+        <div className="more-exports">
+          <CopyItems find={find} />
+          {children}
+          <Menu.Item onClick={() => void saveAs('saveWorkers')}>{exportTexts.workers}</Menu.Item>
+          <Menu.Sub floatingStrategy="fixed">
+            <Menu.Sub.Target>
+              <Menu.Sub.Item>{exportTexts.sheetForm}</Menu.Sub.Item>
+            </Menu.Sub.Target>
+            <Menu.Sub.Dropdown>
+              <SheetForms />
+            </Menu.Sub.Dropdown>
+          </Menu.Sub>
+          <Menu.Item onClick={() => void saveAs('saveLines')}>{exportTexts.lines}</Menu.Item>
+          <Menu.Item onClick={() => void saveAs('saveCsv')}>{exportTexts.csv}</Menu.Item>
+          <Slot name="dataExports" given={{ save }} />
+          <Menu.Item onClick={() => void saveAs('saveTrace')}>{exportTexts.trace}</Menu.Item>
+          <Menu.Item onClick={() => void saveAs('saveEvents')}>{exportTexts.tensorBoard}</Menu.Item>
+          <Pictures titles={titles} label={exportTexts.svg} save={(title) => void saveAs('saveSvg', title)} />
+          <Pictures titles={titles} label={exportTexts.png} save={(title) => void saveAs('savePng', title)} />
+          <Slot name="reportExports" given={{ save }} />
+        </div>
+      )}
     </>
   )
 }

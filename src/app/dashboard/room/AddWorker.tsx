@@ -105,7 +105,7 @@ export function DeviceNote({ invitation }: { invitation: Invitation | null }) {
   if (!invitation)
     return (
       <p className="small">
-        {add.onlyHere(location.host)} {add.startLan} <code>{command ?? 'npm start --'} --lan</code>
+        {add.onlyHere(location.host)} {add.startLan} <code>{command ?? 'node scripts/start.mjs'} --lan</code>
       </p>
     )
   // The server names its address only if it has made its own certificate.

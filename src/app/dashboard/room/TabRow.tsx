@@ -219,7 +219,7 @@ function ByHttps() {
     </li>
   ) : (
     <li>
-      {swarmTexts.gpu.serveHttps} <code>{command ?? 'npm start --'} --lan</code>
+      {swarmTexts.gpu.serveHttps} <code>{command ?? 'node scripts/start.mjs'} --lan</code>
     </li>
   )
 }

@@ -1,26 +1,8 @@
-import { Button, Group, Progress, Stack, TextInput } from '@mantine/core'
+import { Button, TextInput } from '@mantine/core'
 import { ChevronDownIcon, ChevronUpIcon, SearchIcon } from 'lucide-react'
 import { useEffect, useMemo } from 'react'
-import {
-  beforeMeasuring,
-  datasetFormats,
-  groupNames,
-  isFormatName,
-  isSameConfig,
-  publishedFilesOf,
-  settings,
-} from '../../../engine/index.ts'
-import {
-  askedFields,
-  type FieldSpec,
-  fieldAdvice,
-  fieldAt,
-  fieldValue,
-  isAsked,
-  issueText,
-  plannedIn,
-  recipeField,
-} from '../../../library/index.ts'
+import { beforeMeasuring, groupNames, isSameConfig, settings } from '../../../engine/index.ts'
+import { askedFields, type FieldSpec, fieldAdvice, fieldAt, fieldValue, isAsked, issueText, recipeField } from '../../../library/index.ts'
 import { isActive } from '../../base/state.ts'
 import { fieldLabel } from '../../base/texts/labels.ts'
 import { pageTexts } from '../../base/texts/page.ts'
@@ -36,6 +18,7 @@ import { checkRun, nextDraft, tabWorkers } from '../../lab/run/check-run.ts'
 import { findFields, isBasicField } from '../../lab/run/find-fields.ts'
 import { runTexts } from '../../lab/run/texts.ts'
 import { useLab } from '../../lab/store.ts'
+import { Datasets } from './Datasets.tsx'
 import { FieldInput } from './FieldInput.tsx'
 import { SettingsNotes } from './Origins.tsx'
 import { RunLength } from './RunLength.tsx'
@@ -207,30 +190,6 @@ function Cores() {
         value={String(cores)}
         onChange={(value) => value && setCores(Number(value))}
       />
-    </div>
-  )
-}
-
-/** Data sets that are being prepared, and the chosen one if it is missing. */
-function Datasets() {
-  const datasets = useLab((state) => state.datasets)
-  const chosen = useLab((state) => plannedIn(state.draft).dataset)
-  const shown = Object.entries(datasets).filter(
-    ([name, { state }]) => state === 'preparing' || (state === 'unavailable' && name === chosen),
-  )
-  return (
-    <div aria-live="polite">
-      {shown.map(([name, { title, state, fraction, message }]) => (
-        <Stack key={name} gap={3} mt={8} className="small">
-          <Group justify="space-between">
-            <strong>{title}</strong>
-            <span className="number">{state === 'preparing' ? `${Math.round(fraction * 100)} %` : runTexts.datasetMissing}</span>
-          </Group>
-          {state === 'preparing' && <Progress size="sm" value={fraction * 100} aria-label={`Preparing ${title}`} />}
-          {message && <p className="dim">{message}</p>}
-          {state === 'unavailable' && isFormatName(name) && <p className="dim">{runTexts.drop(publishedFilesOf(datasetFormats[name]))}</p>}
-        </Stack>
-      ))}
     </div>
   )
 }

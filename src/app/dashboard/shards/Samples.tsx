@@ -41,7 +41,7 @@ const SETTLED_MS = 200
  * Some images of each worker's shard. Those of a common data set follow from the settings, so every page can fetch them. People's own pictures are
  * only on the pages that train with them.
  */
-export function useSamples({ config, run }: Deal, wanted: boolean, total?: number): SamplesOfDeal {
+export function useSamples({ config, run }: Pick<Deal, 'config' | 'run'>, wanted: boolean, total?: number): SamplesOfDeal {
   const [samples, setSamples] = useState(none)
   const isOwn = userDataOf(config ?? {}) !== undefined
   const key = JSON.stringify(wanted && !isOwn ? config : null)

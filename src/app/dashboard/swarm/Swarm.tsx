@@ -15,6 +15,7 @@ import { statusOf } from '../../lab/status.ts'
 import { useLab } from '../../lab/store.ts'
 import { isNextRunDifferent, workersOf } from '../../record/cluster-view.ts'
 import { departuresOf } from '../../record/departures.ts'
+import { findClassAccuracy, MIN_CLASS_SUPPORT } from '../../record/metrics/latest.ts'
 import { AddWorker } from '../room/AddWorker.tsx'
 import { LockButton } from '../room/LockButton.tsx'
 import { RoomProblem, Tabs, waitingText } from '../room/Tabs.tsx'
@@ -41,10 +42,10 @@ export function Swarm() {
   const size = tileFor(workers.length)
   const samples = useSamples(deal, classes.length > 0 && size.images > 0, size.images)
   const [isDetailed, setIsDetailed] = useState(false)
+  const accuracies = workers.map((_, rank) => (run ? findClassAccuracy(metrics.workers.get(rank), label) : undefined))
   const tiles = workers.map((worker, rank) => {
     const { text, tone } = statusOf(worker, run, waitingText(worker, run, metrics, workers))
     const backend = worker.tab?.backend ?? run?.simulation?.backend
-    const tested = run && metrics.workers.get(rank)?.byClass.at(-1)
     const usual = isAttacker(config, rank) ? swarmTexts.attacks : backend && (isOnGpu(backend.name) ? 'GPU' : 'CPU')
     return (
       <Tile
@@ -57,12 +58,14 @@ export function Swarm() {
         counts={shards[rank]}
         images={samples[rank]}
         className={classes[label]}
-        accuracy={tested?.classSupport?.[label] === 0 ? undefined : tested?.classAccuracy[label]}
+        accuracy={accuracies[rank]}
       />
     )
   })
   const departure = run && departuresOf(run, metrics).at(-1)
-  const legend = classes.length > 0 && swarmTexts.legend(classes[label], run !== null && metrics.evaluationCount > 0)
+  const hasFigures = accuracies.some((accuracy) => accuracy !== undefined)
+  const aboutFigures = hasFigures ? swarmTexts.figures(classes[label]) : swarmTexts.noFigures(MIN_CLASS_SUPPORT)
+  const legend = classes.length > 0 && `${swarmTexts.legend(classes[label])} ${run ? aboutFigures : ''}`
   return (
     <Card
       title={swarmTexts.title}

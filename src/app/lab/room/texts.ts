@@ -9,8 +9,9 @@ export const swarmTexts = {
   title: 'Swarm',
   help: 'The workers, and who exchanges with whom. Each has some of its images, a bar for each class, and how well its model names the chosen class. That figure comes from few test images, so it jumps. Point at a link to see its bytes. “Details” lists every tab with its speed and backend.',
   chosenClass: 'Class to follow',
-  legend: (name: string, isTested: boolean) =>
-    `Bars are a worker’s classes, with “${name}” in red.${isTested ? ` Bold numbers are its accuracy on “${name}”, in percent.` : ''}`,
+  legend: (name: string) => `Bars are a worker’s classes, with “${name}” in red.`,
+  figures: (name: string) => `Bold numbers are its accuracy on “${name}”, in percent.`,
+  noFigures: (images: number) => `Its accuracy on that class is shown once ${images} such images are tested.`,
   completeHint: 'This graph is complete, so one round of gossip reaches everybody.',
   topologyOf: (label: string, workers: number) => `${label}, ${workers} ${workers === 1 ? 'worker' : 'workers'}`,
   /** the graph of a global average */

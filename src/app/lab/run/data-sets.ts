@@ -1,6 +1,7 @@
 import { proxy } from 'comlink'
 import { listOpfsDatasets, type OpfsProgress } from '../../../cluster/index.ts'
 import {
+  backbone,
   cifarFilesAmong,
   datasetFormats,
   idxFileName,
@@ -18,6 +19,7 @@ import { runTexts } from './texts.ts'
 /** Data sets in this browser's own storage. They can be used even if the server lacks them. */
 const own = new Map<string, DatasetStatus>()
 let fromServer: Record<string, DatasetStatus> = {}
+let server: ReturnType<typeof followDatasets> | undefined
 
 /** Keeps the state of data sets in the store up to date, both the server's and this browser's. Returns a function that stops it. */
 export function watchDatasets(base: URL): () => void {
@@ -30,14 +32,36 @@ export function watchDatasets(base: URL): () => void {
         message: 'prepared in this browser',
       })
   })
-  return followDatasets(base, (statuses) => {
+  server = followDatasets(base, (statuses) => {
     for (const [name, status] of Object.entries(statuses)) {
       if (status.state === 'ready' && fromServer[name]?.state === 'preparing') addToLog('info', `${status.title} is ready.`)
+      // Nobody may have asked for CIFAR-10. Where it is missed, the start page and the form say why.
       if (status.state === 'unavailable' && fromServer[name]?.state === 'preparing')
-        addToLog('warning', `${status.title}: ${status.message}`)
+        addToLog(name === 'cifar10' ? 'info' : 'warning', status.message)
     }
     fromServer = statuses
     show()
+  })
+  return server.stop
+}
+
+/** Has the server download a data set or the backbone, or try that again. */
+export async function requestDataset(name: string): Promise<void> {
+  if (server && !(await server.request(name))) addToLog('warning', runTexts.serverIsAway)
+}
+
+/** Resolves when the server has the backbone, or cannot get it. A run that began earlier would give up on its workers during a slow download. */
+export async function waitForBackbone(): Promise<void> {
+  const state = () => fromServer[backbone.folder]?.state
+  if (state() === 'on-demand') await requestDataset(backbone.folder)
+  if (state() !== 'preparing') return
+  addToLog('warning', runTexts.waitsForBackbone)
+  await new Promise<void>((resolve) => {
+    const stop = useLab.subscribe(() => {
+      if (state() === 'preparing') return
+      stop()
+      resolve()
+    })
   })
 }
 

@@ -65,6 +65,10 @@ export const runTexts = {
     most === 0
       ? `There are fewer training ${examples} than workers. Choose a larger training set.`
       : `Each worker has only ${formatCount(most)} ${most === 1 ? example : examples}. Choose a batch size of at most ${formatCount(most)}.`,
+  next: { label: 'Train next', full: 'The full run', iid: 'The same on IID shards', withoutTracking: 'The same without tracking' },
+  tryAgain: 'Try again',
+  serverIsAway: 'The lab’s server does not answer. Is it still running?',
+  waitsForBackbone: 'The run begins when the pretrained backbone has been downloaded (88 MB, once).',
   datasetMissing: 'not available',
   drop: (files: string[]) => `To use it in this browser, drop ${inWords(files)} anywhere on this page.`,
   moreInArchive: 'Its ZIP file has more data sets: choose one under “Data set”, and drop the file again.',

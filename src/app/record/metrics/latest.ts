@@ -1,4 +1,5 @@
 import { type RunResult, runResult, type SketchedStep, sketchedStepsIn } from '../../../cluster/index.ts'
+import { sum } from '../../../engine/index.ts'
 import type { MetricsStore, WorkerMetrics } from './metrics-store.ts'
 
 /** The result of a run so far; null before the first evaluation. */
@@ -45,6 +46,21 @@ export function latestByClass(metrics: MetricsStore): LatestByClass | null {
     workers: last.map(({ rank, classAccuracy }) => ({ rank, accuracies: classAccuracy })),
     averaged: last[0].averagedClassAccuracy,
   }
+}
+
+/** With fewer test images of a class, an accuracy on it is mostly chance. */
+export const MIN_CLASS_SUPPORT = 15
+
+/** The latest accuracy of a worker's local model on one class. Undefined if it rests on too few images. */
+export function findClassAccuracy(worker: WorkerMetrics | undefined, label: number): number | undefined {
+  const latest = worker?.byClass.at(-1)
+  if (!worker || !latest) return undefined
+  // `classSupport` counts the test images of the averaged model, of which a local model gets only a part.
+  const support = latest.classSupport ?? latest.classAccuracy.map(() => 1)
+  const examples = worker.evaluationEventAt(worker.evaluations.length - 1).examples
+  // Older recordings do not say how many images were tested.
+  const isEnough = examples ? examples * support[label] >= MIN_CLASS_SUPPORT * sum(support) : support[label] > 0
+  return isEnough ? latest.classAccuracy[label] : undefined
 }
 
 /** The steps with sketches, without the last ones while some of their sketches may still come. */

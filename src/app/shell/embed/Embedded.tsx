@@ -4,6 +4,7 @@ import { Button, Group, Stack } from '@mantine/core'
 import { PlayIcon, SquareIcon } from 'lucide-react'
 import { lazy, Suspense, useEffect, useState } from 'react'
 import { allowedNames, type ConfigIssue, shown, taskOf } from '../../../engine/index.ts'
+import { readPageQuery } from '../../base/page-query.ts'
 import { isActive } from '../../base/state.ts'
 import { headerTexts } from '../../base/texts/header.ts'
 import { AddressProblems } from '../../base/widgets/AddressProblems.tsx'
@@ -61,7 +62,7 @@ const watch = (element: HTMLDivElement) => tellHeight(element)
 
 /** The chart that `?embed=NAME` names, or the first one of an address with settings; null for an address with neither. */
 function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
-  const name = new URLSearchParams(location.search).get('embed')
+  const name = readPageQuery().get('embed')
   const { draft } = useLab.getState()
   const names = chartsFor(taskOf(draft), Number(draft.clients) > 0).map((chart) => chart.name)
   if (name && names.includes(name)) return { chart: [name], problems: [] }
@@ -69,7 +70,7 @@ function askedChart(): { chart: string[] | null; problems: ConfigIssue[] } {
   return { chart: hasSettings() ? [names[0]] : null, problems: [] }
 }
 
-const hasSettings = () => [...new URLSearchParams(location.search).keys()].some((name) => name !== 'embed')
+const hasSettings = () => [...readPageQuery().keys()].some((name) => name !== 'embed')
 
 /** The address of the same thing in the whole lab. */
 function wholeLab(): string {

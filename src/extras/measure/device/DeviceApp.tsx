@@ -1,4 +1,5 @@
 import { proxy } from 'comlink'
+import { readPageQuery } from '../../../app/base/page-query.ts'
 import { Card } from '../../../app/base/widgets/Card.tsx'
 import { CopyButton } from '../../../app/base/widgets/CopyButton.tsx'
 import { HeadedTable } from '../../../app/base/widgets/HeadedTable.tsx'
@@ -17,7 +18,7 @@ import { useEffect, useMemo, useState } from 'react'
 
 /** Measures how fast this device trains. */
 export function DeviceApp() {
-  const { request, problems } = useMemo(() => requestOf(new URLSearchParams(location.search), modelNames), [])
+  const { request, problems } = useMemo(() => requestOf(readPageQuery(), modelNames), [])
   const measurement = useMeasurement(request)
   const { speed, state, start, stop } = measurement
   return (

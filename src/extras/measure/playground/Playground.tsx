@@ -3,6 +3,7 @@
 import './playground.css'
 import { Slider, Switch } from '@mantine/core'
 import { useEffect, useState } from 'react'
+import { readPageQuery } from '../../../app/base/page-query.ts'
 import { AddressProblems } from '../../../app/base/widgets/AddressProblems.tsx'
 import { Choice } from '../../../app/base/widgets/Choice.tsx'
 import { Page } from '../../../app/base/widgets/page.tsx'
@@ -15,7 +16,7 @@ import { DIMENSION, EXTENT, presets, type Scene, STEPS, sceneOf, sliders, topolo
 const titles = Object.fromEntries(Object.entries(presets).map(([name, { title }]) => [name, title])) as Record<Scene['show'], string>
 
 export function Playground() {
-  const [{ scene, problems }, setAddress] = useState(() => parseScene(new URLSearchParams(location.search)))
+  const [{ scene, problems }, setAddress] = useState(() => parseScene(readPageQuery()))
   const { says, lacks, step: first } = presets[scene.show]
   const [step, setStep] = useState(first)
   const played = usePlayed(scene)

@@ -306,7 +306,8 @@ export async function readCells(lines: readonly string[], header: number): Promi
   const delimiter = SEPARATOR.exec(lines[start])?.[0]
   const options = { delimiter, info: true, relax_column_count: true, relax_quotes: true, skip_empty_lines: true, trim: true }
   try {
-    const parsed: { record: string[]; info: { lines: number } }[] = parse(lines.slice(start).join('\n'), options)
+    // The library's types do not follow the option `info`.
+    const parsed = parse(lines.slice(start).join('\n'), options) as unknown as { record: string[]; info: { lines: number } }[]
     const all = parsed.map(({ record, info }) => ({ cells: record, line: start + info.lines }))
     const columns = header < 0 ? (all[0]?.cells ?? []).map((_, i) => `number ${i + 1}`) : all[0].cells
     const rows = header < 0 ? all : all.slice(1)

@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000
 
 /** Shows a sweep on the terminal: a line with its progress and, above it, a line for each finished run and each finished row of the table. */
 export class SweepProgress {
-  private readonly line = progressLine('sweep')
+  private readonly line = progressLine('sweep', process.stderr, { maxSilenceMs: 45_000 })
 
   prepare(): void {
     this.line.update('preparing the queue', 0)

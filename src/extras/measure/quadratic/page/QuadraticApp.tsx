@@ -1,4 +1,5 @@
 import { Box, Stack } from '@mantine/core'
+import { readPageQuery } from '../../../../app/base/page-query.ts'
 import './quadratic.css'
 import { memo, useEffect, useMemo, useState } from 'react'
 import { formatCount, formatNumber } from '../../../../app/base/format.ts'
@@ -59,7 +60,7 @@ export function QuadraticApp() {
 }
 
 function useAddress(): [ExperimentText, (texts: ExperimentText) => void, ConfigIssue[], () => void] {
-  const [{ texts: typed, problems }, setAddress] = useState(() => parseAddress(new URLSearchParams(location.search)))
+  const [{ texts: typed, problems }, setAddress] = useState(() => parseAddress(readPageQuery()))
   useEffect(() => {
     // Safari allows only a hundred changes in half a minute, and a slider makes more.
     const timer = setTimeout(() => history.replaceState(null, '', `${location.pathname}${writeAddress(typed) || '?preset=plane'}`), 200)

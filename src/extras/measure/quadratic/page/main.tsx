@@ -1,9 +1,10 @@
+import { readPageQuery } from '../../../../app/base/page-query.ts'
 import { showPage } from '../../../../app/base/widgets/page.tsx'
 import { Playground } from '../../playground/Playground.tsx'
 import { experimentFields } from '../experiment.ts'
 import { QuadraticApp } from './QuadraticApp.tsx'
 import { texts } from './texts.ts'
 
-const query = new URLSearchParams(location.search)
+const query = readPageQuery()
 if (experimentFields.some((field) => query.has(field))) showPage(texts.title, <QuadraticApp />)
 else showPage('Playground', <Playground />)

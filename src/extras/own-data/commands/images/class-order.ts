@@ -26,7 +26,7 @@ export interface ClassOrder {
 /** @param named the names of classes in the user's settings */
 export async function orderFor(named: unknown, { run, trained }: Earlier): Promise<ClassOrder> {
   const table = run?.folder ? await readFile(path.join(run.folder, CLASSES_FILE), 'utf8').catch(() => null) : null
-  const folders = table === null ? null : parse(table, { columns: true, bom: true }).map(({ folder }: { folder: string }) => folder)
+  const folders = table === null ? null : parse<{ folder: string }>(table, { columns: true, bom: true }).map(({ folder }) => folder)
   const names = Array.isArray(named) ? named.map(String) : splitNames(String(named ?? ''))
   return { folders, lists: [names, trained?.classNames ?? []], isOld: run !== undefined && folders === null }
 }

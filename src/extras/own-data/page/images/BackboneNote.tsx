@@ -1,4 +1,5 @@
 import { Progress } from '@mantine/core'
+import { requestDataset } from '../../../../app/lab/run/data-sets.ts'
 import { useLab } from '../../../../app/lab/store.ts'
 import { asSentence, backbone } from '../../../../engine/index.ts'
 import { openPhotos, usePhotos } from './embeddings.ts'
@@ -14,11 +15,15 @@ export function PhotoNote() {
     return <Coming text={words.loading(network.got, network.bytes)} fraction={network.got / network.bytes} />
   if (network.phase !== 'missing') return null
   if (onServer?.state === 'preparing') return <Coming text={words.onItsWay} fraction={onServer.fraction} />
+  const tryAgain = async () => {
+    if (onServer?.canRequest) await requestDataset(backbone.folder)
+    await openPhotos()
+  }
   return (
     <details className="dim">
       <summary>{words.missing}</summary>
       {asSentence(network.reason)}{' '}
-      <button type="button" className="plain" onClick={() => void openPhotos().catch(() => {})}>
+      <button type="button" className="plain" onClick={() => void tryAgain().catch(() => {})}>
         {words.again}
       </button>
     </details>

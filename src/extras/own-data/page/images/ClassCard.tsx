@@ -1,7 +1,7 @@
 import { ActionIcon, Button, Group, Loader, Modal, SimpleGrid, TextInput } from '@mantine/core'
-import { Dropzone } from '@mantine/dropzone'
 import { CameraIcon, ImageIcon, PencilIcon, XIcon } from 'lucide-react'
 import { memo, type ReactNode, useEffect, useRef, useState } from 'react'
+import { useDropzone } from 'react-dropzone'
 import { useShallow } from 'zustand/react/shallow'
 import { isSteered } from '../../../../app/base/state.ts'
 import { Picture } from '../../../../app/base/widgets/Picture.tsx'
@@ -38,25 +38,21 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
   // A picture of another class draws nothing here.
   const pictures = useOwnPictures(useShallow(({ pictures }) => pictures.filter((picture) => picture.key === key)))
   const steered = useLab(({ room }) => isSteered(room))
-  // Dropzone's own `loading` would throw away the files that come meanwhile.
   const [reading, setReading] = useState(0)
   const [drawing, setDrawing] = useState(false)
-  const openFiles = useRef<() => void>(null)
   const read = async (files: File[]) => {
     setReading((count) => count + 1)
     await onFiles(files).finally(() => setReading((count) => count - 1))
   }
+  const dropzone = useDropzone({ onDropAccepted: (files) => void read(files), noClick: true, noKeyboard: true })
   return (
-    <Dropzone
+    <div
+      {...dropzone.getRootProps()}
       className="taught-class card"
-      onDrop={(files) => void read(files)}
-      activateOnClick={false}
-      activateOnKeyboard={false}
-      enablePointerEvents
-      openRef={openFiles}
-      inputProps={{ 'aria-label': words.filesOf(name), accept: 'image/*' }}
+      data-accept={dropzone.isDragAccept || undefined}
       aria-busy={reading > 0}
     >
+      <input {...dropzone.getInputProps({ 'aria-label': words.filesOf(name), accept: 'image/*' })} />
       <Group component="header" gap={8} wrap="nowrap">
         <ClassName taught={taught} locked={locked || steered} />
         {reading > 0 && <Loader size="xs" />}
@@ -89,13 +85,7 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
         >
           {drawing ? words.closeCamera : words.draw}
         </Button>
-        <Button
-          size="sm"
-          variant="light"
-          leftSection={<ImageIcon />}
-          aria-label={`${words.files}: ${name}`}
-          onClick={() => openFiles.current?.()}
-        >
+        <Button size="sm" variant="light" leftSection={<ImageIcon />} aria-label={`${words.files}: ${name}`} onClick={dropzone.open}>
           {words.files}
         </Button>
       </SimpleGrid>
@@ -106,7 +96,7 @@ export function ClassCard({ taught, camera, onCamera, onFiles, locked }: Props) 
         )}
         {pictures.length > 0 ? <Thumbnails pictures={pictures} name={name} /> : <p className="dim drop-hint">{words.dropHint}</p>}
       </div>
-    </Dropzone>
+    </div>
   )
 }
 

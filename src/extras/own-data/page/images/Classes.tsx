@@ -1,7 +1,7 @@
 import { Button, Group, Stack, TextInput } from '@mantine/core'
-import { Dropzone } from '@mantine/dropzone'
 import { FolderIcon, Table2Icon } from 'lucide-react'
 import { useEffect, useRef, useState } from 'react'
+import { useDropzone } from 'react-dropzone'
 import { isActive, isSteered } from '../../../../app/base/state.ts'
 import { showScreen } from '../../../../app/lab/page-actions.ts'
 import { addToLog, useLab } from '../../../../app/lab/store.ts'
@@ -167,20 +167,20 @@ function FolderZone() {
   useEffect(() => {
     if (waitingFiles.length > 0) void take(waitingFiles.splice(0)).catch(() => {})
   })
+  const dropzone = useDropzone({ onDropAccepted: (files) => void take(files).catch(() => {}), disabled: progress !== null })
   return (
     <>
-      <Dropzone
+      <div
+        {...dropzone.getRootProps({ 'aria-label': words.folderHint })}
         className="folder-zone"
-        disabled={progress !== null}
-        onDrop={(files) => void take(files).catch(() => {})}
-        inputProps={{ 'aria-label': words.folder, webkitdirectory: '' } as React.InputHTMLAttributes<HTMLInputElement>}
-        aria-label={words.folderHint}
+        data-accept={dropzone.isDragAccept || undefined}
       >
+        <input {...dropzone.getInputProps({ 'aria-label': words.folder, webkitdirectory: '' })} />
         <Group gap={8} wrap="nowrap">
           <FolderIcon />
           <span role="status">{progress ?? words.folderHint}</span>
         </Group>
-      </Dropzone>
+      </div>
       <p role="status" className="dim">
         {outcome}
       </p>

@@ -1,4 +1,3 @@
-import '@mantine/dropzone/styles.layer.css'
 import './teach.css'
 import { Stack } from '@mantine/core'
 import { useState } from 'react'

@@ -1,0 +1,108 @@
+/* The top of the dashboard: the run's test accuracy and, once it is over, what it has shown and what to train next. */
+
+import { Button, Group } from '@mantine/core'
+import { PlayIcon } from 'lucide-react'
+import { useMemo } from 'react'
+import type { RunResult } from '../../../cluster/index.ts'
+import { isPersonalized, partnersOf, type RunConfig, taskOf } from '../../../engine/index.ts'
+import { type Draft, without } from '../../../library/index.ts'
+import { formatPercent } from '../../base/format.ts'
+import { isSteered, type ShownRun } from '../../base/state.ts'
+import { atStep } from '../../base/texts/labels.ts'
+import { useActions } from '../../lab/actions.ts'
+import { setDraft } from '../../lab/page-actions.ts'
+import { useKeptRuns } from '../../lab/past-runs/kept-runs.ts'
+import { shownEnd } from '../../lab/past-runs/replay.ts'
+import { useLiveMetrics } from '../../lab/run/live-metrics.ts'
+import { suggestNextRuns } from '../../lab/run/next-runs.ts'
+import { partitionChoiceOf, usePlannedShards } from '../../lab/run/planned-shards.ts'
+import { runTexts } from '../../lab/run/texts.ts'
+import { useLab } from '../../lab/store.ts'
+import { freeTabs } from '../../record/cluster-view.ts'
+import { conclusion } from '../../record/conclusion.ts'
+import { latestResult } from '../../record/metrics/latest.ts'
+import type { MetricsStore } from '../../record/metrics/metrics-store.ts'
+
+export function Outcome() {
+  const run = useLab((state) => state.run)
+  // Lessons and comparisons choose their next run themselves.
+  const mayChooseNext = useLab(({ lesson, room, isQueueRunning }) => !lesson && !isQueueRunning && !isSteered(room))
+  return (
+    <div className="outcome">
+      {run && taskOf(run.config) === 'classification' && <Accuracy run={run} />}
+      <Conclusion />
+      {run?.phase === 'finished' && mayChooseNext && <NextRuns run={run} />}
+    </div>
+  )
+}
+
+function Accuracy({ run: { config } }: { run: ShownRun }) {
+  const { metrics } = useLiveMetrics(evaluationsOf)
+  const headline = chooseHeadline(config, latestResult(metrics))
+  return (
+    <p className="outcome-accuracy">
+      <strong className="number">{headline ? formatPercent(headline.accuracy) : '– %'}</strong>
+      <span className="dim small">
+        test accuracy
+        <br />
+        {headline ? `${headline.model}, ${atStep(config, headline.step)}` : 'not measured yet'}
+      </span>
+    </p>
+  )
+}
+
+/** The average of unrelated or personal models says little, so such runs show the mean of their local models. */
+function chooseHeadline(config: RunConfig, result: RunResult | null) {
+  if (!result) return null
+  const { step, averagedStep, accuracy, personalizedAccuracy } = result
+  if (isPersonalized(config) && personalizedAccuracy) return { model: 'personal models', accuracy: personalizedAccuracy.mean, step }
+  if (accuracy.averaged === null || partnersOf(config) === 'nobody') return { model: 'local models', accuracy: accuracy.mean, step }
+  return { model: 'averaged model', accuracy: accuracy.averaged, step: averagedStep ?? step }
+}
+
+const evaluationsOf = ({ evaluationCount }: MetricsStore) => evaluationCount
+
+/** What a run has shown, once it is over. The element is always there, because screen readers only announce what changes inside it. */
+export function Conclusion() {
+  const run = useLab((state) => state.run)
+  const end = useLab(shownEnd)
+  const earlier = useKeptRuns(({ runs }) => runs)
+  const { metrics, revision } = useLiveMetrics(evaluationsOf)
+  // Recordings may lack the shards, which follow from the settings.
+  const { shards: derived } = usePlannedShards(run && end && !run.shards ? partitionChoiceOf(run.config) : null)
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the metrics change in place, and the revision says when
+  const text = useMemo(
+    () =>
+      run && end && conclusion({ ...run, simulated: run.simulation !== null, end, shards: run.shards ?? derived, metrics }, earlier ?? []),
+    [run, end, derived, metrics, revision, earlier],
+  )
+  return (
+    <p className="conclusion" role="status">
+      {text}
+    </p>
+  )
+}
+
+/** Each button starts a run. The finished one stays on the plots, as every earlier run does. */
+function NextRuns({ run }: { run: ShownRun }) {
+  const { trainTogether } = useActions()
+  const recipe = useLab(({ draft }) => draft.recipe)
+  const nextRuns = useMemo(() => suggestNextRuns(run.config, recipe), [run.config, recipe])
+  const start = (draft: Draft) => {
+    const simulated = run.simulation !== null || freeTabs(useLab.getState().room).length <= 1
+    // In a room, the number of workers is the number of tabs.
+    setDraft(simulated ? draft : without(draft, 'workers'))
+    // A refusal is already on the screen.
+    trainTogether(simulated).catch(() => {})
+  }
+  if (nextRuns.length === 0) return null
+  return (
+    <Group role="group" className="next-runs" gap="2px 8px" aria-label={runTexts.next.label}>
+      {nextRuns.map(({ kind, draft }) => (
+        <Button key={kind} size="compact-xs" variant="light" leftSection={<PlayIcon size={12} />} onClick={() => start(draft)}>
+          {runTexts.next[kind]}
+        </Button>
+      ))}
+    </Group>
+  )
+}

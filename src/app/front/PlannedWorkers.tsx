@@ -1,0 +1,76 @@
+import { Button, Group } from '@mantine/core'
+import { FolderPlusIcon } from 'lucide-react'
+import { findMainClasses } from '../../engine/index.ts'
+import { classNamesOf } from '../base/datasets.ts'
+import { workerColor } from '../base/theme.ts'
+import { WorkerName } from '../dashboard/room/WorkerName.tsx'
+import { useSamples } from '../dashboard/shards/Samples.tsx'
+import { canReachOthers } from '../lab/room/room-on-screen.ts'
+import { swarmTexts } from '../lab/room/texts.ts'
+import { partitionChoiceOf, usePlannedShards } from '../lab/run/planned-shards.ts'
+import { useLab } from '../lab/store.ts'
+import { writeUrl } from '../lab/url-state.ts'
+import { mainJobTexts as words } from './texts.ts'
+import type { MainJobState } from './use-main-job.ts'
+
+/** More would push the button off the screen. */
+const MAX_SHOWN_WORKERS = 8
+const IMAGES_PER_WORKER = 3
+
+/** The workers of the start page's run, each with some images and the class counts of its shard. */
+export function PlannedWorkers({ job }: { job: MainJobState }) {
+  const { tabs, isAlone, draft } = job
+  const config = partitionChoiceOf(job.configAt(job.choice.length))
+  const isReady = useLab(({ datasets }) => config.dataset === 'shapes10' || datasets[config.dataset]?.state === 'ready')
+  const { shards } = usePlannedShards(isReady ? config : null)
+  const samples = useSamples({ config, run: null }, isReady && config.workers <= MAX_SHOWN_WORKERS, IMAGES_PER_WORKER)
+  const classNames = classNamesOf(config, shards?.[0].length ?? 0)
+  const ranks = Array.from({ length: Math.min(config.workers, MAX_SHOWN_WORKERS) }, (_, rank) => rank)
+  const openTab = () => {
+    const { name: room, secret } = useLab.getState().room
+    window.open(writeUrl(new URL(location.href), { draft, simulated: false, lesson: null, room, secret }), '_blank', 'noopener')
+  }
+  return (
+    <>
+      <ul className="planned-workers" aria-label={isAlone ? words.simulatedWorkers : words.tabs}>
+        {ranks.map((rank) => {
+          const counts = shards?.[rank] ?? []
+          const mainClasses = findMainClasses(counts).map((label) => classNames[label])
+          return (
+            <li key={rank} style={{ borderColor: workerColor(rank) }}>
+              <WorkerName rank={rank} name={isAlone ? words.simulatedWorker(rank) : tabs[rank].name} self={!isAlone && tabs[rank].self} />
+              <span className="planned-images">
+                {[...new Set(samples[rank]?.flat())].map((url) => (
+                  <img key={url} src={url} alt="" />
+                ))}
+              </span>
+              <ClassBars counts={counts} color={workerColor(rank)} />
+              <span className="dim small cut" title={mainClasses.join(', ')}>
+                {mainClasses.join(', ')}
+              </span>
+            </li>
+          )
+        })}
+      </ul>
+      {config.workers > ranks.length && <p>{words.moreTabs(config.workers - ranks.length)}</p>}
+      {canReachOthers && (
+        <Group gap={12} justify="space-between" wrap="nowrap">
+          <p className="dim">{isAlone ? words.alone : words.shards}</p>
+          <Button size="compact-sm" variant="light" flex="none" leftSection={<FolderPlusIcon />} onClick={openTab}>
+            {swarmTexts.add.tab}
+          </Button>
+        </Group>
+      )}
+    </>
+  )
+}
+
+function ClassBars({ counts, color }: { counts: number[]; color: string }) {
+  const largest = Math.max(...counts)
+  const bars = counts.map((count, label) => `M${label} 1v${-Math.max(0.04, count / largest)}h0.85V1z`)
+  return (
+    <svg className="class-bars" viewBox={`0 0 ${counts.length} 1`} preserveAspectRatio="none" aria-hidden="true">
+      <path d={bars.join('')} style={{ fill: color }} />
+    </svg>
+  )
+}

@@ -1,0 +1,74 @@
+/* What the start page's button would train, and its wait for the data. */
+
+import { useEffect, useMemo, useState } from 'react'
+import { backbone } from '../../engine/index.ts'
+import { plannedIn, type RunLength } from '../../library/index.ts'
+import { useActions } from '../lab/actions.ts'
+import { hasCifar } from '../lab/lessons/edition.ts'
+import { showChartsFor } from '../lab/page-actions.ts'
+import { withWorkers } from '../lab/run/check-run.ts'
+import { requestDataset } from '../lab/run/data-sets.ts'
+import { useLab } from '../lab/store.ts'
+import { freeTabs } from '../record/cluster-view.ts'
+import { draftMainJob, type MainJobChoice } from './main-job-runs.ts'
+import { mainJobTexts as words } from './texts.ts'
+
+const firstChoice: MainJobChoice = { recipe: 'cifar10-resnet20', algorithm: 'gt-muon', length: 'short', dataset: 'cifar10' }
+
+/** A press of the button holds only for the data set that the page named at that moment. */
+type StartRequest = { kind: 'none' } | { kind: 'waiting'; dataset: MainJobChoice['dataset'] } | { kind: 'cifar-failed' }
+
+export type MainJobState = ReturnType<typeof useMainJob>
+
+export function useMainJob() {
+  const actions = useActions()
+  const room = useLab((state) => state.room)
+  const datasets = useLab((state) => state.datasets)
+  const [wanted, setWanted] = useState(firstChoice)
+  const [request, setRequest] = useState<StartRequest>({ kind: 'none' })
+
+  const canHaveCifar = useLab(hasCifar) || datasets.cifar10?.state === 'preparing'
+  const choice = useMemo((): MainJobChoice => (canHaveCifar ? wanted : { ...wanted, dataset: 'shapes10' }), [wanted, canHaveCifar])
+  const drafts = useMemo(
+    () => ({ short: draftMainJob({ ...choice, length: 'short' }), full: draftMainJob({ ...choice, length: 'full' }) }),
+    [choice],
+  )
+  // A race in a tab of this browser gives way.
+  const tabs = room.tabs.filter((tab) => freeTabs(room).includes(tab) || (tab.busy && (tab.self || tab.browser === 'this')))
+  const isAlone = tabs.length <= 1
+
+  const backboneStatus = choice.recipe === 'cifar10-lora' ? datasets[backbone.folder] : undefined
+  const isDownloading = [datasets[choice.dataset], backboneStatus].some((status) => status?.state === 'preparing')
+  const isConnecting = room.phase === 'connecting' && !room.message
+  const backboneState = backboneStatus?.state
+  useEffect(() => {
+    if (request.kind !== 'waiting') return
+    if (request.dataset === 'cifar10' && !canHaveCifar) return setRequest({ kind: 'cifar-failed' })
+    if (backboneState === 'unavailable') return setRequest({ kind: 'none' })
+    if (backboneState === 'on-demand') return void requestDataset(backbone.folder)
+    if (isDownloading || isConnecting) return
+    setRequest({ kind: 'none' })
+    showChartsFor(drafts[choice.length], canHaveCifar ? [] : [words.noCifar])
+    // A refusal is already on the screen.
+    actions.trainTogether(isAlone).catch(() => {})
+  }, [request, canHaveCifar, backboneState, isDownloading, isConnecting, drafts, choice, isAlone, actions])
+
+  const cancel = () => setRequest({ kind: 'none' })
+  return {
+    choice,
+    draft: drafts[choice.length],
+    configAt: (length: RunLength) => plannedIn(withWorkers(drafts[length], isAlone ? null : tabs.length)),
+    tabs,
+    isAlone,
+    canHaveCifar,
+    backboneStatus,
+    isWaitingForData: request.kind === 'waiting' && isDownloading,
+    hasCifarFailed: request.kind === 'cifar-failed',
+    choose(changes: Partial<MainJobChoice>) {
+      if (changes.dataset) cancel()
+      setWanted({ ...wanted, ...changes })
+    },
+    start: () => setRequest({ kind: 'waiting', dataset: choice.dataset }),
+    cancel,
+  }
+}
