@@ -10,6 +10,7 @@ import { tsImport } from 'tsx/esm/api'
 import { build, defineConfig, type Plugin, type Rolldown } from 'vite'
 import { libraryFiles } from './scripts/bundle-library.mts'
 import { allHeadings } from './scripts/manual/pages.mts'
+import { pageChunks } from './scripts/page-chunks.mts'
 import { MANUAL_INDEX } from './src/app/base/site.ts'
 import { staticHeaders, staticPolicy } from './src/cli/server/headers.ts'
 import { plainRoot } from './src/cli/system/paths.ts'
@@ -272,9 +273,6 @@ function pagesAtRoot(): Plugin {
 /** How long the parts of a build took says nothing to somebody who starts the lab. */
 const checks = { bundlerTimings: false }
 
-/** As twenty small chunks, the widgets and icons compress worse, and the first page would load 14 kB more. */
-const widgets = { name: 'widgets', tags: ['$initial' as const], test: /node_modules.(@mantine|lucide-react).*js$/ }
-
 export default defineConfig({
   ...plainRoot(),
   plugins: [
@@ -306,7 +304,7 @@ export default defineConfig({
       checks,
       treeshake,
       input: ['index.html', ...pages.filter((page) => page !== CLASSIFIER)],
-      output: { codeSplitting: { groups: [widgets] } },
+      output: { codeSplitting: pageChunks },
     },
     // tfjs, in the training worker only, is far above the usual limit.
     chunkSizeWarningLimit: 4_000,
