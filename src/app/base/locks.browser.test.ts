@@ -13,7 +13,14 @@ it('gives a lock to one at a time, and waits for one that is about to be release
 })
 
 it('gets a free lock although the time is up before the browser answers', async () => {
-  vi.spyOn(AbortSignal, 'timeout').mockReturnValue(AbortSignal.abort())
+  const request = navigator.locks.request.bind(navigator.locks)
+  vi.spyOn(navigator.locks, 'request').mockImplementationOnce((...args) => {
+    const answer = request(...args)
+    // The page draws its first screen, and hears nothing meanwhile.
+    const busyUntilMs = performance.now() + 1_100
+    while (performance.now() < busyUntilMs);
+    return answer
+  })
   expect(await takeLock('on a busy device')).not.toBeNull()
   expect(await takeLock('on a busy device')).toBeNull()
 })

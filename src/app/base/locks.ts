@@ -1,5 +1,6 @@
 /** A reloaded page waits this long for the old page to release its locks. */
 const RELOAD_MS = 1_000
+const RETRY_MS = 50
 
 /**
  * The Web Locks with which tabs of one browser notice each other. Null on plain http, where browsers offer none, and where the browser blocks site
@@ -21,13 +22,20 @@ export async function usableLocks(): Promise<LockManager | null> {
 export async function takeLock(name: string, mode: LockMode = 'exclusive'): Promise<(() => void) | null> {
   const locks = await usableLocks()
   if (!locks) return () => {}
+  // A request with a time limit would not do. On a busy page it can be granted and aborted at once, so that a free lock seems taken.
+  const deadlineMs = performance.now() + RELOAD_MS
+  for (;;) {
+    const isLastTry = performance.now() >= deadlineMs
+    const release = await takeIfFree(locks, name, mode)
+    if (release || isLastTry) return release
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
+  }
+}
+
+function takeIfFree(locks: LockManager, name: string, mode: LockMode): Promise<(() => void) | null> {
   return new Promise((resolve) => {
     const hold = (lock: Lock | null) => (lock ? new Promise<void>((release) => resolve(release)) : resolve(null))
-    locks
-      .request(name, { mode, signal: AbortSignal.timeout(RELOAD_MS) }, hold)
-      // On a busy device, the time can be up before the answer is there. Only the browser knows whether the lock is taken.
-      .catch(() => locks.request(name, { mode, ifAvailable: true }, hold))
-      .catch(() => resolve(null))
+    locks.request(name, { mode, ifAvailable: true }, hold).catch(() => resolve(null))
   })
 }
 
