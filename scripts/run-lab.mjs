@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { projectFolder, SetupError } from './project.mjs'
 import { filesIn, hashOf, inProject, remove, renameWithRetries } from './setup/files.mjs'
 import { listSources } from './setup/pages.mjs'
@@ -19,6 +20,7 @@ const entryPoints = {
   'training-thread': 'src/cli/worker/training-thread.ts',
   'compile-step': 'src/extras/measure/bench/compile-step.ts',
 }
+const BUNDLE_KEY = `bundle of ${projectFolder}`
 /** Old bundles are kept for a day, because commands that still run may load more of their files. */
 const KEPT_MS = 24 * 60 * 60 * 1000
 
@@ -33,7 +35,10 @@ export async function runLab(args) {
 
 /** @param {keyof typeof entryPoints} entry */
 export async function load(entry) {
-  return import(pathToFileURL(path.join(await bundleFolder(), `${entry}.js`)).href)
+  // Threads inherit the folder, so they need not hash the sources again, and have the same code even if those change.
+  const folder = getEnvironmentData(BUNDLE_KEY) ?? (await bundleFolder())
+  setEnvironmentData(BUNDLE_KEY, folder)
+  return import(pathToFileURL(path.join(folder, `${entry}.js`)).href)
 }
 
 /** The same for `require`, which cannot wait: in a checkout, another process builds the bundle. */
@@ -73,7 +78,7 @@ async function build(bundle) {
   }
   // Built in a temporary folder and renamed, so that an interrupted build is never loaded.
   const aside = `${bundle}-${process.pid}-${performance.now()}`
-  await bundleLab({ outdir: aside, runsIn: bundle, packages: 'external' })
+  await bundleLab({ outdir: aside, runsIn: bundle, plugins: [mostPackagesExternal] })
   try {
     if (!existsSync(bundle)) await renameWithRetries(aside, bundle)
   } catch (error) {
@@ -87,7 +92,7 @@ async function build(bundle) {
 /**
  * @param {import('esbuild').BuildOptions & { outdir: string, runsIn?: string }} options `runsIn` is the folder from which the bundle will run
  */
-export async function bundleLab({ outdir, runsIn = outdir, external = [], ...options }) {
+export async function bundleLab({ outdir, runsIn = outdir, external = [], plugins = [], ...options }) {
   const { build } = await import('esbuild')
   return build({
     absWorkingDir: projectFolder,
@@ -100,10 +105,20 @@ export async function bundleLab({ outdir, runsIn = outdir, external = [], ...opt
     platform: 'node',
     // Imports with `?url` are for Vite, and only used in browsers.
     external: ['*?url', ...external],
-    plugins: [placesOfSources(runsIn)],
+    plugins: [placesOfSources(runsIn), ...plugins],
     logLevel: 'warning',
     ...options,
   })
+}
+
+/** Bundles only zod and @stdlib, which consist of hundreds of small files that every thread would load. */
+const mostPackagesExternal = {
+  name: 'most-packages-external',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^[@\w]/ }, ({ path: name, kind }) => {
+      const isBundled = kind === 'entry-point' || /^(zod|@stdlib)(\/|$)/.test(name)
+      return isBundled ? undefined : { external: true }
+    }),
 }
 
 /** Replaces `import.meta.url`, so that modules still find files beside their source when they run from the bundle. */

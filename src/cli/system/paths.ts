@@ -42,6 +42,8 @@ export const ownDatasetsFolder = isPackage ? path.join(projectFolder, 'dist/data
 export const downloadsFolder = path.join(kept, 'downloads')
 /** What autotuning has found for this machine's GPU. */
 export const tuningsFolder = path.join(kept, 'autotuning')
+/** An empty database, which each new sweep copies for its queue. */
+export const emptyDatabaseFolder = path.join(kept, 'empty-database')
 /** Key and certificate of the lab on the local network. */
 export const lanCertificateFile = path.join(kept, 'lan-certificate.pem')
 /** The secret of rooms whose address contains none. */

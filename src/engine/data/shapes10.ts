@@ -102,8 +102,22 @@ const trainImage = (i: number): Which => ['train', Math.floor(i / TRAIN_PER_CLAS
 function draw(count: number, which: (i: number) => Which): Uint8Array {
   const size = imageBytes(manifest.imageShape)
   const images = new Uint8Array(count * size)
-  for (let i = 0; i < count; i++) drawImage(images.subarray(i * size, (i + 1) * size), ...which(i))
+  for (let i = 0; i < count; i++) images.set(drawOnce(which(i)), i * size)
   return images
+}
+
+/** Drawing takes a tenth of a short run, and comparisons train many on the same images. All of them together have 37 MB. */
+const drawnImages = new Map<string, Uint8Array>()
+
+function drawOnce(which: Which): Uint8Array {
+  const key = which.join()
+  let image = drawnImages.get(key)
+  if (!image) {
+    image = new Uint8Array(imageBytes(manifest.imageShape))
+    drawImage(image, ...which)
+    drawnImages.set(key, image)
+  }
+  return image
 }
 
 /** Draws the random choices of an image, and leaves the random source where its noise begins. */
@@ -131,7 +145,8 @@ function drawImage(into: Uint8Array, split: string, label: number, index: number
   let out = 0
   for (let row = 0; row < SIDE; row++)
     for (let column = 0; column < SIDE; column++) {
-      const [dx, dy] = [column - centerX, row - centerY]
+      const dx = column - centerX
+      const dy = row - centerY
       const distance = outlines[label](cos * dx + sin * dy, cos * dy - sin * dx, radius)
       const coverage = Math.min(1, Math.max(0, 0.5 - distance))
       const noise = random.bits()

@@ -16,22 +16,35 @@ export function productsOf(images: StoredImages, imageShape: Model['imageShape']
   const pixels = normalize(images, imageShape)
   const values = WHITENED * WHITENED * channels
   const sums = new Float64Array(values * values)
-  const square = new Float32Array(values)
+  const rowLength = width * channels
+  const corners = listOffsets(height - WHITENED + 1, rowLength, width - WHITENED + 1, channels)
+  const offsetsInSquare = listOffsets(WHITENED, rowLength, WHITENED * channels, 1)
   let squares = 0
-  for (let image = 0; image < pixels.length; image += height * width * channels)
-    for (let row = 0; row + WHITENED <= height; row++)
-      for (let column = 0; column + WHITENED <= width; column++) {
-        for (let y = 0; y < WHITENED; y++) {
-          const from = image + ((row + y) * width + column) * channels
-          square.set(pixels.subarray(from, from + WHITENED * channels), y * WHITENED * channels)
-        }
-        for (let i = 0; i < values; i++) for (let j = 0; j <= i; j++) sums[i * values + j] += square[i] * square[j]
-        squares++
+  for (let image = 0; image < pixels.length; image += height * rowLength) {
+    for (let i = 0; i < values; i++)
+      for (let j = 0; j <= i; j++) {
+        const first = image + offsetsInSquare[i]
+        const second = image + offsetsInSquare[j]
+        sums[i * values + j] = addProducts(sums[i * values + j], pixels, corners, first, second)
       }
+    squares += corners.length
+  }
   return Float32Array.from(sums, (_, k) => {
     const [i, j] = [Math.floor(k / values), k % values]
     return sums[Math.max(i, j) * values + Math.min(i, j)] / squares
   })
+}
+
+/** The positions of a grid's cells in a flat array, row by row. */
+function listOffsets(rows: number, rowStride: number, columns: number, columnStride: number): Int32Array {
+  return Int32Array.from({ length: rows * columns }, (_, k) => Math.floor(k / columns) * rowStride + (k % columns) * columnStride)
+}
+
+/** Adds the product of two values of each square. The order of the additions decides the last bits, and so the hash of a run. */
+function addProducts(start: number, pixels: Float32Array, corners: Int32Array, first: number, second: number): number {
+  let sum = start
+  for (let square = 0; square < corners.length; square++) sum += pixels[corners[square] + first] * pixels[corners[square] + second]
+  return sum
 }
 
 /** Returns filters [values, 2 values] for the principal components of squares with these mean products, and for their negatives. */

@@ -42,6 +42,9 @@ export interface Merged {
 /** Scripts expect evaluations at exact multiples of `evaluateEvery`. This changes when a run reports, and not what it learns. */
 export const scriptDefaults = { evaluateBetweenRounds: false }
 
+/** Resolving merges many times, and copying an object is far quicker than adding a hundred keys to a new one. */
+const emptyConfig = Object.fromEntries([...fieldsByName.keys()].map((name) => [name, undefined]))
+
 const heightOf = ({ origin, above }: Layer) => order.indexOf(above ?? origin) + (above ? 0.5 : 0)
 
 /** @param dropped paths of settings that keep their defaults, whatever the layers say */
@@ -57,21 +60,23 @@ export function merge(layers: readonly Layer[], dropped?: ReadonlySet<string>): 
   const merged: Omit<Merged, 'config'> = { values: {}, origins: {}, given, issues: [] }
   const take = ({ path, schema, initial }: Field, value = given[path]) => {
     const parsed = value === undefined || value === initial ? null : schema.safeParse(value, { reportInput: true })
-    merged.issues.push(...(parsed?.error?.issues ?? []).map((issue) => schemaIssue(path, issue)))
+    if (parsed?.error) merged.issues.push(...parsed.error.issues.map((issue) => schemaIssue(path, issue)))
+    const taken = parsed?.success ? parsed.data : initial
     merged.origins[path] = from.get(path) ?? 'schema'
-    merged.values[path] = parsed?.success ? parsed.data : initial
-    return merged.values[path]
+    merged.values[path] = taken
+    return taken
   }
   let privacy = given['privacy.id']
   for (const name of Object.keys(given).filter(isPrivacySwitch))
     if (typeof given[name] === 'boolean') privacy = switchedPrivacy(privacy, name, given[name])
     else merged.issues.push(issueAt(name, given[name], 'allowed: true, false'))
-  const entries = [...fieldsByName].map(([name, field]) => {
+  const config: Record<string, unknown> = { ...emptyConfig }
+  for (const [name, field] of fieldsByName) {
     const value = name === 'privacy' ? take(field, privacy) : take(field)
     const parts = field.variants?.get(value)?.map((part) => [part.key, take(part)])
-    return [name, parts ? Object.fromEntries([['id', value], ...parts]) : value]
-  })
-  return { ...merged, config: Object.fromEntries(entries) }
+    config[name] = parts ? Object.fromEntries([['id', value], ...parts]) : value
+  }
+  return { ...merged, config: config as RunConfig }
 }
 
 /** What follows from the other settings. A client goes through its images in a round, however many steps these are, so each step is a round. */

@@ -53,7 +53,8 @@ export const draftOf = (settings: object): Draft =>
 /** The fewest choices that mean these settings, with the name of a recipe if that saves any. */
 export function draftFor(settings: object, options: ResolveOptions = { frontEnd: 'form' }, kept: Values = {}): Draft {
   const wanted = chosenOf(settings)
-  const fitting = recipeNames.filter((name) => (namedRecipes[name].choices as Values).model === wanted.model && !options.data)
+  const candidates = options.data || 'recipe' in kept ? [] : recipeNames
+  const fitting = candidates.filter((name) => (namedRecipes[name].choices as Values).model === wanted.model)
   const ways = [kept, ...fitting.map((recipe) => ({ recipe, ...kept }))].map((start) => choicesFor(wanted, options, start))
   return draftOf(ways.reduce((best, one) => (Object.keys(one).length < Object.keys(best).length ? one : best)))
 }

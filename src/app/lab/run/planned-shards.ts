@@ -82,9 +82,18 @@ export function usePlannedShards(choice: PlannedPartition | null): PlannedShards
   return planned
 }
 
+let latestPlan: { key: string; getPartition(): ReturnType<typeof partitionOf> } | null = null
+
+/** Several views show the same partition. They share one draw, which can take half a second. */
+function planPartition(dataset: Dataset, choice: PlannedPartition) {
+  const key = JSON.stringify(choice)
+  if (latestPlan?.key !== key) latestPlan = { key, getPartition: fetchedOnce(() => partitionOf(dataset, choice)) }
+  return latestPlan.getPartition()
+}
+
 async function shardsOf(choice: PlannedPartition): Promise<PlannedShards> {
   try {
-    const { counts } = await partitionOf(await openDataset(choice.dataset), choice)
+    const { counts } = await planPartition(await openDataset(choice.dataset), choice)
     return { shards: counts, problem: null }
   } catch (error) {
     // What is wrong with the data set stands beside the data set.
@@ -112,7 +121,7 @@ export function shownOf(counts: readonly number[], total: number): number[] {
 /** Those images of each worker's shard that are shown, as `images[rank][class]`. @param total of each worker; by default, some of every class */
 export async function sampledShards(choice: PlannedPartition, total?: number): Promise<Uint8Array[][][]> {
   const dataset = await openDataset(choice.dataset)
-  const partition = await partitionOf(dataset, choice)
+  const partition = await planPartition(dataset, choice)
   const { imageShape } = dataset.manifest
   const largest = Math.max(1, ...partition.counts.flat())
   return Promise.all(
@@ -127,7 +136,7 @@ export async function sampledShards(choice: PlannedPartition, total?: number): P
 /** Some words of each worker, by rank, from the middle of what it has of its main author. All speeches begin with the same salutation. */
 export async function sampledTexts(choice: PlannedPartition): Promise<string[]> {
   const dataset = await openDataset(choice.dataset)
-  const partition = await partitionOf(dataset, choice)
+  const partition = await planPartition(dataset, choice)
   const pieces = partition.pieces.map((own) =>
     own
       .toSorted((a, b) => b.count - a.count)

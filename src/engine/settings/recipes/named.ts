@@ -53,7 +53,7 @@ export const namedRecipes = {
   usual: { title: 'None: the model’s own', help: 'only what data set, model and algorithm bring', choices: {} },
   demo: {
     ...resnetJob,
-    title: 'Demo: ResNet20 on built-in images',
+    title: 'Demo on built-in images',
     help: 'the main job in about a minute, on built-in images, without a download',
     choices: {
       ...mainJob,

@@ -1,8 +1,9 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { copyEmptyDatabase, forgetEmptyDatabase } from './empty-database.ts'
 
 /** Executes one statement with values, or several without. Resolves with the rows of the last one. */
 // biome-ignore lint/suspicious/noExplicitAny: the type of a row depends on the statement
@@ -25,9 +26,11 @@ export class QueueError extends Error {
 export async function openEmbedded(folder: string): Promise<Database> {
   const release = await holdAlone(`${folder}.lock`)
   const { PGlite } = await import('@electric-sql/pglite')
+  if (!existsSync(folder)) await copyEmptyDatabase(folder)
   // A damaged database is replaced. It only contains the queue, which is filled again; results are in other files.
   const database = await PGlite.create(folder).catch(async () => {
     await rm(folder, { recursive: true, force: true })
+    await forgetEmptyDatabase()
     return PGlite.create(folder)
   })
   const queryOf =
