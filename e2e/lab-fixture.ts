@@ -1,4 +1,4 @@
-import { type BrowserContext, test as base, expect, type Page } from '@playwright/test'
+import { type BrowserContext, test as base, expect, type Page, type Worker } from '@playwright/test'
 import { type LabServer, startServer } from '../src/cli/server/server.ts'
 import { linkedTabs, openTabs as openLinkedTabs, stateOf } from '../src/cli/tabs/pages.ts'
 import type { AutomationState, LabAutomation } from '../src/cluster/index.ts'
@@ -110,15 +110,11 @@ export class Tab {
 
   /** Waits until this page's run is in a phase. If the run fails, the test fails with its message. */
   async waitForPhase(phase: string, timeoutMs = 300_000): Promise<void> {
-    await expect
-      .poll(
-        async () => {
-          const { run } = await this.state()
-          return run?.phase === 'failed' ? `failed: ${run.message}` : run?.phase
-        },
-        { timeout: timeoutMs, intervals: [250] },
-      )
-      .toBe(phase)
+    const describePhase = async () => {
+      const { run } = await this.state()
+      return run?.phase === 'failed' ? `failed: ${run.message}` : run?.phase
+    }
+    await expect.poll(describePhase, { timeout: timeoutMs, intervals: [250] }).toBe(phase)
   }
 
   async waitForStep(step: number, timeoutMs = 300_000): Promise<void> {
@@ -217,4 +213,9 @@ export { expect }
 export async function openMoreExports(page: Page, name = 'Export'): Promise<void> {
   await page.getByRole('button', { name, exact: true }).click()
   await page.getByRole('menuitem', { name: /^More/ }).click()
+}
+
+/** `auto` only considers hardware adapters, so this makes the software adapter look like one to a training worker. */
+export async function passOffAsHardware(worker: Worker): Promise<void> {
+  await worker.evaluate(() => void Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false }))
 }

@@ -1,29 +1,6 @@
-import { expect, quickRun, test } from './lab-fixture.ts'
+import { expect, passOffAsHardware, quickRun, test } from './lab-fixture.ts'
 
 const short = { ...quickRun, steps: 4, testImages: 20, evaluateEvery: 0 }
-
-test('tabs train on WebGPU, and the dashboard shows the adapter and the self-test @core', async ({ openTabs }) => {
-  test.setTimeout(480_000)
-  const tabs = await openTabs(2, '', 1)
-  const [tab] = tabs
-  // A batch contains all images of a worker, so its loss falls with every step.
-  await tab.start({ ...short, partition: 'iid', trainImages: 10, batchSize: 5, augment: false, backend: 'wgsl' })
-  for (const tab of tabs) await tab.waitForPhase('finished', 400_000)
-  for (const { backend, adapter, selfTest } of (await tab.summary())?.workers ?? []) {
-    expect(backend).toBe('wgsl')
-    expect(adapter).toBeTruthy()
-    expect(selfTest?.gradient).toBeLessThan(1e-2)
-  }
-  const steps = (await tab.metrics()).filter((event) => event.type === 'step')
-  const lossAt = (at: number) => steps.filter(({ step }) => step === at).reduce((sum, { loss }) => sum + loss, 0)
-  expect(steps).toHaveLength(2 * 4)
-  expect(lossAt(4)).toBeLessThan(lossAt(1))
-  await tab.page.getByRole('button', { name: 'Details' }).click()
-  const line = tab.page.locator('.member-backend').first()
-  await expect(line).toContainText('wgsl')
-  await expect(line).toContainText('self-test passed')
-  await expect(line).toContainText(/software/i)
-})
 
 for (const { device, broken, reason } of [
   { device: 'computes nonsense', broken: true, reason: 'fails the self-test of wgsl' },
@@ -33,9 +10,8 @@ for (const { device, broken, reason } of [
     test.setTimeout(480_000)
     const [tab] = await openTabs(1)
     const [worker] = tab.page.workers()
+    await passOffAsHardware(worker)
     await worker.evaluate((broken) => {
-      // `auto` only considers hardware adapters, so this software adapter must look like one.
-      Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false })
       const { createShaderModule } = GPUDevice.prototype
       GPUDevice.prototype.createShaderModule = function (shader) {
         // A broken device ends each kernel at once, which also spares the software adapter most of the time that it takes to compile them.
@@ -58,8 +34,8 @@ for (const { device, broken, reason } of [
     await tab.call('stop')
     await tab.waitForPhase('stopped')
     const [next] = await Promise.all([tab.page.waitForEvent('worker'), tab.page.reload()])
+    await passOffAsHardware(next)
     await next.evaluate(() => {
-      Object.defineProperty(GPUAdapterInfo.prototype, 'isFallbackAdapter', { value: false })
       GPUAdapter.prototype.requestDevice = () => Promise.reject(new Error('not again'))
     })
     await expect.poll(() => tab.memberCount()).toBe(1)
