@@ -27,6 +27,8 @@ export default defineConfig({
         '--use-fake-device-for-media-stream',
       ],
     },
+    // Animations take the CPU from the tabs that train. newcomer.spec.ts and pull.spec.ts have them.
+    contextOptions: { reducedMotion: 'reduce' },
     screenshot: 'only-on-failure',
     trace: 'off',
   },

@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs'
 import { playwright } from '@vitest/browser-playwright'
+import { globSync } from 'tinyglobby'
 import { defineConfig } from 'vitest/config'
 import { chromiumFlags, findChromium } from './scripts/chromium.mjs'
 import { placeFor } from './scripts/places.mjs'
@@ -7,8 +9,9 @@ import { workerPackages } from './vite.config.ts'
 
 const reactPackages = ['react', 'react/jsx-dev-runtime', 'react-dom/client', 'react-error-boundary', 'zustand', 'zustand/react/shallow']
 const seedProperties = 'scripts/test/seed-properties.mjs'
-/** The files that the chosen suite leaves out (scripts/test/suites.mjs). */
-const leftOut = process.env.TABSWARM_TESTS_WITHOUT?.split(' ').filter(Boolean) ?? []
+const isLongFile = (file: string) => /^\/\/ @module-tag long$/m.test(readFileSync(file, 'utf8'))
+/** Vitest would load these files only to find that `npm test` wants none of their tests. */
+const leftOut = process.env.TABSWARM_TEST_LENGTH === 'short' ? globSync('{src,scripts}/**/*.test.*{s,sx}').filter(isLongFile) : []
 const usualCache = 'node_modules/.vite'
 /** The longest tests take seconds, but a hundred times as long on a machine that is busy with others. */
 const TEST_TIMEOUT_MS = 600_000
@@ -32,6 +35,7 @@ export default defineConfig({
   publicDir: false,
   cacheDir: canWrite(usualCache) ? usualCache : placeFor('.cache/vite'),
   test: {
+    tags: [{ name: 'long', description: 'Takes seconds, so only `npm run test:full` runs it.' }],
     // Vitest reads this only here. By default it gives a page a minute to load.
     browser: { connectTimeout: TEST_TIMEOUT_MS },
     // By default, what a test waits for has a second to happen.

@@ -8,7 +8,7 @@ import { expect, test } from './lab-fixture.ts'
 
 test.use({ viewport: { width: 1440, height: 900 } })
 
-const small = '?simulated=true&workers=2&steps=20&evaluateEvery=10&batchSize=8&trainImages=400&testImages=50&backend=simd&v=8'
+const small = '?simulated=true&workers=2&steps=20&evaluateEvery=10&batchSize=2&trainImages=100&testImages=20&backend=simd&v=8'
 const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true })
 const view = (page: Page, name: string) => page.getByRole('tab', { name }).click()
 const field = (page: Page, name: string) => page.getByRole('textbox', { name, exact: true })

@@ -35,7 +35,7 @@ async function copyCore(core: string): Promise<void> {
 const node = async (cwd: string, ...args: string[]) =>
   (await promisify(execFile)(process.execPath, args, { cwd }).catch((error) => Promise.reject(new Error(`${error}${error.stdout}`)))).stdout
 
-test('without src/extras, page and command compile, and four tabs train ResNet20 to the hash of the whole lab @slow', async ({ page }) => {
+test('without src/extras, page and command compile, and four tabs train ResNet20 to the hash of the whole lab', async ({ page }) => {
   const core = await mkdtemp(path.join(tmpdir(), 'tabswarm-core-'))
   try {
     await copyCore(core)
@@ -44,13 +44,13 @@ test('without src/extras, page and command compile, and four tabs train ResNet20
     expect([/^ +simulate/m.test(help), /^ +sweep/m.test(help)]).toEqual([true, false])
 
     const flags =
-      '--workers 4 --dataset shapes10 --model resnet20-bn --algorithm gt-dsum --alpha 0.1 --backend simd --steps 8 --batch-size 4'
+      '--workers 4 --dataset shapes10 --model resnet20-bn --algorithm gt-dsum --alpha 0.1 --backend simd --steps 8 --batch-size 2 --evaluate-every 0'
     const small = '--train-images 200 --test-images 20 --calibration-images 8 --json'
-    const train = async (lab: string) =>
-      JSON.parse(await node(lab, 'scripts/lab.mjs', 'run', ...`${flags} ${small}`.split(' '), '--out', test.info().outputPath('runs')))
-    const [alone, whole] = [await train(core), await train(root)]
-    expect(whole).toMatchObject({ status: 'finished', simulated: false, parametersSha256: expect.stringMatching(/^[0-9a-f]{64}$/) })
-    expect(alone).toMatchObject({ status: 'finished', config: whole.config, parametersSha256: whole.parametersSha256 })
+    const train = async (lab: string, command: string) =>
+      JSON.parse(await node(lab, 'scripts/lab.mjs', command, ...`${flags} ${small}`.split(' '), '--out', test.info().outputPath('runs')))
+    const [alone, whole] = [await train(core, 'run'), await train(root, 'simulate')]
+    expect(whole).toMatchObject({ status: 'finished', parametersSha256: expect.stringMatching(/^[0-9a-f]{64}$/) })
+    expect(alone).toMatchObject({ status: 'finished', simulated: false, config: whole.config, parametersSha256: whole.parametersSha256 })
     expect((await readdir(path.join(core, 'dist'))).filter((name) => name.endsWith('.html'))).toEqual(['index.html'])
 
     const server = await startServer({ built: path.join(core, 'dist') })

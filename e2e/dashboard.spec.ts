@@ -156,7 +156,7 @@ test('the main settings and the main view are in sight; plots share zoom and cur
 test('three clicks compare two algorithms with three seeds in real tabs; it survives a reload, and lab sweep gives the same table @slow', async ({
   openTabs,
 }) => {
-  const [first, second] = await openTabs(2)
+  const [first, second] = await openTabs(2, '', 1)
   const { page } = first
   await first.start({ ...quickRun, steps: 60, evaluateEvery: 20 })
   await first.waitForPhase('finished')

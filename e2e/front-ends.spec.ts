@@ -16,7 +16,7 @@ async function pick(page: Page, label: string, option: string | RegExp): Promise
   await page.getByRole('option', { name: option }).first().click()
 }
 
-test('the same choices are one configuration, one model and one note on all eight front ends @core', async ({ browser, server }) => {
+test('the same choices are one configuration, one model and one note on all eight front ends', async ({ browser, server }) => {
   const file = (name: string) => test.info().outputPath(name)
   const lab = async (...args: string[]) => JSON.parse((await runLab('simulate', ...args, '--json', '--out', file('runs'))).output)
   const flags = Object.entries(chosen).map(([name, value]) => `${asFlag(name)}=${value}`)

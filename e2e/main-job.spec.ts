@@ -1,5 +1,6 @@
 import type { Page } from '@playwright/test'
-import { parseRunConfig } from '../src/engine/index.ts'
+import { simulate } from '../src/cli/library.ts'
+import { type MetricEvent, parseRunConfig } from '../src/engine/index.ts'
 import { asFlag } from '../src/library/index.ts'
 import { hasCifar, runLab } from './command-line.ts'
 import { expect, Tab, test } from './lab-fixture.ts'
@@ -13,11 +14,31 @@ async function choose(page: Page, field: string, option: RegExp): Promise<void> 
   await page.getByRole('option', { name: option }).first().click()
 }
 
+async function simulateUntilEvaluated(settings: Parameters<typeof simulate>[0]) {
+  const events: MetricEvent[] = []
+  for await (const event of simulate(settings)) {
+    events.push(event as MetricEvent)
+    if (event.type === 'evaluation' && event.step > 0 && event.averagedAccuracy !== null)
+      return { events, accuracy: event.averagedAccuracy }
+  }
+  throw new Error('the run has ended without an evaluation')
+}
+
+/** The last of them comes after a round of gossip. */
+const COMPARED_STEPS = 6
+
+const listFirstLosses = (events: MetricEvent[]) =>
+  events
+    .flatMap((event) => (event.type === 'step' && event.step <= COMPARED_STEPS ? `${event.rank} ${event.step} ${event.loss}` : []))
+    .sort()
+
 for (const { model, option, tag = [] } of [
   { model: 'resnet20-gn', option: /^ResNet20 \(GroupNorm/ },
   { model: 'vit', option: /ViT/, tag: ['@slow'] },
 ])
-  test(`four tabs learn CIFAR-10 with ${model}, and nothing is set but data set and model`, { tag }, async ({ openTabs }) => {
+  test(`with nothing set but CIFAR-10 and ${model}, four tabs take the simulator’s steps, and the simulator learns`, { tag }, async ({
+    openTabs,
+  }) => {
     test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')
     test.setTimeout(30 * 60_000)
     expect((await runLab('datasets', 'cifar10')).code).toBe(0)
@@ -34,17 +55,18 @@ for (const { model, option, tag = [] } of [
     await page.getByText('Short', { exact: true }).click()
     await page.getByRole('button', { name: 'Start', exact: true }).click()
 
-    // The whole epoch takes minutes. With the rate of another model, the ViT diverged long before the first evaluation.
-    const evaluated = async () => (await first.summary())?.accuracy?.averaged ?? null
-    await first.waitForStep(config.evaluateEvery, 25 * 60_000)
-    await expect.poll(evaluated, { timeout: 240_000 }).not.toBeNull()
-    expect(await evaluated()).toBeGreaterThan(0.15)
+    await expect.poll(async () => listFirstLosses(await first.metrics()), { timeout: 300_000 }).toHaveLength(4 * COMPARED_STEPS)
     await first.call('stop')
     for (const tab of [first, ...others]) await tab.waitForPhase('stopped')
     expect((await first.summary())?.config).toMatchObject(config)
+
+    // The whole epoch takes minutes. With the rate of another model, the ViT diverges long before the first evaluation.
+    const simulated = await simulateUntilEvaluated({ dataset: 'cifar10', model, workers: 4, ownModelTests: 10 })
+    expect(listFirstLosses(await first.metrics())).toEqual(listFirstLosses(simulated.events))
+    expect(simulated.accuracy).toBeGreaterThan(0.15)
   })
 
-test('a tab that opens during the race trains with the first one after one click, and not with the race’s settings @core', async ({
+test('a tab that opens during the race trains with the first one after one click, and not with the race’s settings', async ({
   browser,
   server,
 }) => {

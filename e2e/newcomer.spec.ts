@@ -4,6 +4,8 @@ import type { Page, Request } from '@playwright/test'
 import { expectSameInNode } from './in-node.ts'
 import { entriesIn, expect, openMoreExports, quickRun, Tab, test } from './lab-fixture.ts'
 
+test.use({ contextOptions: { reducedMotion: 'no-preference' } })
+
 /** A run that learns something within seconds. */
 const query = new URLSearchParams({
   trainImages: '1000',
@@ -21,6 +23,7 @@ async function expectLight(loaded: Request[]): Promise<void> {
   const responses = await Promise.all(loaded.map((request) => request.response()))
   const bodies = await Promise.all(responses.map((response) => response?.body() ?? Buffer.of()))
   expect(loaded.filter((request) => request.resourceType() === 'script').length).toBeGreaterThan(1)
+  expect(loaded.filter((request) => request.url().includes('/assets/')).length).toBeLessThan(25)
   // TensorFlow.js is only loaded when somebody trains with it.
   expect(bodies.some((body) => body.includes('registerBackend'))).toBe(false)
   const bytes = bodies.reduce((sum, body) => sum + gzipSync(body).length, 0)

@@ -97,7 +97,7 @@ test('five tabs teach three things with ten photos each, behind the photo networ
 
 test('two tabs fine-tune with LoRA and personal heads as Node does, and export their models @slow', async ({ context, openTabs }, info) => {
   await ensureBackbone().catch((error) => test.skip(true, messageOf(error)))
-  const [tab] = await openTabs(2)
+  const [tab] = await openTabs(2, '', 1)
   const { page } = tab
   await tab.start({
     ...quickRun,

@@ -17,7 +17,7 @@ const example = path.join(root, 'examples/playwright.mjs')
 const isServed = (url: string) => fetch(url).then(Boolean, () => false)
 const isPng = (file: Buffer) => file.subarray(1, 4).toString() === 'PNG'
 
-test('the example trains, takes a screenshot and ends by itself, and the manual shows it as it is @core', async () => {
+test('the example trains, takes a screenshot and ends by itself, and the manual shows it as it is', async () => {
   const cwd = test.info().outputPath()
   await mkdir(cwd, { recursive: true })
   const { stdout } = await promisify(execFile)(process.execPath, [example], { cwd, timeout: 500_000 })

@@ -3,7 +3,7 @@ import { expect, Tab, test } from './lab-fixture.ts'
 
 // Does the screen show what gossip and gradient tracking do?
 
-test.use({ viewport: { width: 1440, height: 900 } })
+test.use({ viewport: { width: 1440, height: 900 }, contextOptions: { reducedMotion: 'no-preference' } })
 
 const job = {
   model: 'cnn-tiny',

@@ -47,7 +47,7 @@ it.each(Object.entries(resultFiles()))('%s has the results of the raw data: npx 
   expect(read(file)).toBe(text)
 })
 
-it('the appendix of the results is what lab report writes', async () => {
+it('the appendix of the results is what lab report writes', { tags: 'long' }, async () => {
   const { page } = reportOf(await sweepsIn(path.join(root, 'docs/results')), 'figures', false)
   expect(read('docs/results.md')).toContain(page)
 })
@@ -56,6 +56,7 @@ const tuned = ['GT-DSUM', 'PR-SGD-Momentum', 'GMC', 'GMC+', 'QG-GUTm', 'FedAvg (
 
 it.each([...tuned.map((title) => ['resnet20-bn', title]), ...['D-SUM', ...tuned].map((title) => ['vit', title])])(
   '%s with %s has by default what the manual’s table has tuned',
+  { tags: 'long' },
   (model, title) => {
     const { dataset, algorithm, learningRate, freezeBatchNorm, calibrationImages } = rowsOf(model).find(({ name }) => name === title).config
     expect(parseRunConfig({ dataset, model, algorithm })).toMatchObject({ learningRate, freezeBatchNorm, calibrationImages })

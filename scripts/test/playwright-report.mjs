@@ -1,33 +1,16 @@
-// Tells scripts/test.mjs how a run of Playwright ended: `{ passed, skipped, problems }`, written to the file named in TABSWARM_TEST_REPORT.
-import { writeFileSync } from 'node:fs'
+// A reporter for Playwright, which writes the results that scripts/test.mjs reads.
+import { appendResult, createFailure } from './results.mjs'
 
 export default class PlaywrightReport {
-  errors = []
-
-  onBegin(_config, suite) {
-    this.suite = suite
+  /** Each attempt is reported, so a test that passes only the second time has failed. */
+  onTestEnd(test, { status, duration, error }) {
+    const [_root, _project, ...titles] = test.titlePath()
+    const result = { name: `e2e/${titles.join(': ')}`, seconds: duration / 1000 }
+    if (status === 'passed' || status === 'skipped') appendResult({ ...result, state: status })
+    else appendResult({ ...result, state: 'failed', message: error?.message ?? status })
   }
 
-  onError(error) {
-    this.errors.push(error)
+  onError({ message }) {
+    appendResult(createFailure('outside of tests', message))
   }
-
-  onEnd() {
-    writeFileSync(process.env.TABSWARM_TEST_REPORT, JSON.stringify(summarize(this.suite?.allTests() ?? [], this.errors)))
-  }
-}
-
-/** A test that passed only after a failure is a problem, too. */
-export function summarize(tests, errorsOutside) {
-  const report = { passed: 0, skipped: 0, problems: errorsOutside.map((error) => `outside of tests: ${error.message}`) }
-  for (const test of tests) {
-    const outcome = test.outcome()
-    if (outcome === 'expected') report.passed++
-    else if (outcome === 'skipped') report.skipped++
-    else
-      report.problems.push(
-        `${test.titlePath().filter(Boolean).join(' > ')}: ${test.results.find(({ error }) => error)?.error.message ?? outcome}`,
-      )
-  }
-  return report
 }

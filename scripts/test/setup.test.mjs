@@ -88,7 +88,7 @@ it('renames on Windows when the virus scanner has let go', async () => {
 describe('a lock', () => {
   const lockFile = () => path.join(folder, 'download.lock')
 
-  it('does not expire while its holder lives', async () => {
+  it('does not expire while its holder lives', { tags: 'long' }, async () => {
     const order = []
     let waits = 0
     const hold = async () => {

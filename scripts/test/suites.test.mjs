@@ -1,26 +1,31 @@
-import { existsSync } from 'node:fs'
 import { expect, it } from 'vitest'
-import { suites } from './suites.mjs'
+import { listBatches } from './stages.mjs'
+import { chooseSuite } from './suites.mjs'
 
-it('every file that `npm test` leaves out exists, and the full suite leaves out nothing', () => {
-  expect(suites.core.without.filter((file) => !existsSync(new URL(`../../${file}`, import.meta.url)))).toEqual([])
-  expect(suites.full).toMatchObject({ without: [], groups: suites.core.groups })
-  expect(Object.keys(suites.full)).toEqual(['groups', 'without', 'announced'])
+/** Each stage that these flags run, with its filter. */
+function listFilteredStages(...flags) {
+  const stages = listBatches(chooseSuite(flags)).flat()
+  return stages.map(({ id, command }) => [id, ...command.filter((word) => /^--(tags|grep)/.test(word))].join(' '))
+}
+
+it('the full suite runs every stage without a filter', () => {
+  expect(listFilteredStages('--full')).toEqual(['node', 'browser', 'e2e', 'lint', 'types', 'imports'])
 })
 
-it('the rest is everything that `npm test` leaves out', () => {
-  expect(suites.rest.unitFilter).toEqual(expect.arrayContaining(suites.core.without))
-  expect(suites.rest.unitFilter.filter((file) => !existsSync(new URL(`../../${file}`, import.meta.url)))).toEqual([])
-  expect([suites.core.e2eFilter, suites.rest.e2eFilter]).toEqual([
-    ['--grep', '@core'],
-    ['--grep-invert', '@core'],
-  ])
+it('the rest is what `npm test` leaves out, and each of its tests is either medium or slow', () => {
+  const rest = listFilteredStages('--full', '--rest')
+  expect(listFilteredStages().slice(0, 3)).toEqual(['node --tags-filter=!long', 'browser --tags-filter=!long', 'e2e --grep=@core'])
+  expect(rest).toEqual(['node --tags-filter=long', 'browser --tags-filter=long', 'e2e --grep-invert=@core'])
+  expect(listFilteredStages('--full', '--medium')).toEqual(rest.with(2, 'e2e --grep-invert=@core|@slow'))
+  expect(listFilteredStages('--full', '--slow')).toEqual(['e2e --grep=@slow'])
 })
 
-it('each test of the rest is either medium or slow', () => {
-  const { rest, medium, slow } = suites
-  expect([...medium.unitFilter, ...slow.unitFilter].sort()).toEqual([...new Set(rest.unitFilter)].sort())
-  const chooses = ([flag, pattern], title) => new RegExp(pattern).test(title) === (flag === '--grep')
-  const suitesOf = (title) => ['core', 'medium', 'slow'].filter((name) => chooses(suites[name].e2eFilter, title))
-  expect(['trains @core', 'trains', 'trains @slow'].map(suitesOf)).toEqual([['core'], ['medium'], ['slow']])
+it.each([
+  ['--only gpu', '--only got "gpu"; allowed: checks, node, browser, e2e'],
+  ['--slow', 'got --slow alone; allowed: with --full'],
+  ['--full --rest --slow', 'got --rest and --slow; allowed: one of them'],
+  ['--quick --full', 'got --quick and --full'],
+  ['--fast', /--fast.*allowed: --only/],
+])('refuses %s', (flags, message) => {
+  expect(() => chooseSuite(flags.split(' '))).toThrow(message)
 })

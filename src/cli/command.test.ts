@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { execFileSync } from 'node:child_process'
 import { Command } from 'commander'
 import fc from 'fast-check'

@@ -14,7 +14,7 @@ it.each([
   expect(() => refuseCopiedSigns(['simulate', '--learning-rate', '–5', '-h', arg])).toThrow(message)
 })
 
-it('ends at once when nobody reads what it says, as after `2>&1 | head -1`', async () => {
+it('ends at once when nobody reads what it says, as after `2>&1 | head -1`', { tags: 'long' }, async () => {
   const flags = '--workers 1 --steps 100000 --train-images 10 --test-images 10 --batch-size 1 --threads 1'
   const lab = spawn(process.execPath, [labScript, 'simulate', ...flags.split(' '), '--out', tmpdir()], {
     stdio: ['ignore', 'pipe', 'pipe'],

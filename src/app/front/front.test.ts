@@ -10,7 +10,7 @@ const races: readonly ({ alpha: number } & Race)[] = recorded
 const labels = Array.from({ length: 12 }, (_, i) => ({ url: '', label: i % 10 }))
 
 describe('the recorded races', () => {
-  it('are those that Start trains: after the first steps, the models say the same', async () => {
+  it('are those that Start trains: after the first steps, the models say the same', { tags: 'long' }, async () => {
     const { alpha, together } = races[3]
     const first = together[0]
     const takes: string[] = []

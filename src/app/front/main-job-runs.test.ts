@@ -21,7 +21,7 @@ function listDifferences(before: RunConfig, after: RunConfig): string[] {
 }
 
 describe.each(choices)('$recipe with $algorithm on $dataset', (choice) => {
-  it.each([2, 16])('can start in %i tabs, and leads on to the full run and to its controls', (workers) => {
+  it.each([2, 16])('can start in %i tabs, and leads on to the full run and to its controls', { tags: 'long' }, (workers) => {
     const short = configOf(choice, workers)
     expect(short).toMatchObject({ dataset: choice.dataset, algorithm: { id: choice.algorithm }, workers })
     const [full, iid, untracked] = suggestNextRuns(short, draftMainJob(choice).recipe).map(({ draft }) => plannedIn(draft))

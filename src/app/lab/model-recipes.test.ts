@@ -67,7 +67,7 @@ const someSettings = fc.record(
   { requiredKeys: ['version', 'model'] },
 )
 
-it('the form, its link and the library agree on every run', () => {
+it('the form, its link and the library agree on every run', { tags: 'long' }, () => {
   fc.assert(
     fc.property(someSettings, (settings) => {
       const { config } = resolveStored(settings)
@@ -79,14 +79,18 @@ it('the form, its link and the library agree on every run', () => {
   )
 })
 
-it.each(recipeNames)('the recipe %s replaces what it chooses itself, goes into the link, and is taken back whole', (recipe) => {
-  const draft = clicked({ seed: '7', ...(recipe !== 'usual' && { model: 'cnn', 'algorithm.id': 'd-sum' }) }, ['recipe', recipe])
-  expect(configOf(draft)).toEqual(resolve({ recipe, seed: 7 }).config)
-  expect(parseUrl(linkTo(draft))).toMatchObject({ draft, problems: [], notes: [] })
-  expect(clicked(draft, ['algorithm.id', 'fedavg'], ['recipe', 'usual'])).toEqual({ seed: '7', 'algorithm.id': 'fedavg' })
-  expect(configOf(clicked(draft, ['dataset', 'cifar100']))?.model).toBe(configOf(draft)?.model)
-  expect(configOf(clicked(draft, ['dataset', 'speeches']))?.model).toBe('gpt-tiny')
-})
+it.each(recipeNames)(
+  'the recipe %s replaces what it chooses itself, goes into the link, and is taken back whole',
+  { tags: 'long' },
+  (recipe) => {
+    const draft = clicked({ seed: '7', ...(recipe !== 'usual' && { model: 'cnn', 'algorithm.id': 'd-sum' }) }, ['recipe', recipe])
+    expect(configOf(draft)).toEqual(resolve({ recipe, seed: 7 }).config)
+    expect(parseUrl(linkTo(draft))).toMatchObject({ draft, problems: [], notes: [] })
+    expect(clicked(draft, ['algorithm.id', 'fedavg'], ['recipe', 'usual'])).toEqual({ seed: '7', 'algorithm.id': 'fedavg' })
+    expect(configOf(clicked(draft, ['dataset', 'cifar100']))?.model).toBe(configOf(draft)?.model)
+    expect(configOf(clicked(draft, ['dataset', 'speeches']))?.model).toBe('gpt-tiny')
+  },
+)
 
 it('a named recipe is a full run, and a tenth of it a short one', () => {
   const full = { recipe: 'cifar10-vit' }

@@ -127,7 +127,7 @@ describe('parseUrl', () => {
       })
   })
 
-  it('never throws and always leaves a valid draft, whatever stands in the address', () => {
+  it('never throws and always leaves a valid draft, whatever stands in the address', { tags: 'long' }, () => {
     const key = fc.oneof(
       fc.string(),
       fc.constantFrom('alpha', 'steps', 'algorithm.id', 'algorithm.beta', 'augment', 'peer', 'v', '__proto__', 'algorithm'),
@@ -159,7 +159,7 @@ describe('writeUrl', () => {
     expect(writeUrl(base, { ...state, simulated: true }).search).toBe(`?topology=star&workers=7&simulated=true&v=3`)
   })
 
-  it('is read back as it was written', () => {
+  it('is read back as it was written', { tags: 'long' }, () => {
     const draft = fc.record({
       dataset: fc.constantFrom(...datasetNames),
       topology: fc.constantFrom(...topologyNames),

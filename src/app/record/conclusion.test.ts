@@ -89,7 +89,7 @@ it('sees no difference where there may be none', () => {
   )
 })
 
-it('says what fewer bytes cost, and what more bytes buy', () => {
+it('says what fewer bytes cost, and what more bytes buy', { tags: 'long' }, () => {
   const local = (localSteps: number) => ({ algorithm: { id: 'd-sum', localSteps } })
   expect(conclusion(ended(local(10), { ...four(0.7), megabytes: 1 }), [kept(local(1), 0.95, { megabytes: 10 })])).toMatch(
     /^With 10 local steps instead of 1, you lost 25 points, for a tenth of the bytes:/,

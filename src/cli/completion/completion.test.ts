@@ -81,7 +81,7 @@ describe.skipIf(!isThere('bash'))('in bash', () => {
     [['sweep', 'a'], ['a case.json']],
     [['sweep', 'w'], ['work']],
     [['simulate', '--out', 'lab.b'], ['lab.bash']],
-  ])('%j: %j', (words, candidates) => {
+  ])('%j: %j', { tags: 'long' }, (words, candidates) => {
     expect(offered(...words)).toEqual(candidates)
   })
 

@@ -101,7 +101,7 @@ describe('a download', () => {
     return prepareDataset(format, { root, source: null, downloadsRoot: path.join(folder, 'downloads'), ...options })
   }
 
-  it('has the same images from both sources, and workers can tell the copies apart', async () => {
+  it('has the same images from both sources, and workers can tell the copies apart', { tags: 'long' }, async () => {
     const config = parseRunConfig({ dataset: 'cifar10', workers: 2, partition: 'iid', trainImages: 50, testImages: 10, batchSize: 2 })
     const load = () => datasetLoader({ openDataset: (name) => openFileDataset(root, name) })({ config, worker: 0 })
     await download()

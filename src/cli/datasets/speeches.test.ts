@@ -41,7 +41,7 @@ describe.skipIf(!areThere)('the speeches', () => {
     expect(passages[2 * PASSAGE_BYTES]).toBe(passages[2 * PASSAGE_BYTES - 1])
   })
 
-  it('are printable ASCII and ends of lines', async () => {
+  it('are printable ASCII and ends of lines', { tags: 'long' }, async () => {
     const total = dataset.manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)
     expect(total).toBeGreaterThan(20_000)
     // One of each token is enough: what is no ASCII is made of tokens that nothing else needs.
@@ -50,7 +50,7 @@ describe.skipIf(!areThere)('the speeches', () => {
     expect(/[^\n -~]/.exec(textOf(Uint8Array.from(tokens)))).toBeNull()
   })
 
-  it('have test passages of everybody, which are not learned from', async () => {
+  it('have test passages of everybody, which are not learned from', { tags: 'long' }, async () => {
     const labels = await dataset.testLabels()
     expect(new Set(labels.subarray(0, 43)).size).toBe(43)
     const total = dataset.manifest.trainClassCounts.reduce((sum, count) => sum + count, 0)

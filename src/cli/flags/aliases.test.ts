@@ -49,7 +49,7 @@ const pairs = [
 ] satisfies StrictSettings[][]
 
 describe.each(Object.entries(readers))('in %s', (_, read) => {
-  it.each<Written[]>(pairs)('%j means what its older names do', async (standard, older) => {
+  it.each<Written[]>(pairs)('%j means what its older names do', { tags: 'long' }, async (standard, older) => {
     expect(await read(standard)).toEqual(await read(older))
     expect(await read(standard)).toMatchObject(older)
   })
@@ -107,7 +107,7 @@ it.each([
   ['attacks --aggregators krum', 'attacks --defences krum', { defences: ['krum'] }],
   ['attacks --attacks nan,label-flip', 'attacks --attacks nan,wrong-labels', { attacks: ['nan', 'wrong-labels'] }],
   ['datasets backbone', 'datasets photo-network', { 0: 'photo-network' }],
-])('lab %s is lab %s', (standard, older, meant) => {
+])('lab %s is lab %s', { tags: 'long' }, (standard, older, meant) => {
   for (const line of [standard, older]) {
     const [program, action] = [labProgram(commandExtras), vi.fn()]
     for (const command of program.commands) command.exitOverride().action(() => action({ ...command.processedArgs, ...command.opts() }))

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { readFile } from 'node:fs/promises'
 import { describe, expect, it } from 'vitest'
 import { readSafetensors, trainedIn, workersFrom, writeSafetensors } from '../../cluster/index.ts'

@@ -247,7 +247,7 @@ describe('results on disk', () => {
     )
   })
 
-  it('of 300,000 steps need no more memory than those of a few', async () => {
+  it('of 300,000 steps need no more memory than those of a few', { tags: 'long' }, async () => {
     const place = path.join(root, 'long')
     await makeResultsFolder(place)
     const program = path.join(import.meta.dirname, 'long-run.fixture.ts')

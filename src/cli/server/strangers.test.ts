@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { request } from 'node:http'

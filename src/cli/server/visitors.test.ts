@@ -34,7 +34,7 @@ it('keeps a room to itself while one of its tabs wants no company, and forgets t
   expect(visitors.take(newcomer, 100_000)).toBeNull()
 })
 
-it('remembers no more tabs than the server has places', () => {
+it('remembers no more tabs than the server has places', { tags: 'long' }, () => {
   const visitors = new Visitors()
   for (let i = 0; i < 3 * MAX_CLIENTS; i++) visitors.take(tabOf(String(i), 'lobby', 'waiting'), 0)
   expect(visitors.take(newcomer, 0)?.people).toBe(MAX_CLIENTS - 1)

@@ -54,7 +54,7 @@ it('finds the files that a pattern means, which Windows leaves to programs', asy
   expect(() => parsed(path.join(photos, '*.gif'))).toThrow('has such a name')
 })
 
-it('finds files in the folder where the user calls npm, and still writes results to the project', async () => {
+it('finds files in the folder where the user calls npm, and still writes results to the project', { tags: 'long' }, async () => {
   const model = path.join(projectFolder, 'src/cluster/model-files/cifar10-cnn.safetensors')
   await cp(model, path.join(folder, 'model.safetensors'))
   const lab = (args: string[], env: NodeJS.ProcessEnv) =>

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { execFile } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -26,7 +28,7 @@ it('is used on x86 with a tested Node, unless it is turned off', () => {
 it.each(['resnet20-gn', 'resnet20-evonorm', 'fast-bn', 'vit', 'cnn-niid', 'vit --backend int16'])('changes no bit of %s', async (model) => {
   const out = await mkdtemp(path.join(tmpdir(), 'tabswarm-wide-'))
   onTestFinished(() => rm(out, { recursive: true }))
-  const flags = `--backend simd --model ${model} --workers 2 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
+  const flags = `--backend simd --model ${model} --workers 2 --threads 1 --steps 2 --batch-size 9 --train-images 100 --test-images 10 --json`
   const trained = async (TABSWARM_WIDE_VECTORS: string) => {
     const env = { ...process.env, TABSWARM_WIDE_VECTORS, TABSWARM_WIDE_KERNELS: TABSWARM_WIDE_VECTORS }
     const { stdout } = await promisify(execFile)(process.execPath, [labScript, 'simulate', ...flags.split(' '), '--out', out], { env })

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { beforeAll, expect, it, vi } from 'vitest'
 import { type SimulationResult, simulate } from '../../cluster/index.ts'
 import { withEvents } from '../../cluster/results/events.fixture.ts'

@@ -18,7 +18,7 @@ async function printedBy(code: string): Promise<string> {
   return stdout.trim()
 }
 
-it('lets a program end whose channel has never opened', async () => {
+it('lets a program end whose channel has never opened', { tags: 'long' }, async () => {
   const printed = await printedBy(`
     const connection = new RTCPeerConnection()
     connection.createDataChannel('unanswered').onclose = () => console.log('closed')
@@ -43,7 +43,7 @@ it('tells its addresses only when it has the answer, and then connects', async (
   expect(told).toHaveBeenCalled()
 })
 
-it('uses the servers that it is given, but none for the test with which PeerJS loads', async () => {
+it('uses the servers that it is given, but none for the test with which PeerJS loads', { tags: 'long' }, async () => {
   const printed = await printedBy(`
     const servers = []
     globalThis.RTCPeerConnection = class extends RTCPeerConnection {

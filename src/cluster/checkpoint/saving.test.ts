@@ -84,7 +84,18 @@ it.each<RunConfigInput>([
     mirroring: 'alternate',
   },
   { algorithm: { id: 'd-psgd' }, workers: 3, attack: 'nan', attackers: 1, defence: 'median' },
-])('a run that was saved goes on elsewhere, and ends the same: %j', async (input) => {
+])('a run that was saved goes on elsewhere, and ends the same: %j', { tags: 'long' }, expectSameAfterSaving)
+
+it.each(['gt-muon', 'gt-dsum', 'gmc'])('%s with 4 bits continues from the middle of an epoch, and ends the same', (id) =>
+  expectSameAfterSaving({
+    algorithm: id === 'gt-dsum' ? { id, localSteps: 3 } : { id },
+    compressUpdates: id !== 'gmc',
+    valueBits: 4,
+    batchSize: 2,
+  }),
+)
+
+async function expectSameAfterSaving(input: RunConfigInput): Promise<void> {
   let saved: WorkerState[] = []
   const whole = await train(input, undefined, {
     step: 3,
@@ -96,4 +107,4 @@ it.each<RunConfigInput>([
   const rest = await train(input, await filed(saved, input))
   expect(rest).toEqual(whole.filter((event) => event.type === 'finished' || event.step > 3))
   expect(rest.find((event) => event.type === 'finished')?.parametersSha256).toMatch(/^[0-9a-f]{64}$/)
-})
+}

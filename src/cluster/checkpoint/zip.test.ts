@@ -50,7 +50,7 @@ it('writes large files as other programs read them', async () => {
   expect(Object.entries(unzipSync(file))).toEqual(entries)
 })
 
-it('has room for more than 65,535 entries', async () => {
+it('has room for more than 65,535 entries', { tags: 'long' }, async () => {
   const many = Array.from({ length: 70_000 }, (_, i): Entries[number] => [String(i), Uint8Array.of(i)])
   const directory = await readDirectory(written(many))
   expect(directory.size).toBe(70_000)

@@ -1,3 +1,4 @@
+// @module-tag long
 /* A whole class on a slow network. Its workers compute nothing, but exchange real frames, so a run only goes on while the class is together. */
 
 import { expect, it } from 'vitest'

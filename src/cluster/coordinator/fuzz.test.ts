@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import type { Room } from '../../p2p/index.ts'
 import type { Forger } from '../../p2p/room/room-world.fixture.ts'

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it } from 'vitest'
 import type { MetricEvent } from '../../engine/index.ts'
 import type { Room } from '../../p2p/index.ts'

@@ -112,8 +112,8 @@ it.each([206, 416])('fetches whole files from a host that cuts ranges from the g
 it('does not remember a whole file that failed', async () => {
   const set = await prepared()
   let requests = 0
-  const dataset = await openFetchDataset(await serveSet(set, (all) => ({ status: ++requests === 2 ? 503 : 200, body: all })), 'cifar10')
-  await expect(dataset.trainImages(0, 1)).rejects.toThrow(/train\.bin: HTTP 503/)
+  const dataset = await openFetchDataset(await serveSet(set, (all) => ({ status: ++requests === 2 ? 403 : 200, body: all })), 'cifar10')
+  await expect(dataset.trainImages(0, 1)).rejects.toThrow(/train\.bin: HTTP 403/)
   expect(await dataset.trainImages(0, 1)).toEqual(set.files['train.bin'].slice(0, IMAGE_BYTES))
 })
 

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { zipSync } from 'fflate'
 import { afterEach, expect, it, vi } from 'vitest'
 import { IMAGE_BYTES, officialArchive } from '../../engine/data/sets/cifar.fixture.ts'
@@ -15,10 +17,10 @@ afterEach(async () => {
   await root.removeEntry('tabswarm-datasets', { recursive: true }).catch(() => {})
 })
 
-/** Creates an archive with all 60,000 records, nearly all of them black, so that it has full size when unpacked but is small. */
+/** Creates an archive with all 60,000 records, nearly all of them gray, so that it has full size when unpacked but is small. */
 async function fullSizeArchive(fileName: string): Promise<File> {
   const files = [...cifar10.trainFiles, ...cifar10.testFiles].map((name, file) => {
-    const bytes = new Uint8Array(cifar10.recordsPerTrainFile * recordBytesOf(cifar10))
+    const bytes = new Uint8Array(cifar10.recordsPerTrainFile * recordBytesOf(cifar10)).fill(50)
     for (let record = 0; record < cifar10.recordsPerTrainFile; record++) bytes[record * recordBytesOf(cifar10)] = (record + file) % 10
     bytes[1] = 100 + file
     return { name, bytes }

@@ -15,12 +15,12 @@ export interface Faults {
   isCompatibility?: boolean
 }
 
-/** Lasts until the test ends. */
-export async function watchDriver(faults: Faults = {}) {
+/** @param atEnd registers the clean-up; by default for the end of the test */
+export async function watchDriver(faults: Faults = {}, atEnd: (cleanUp: () => void) => void = onTestFinished) {
   const seen = { devices: [] as GPUDevice[], readBacks: 0, readBytes: 0, hangs: false }
   const gpu = (await findGpu()) as GPU
   const { requestAdapter } = gpu
-  onTestFinished(() => {
+  atEnd(() => {
     gpu.requestAdapter = requestAdapter
     for (const device of seen.devices) device.destroy()
   })

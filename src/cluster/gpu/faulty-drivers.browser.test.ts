@@ -1,3 +1,4 @@
+// @module-tag long
 /* Whatever a driver does wrong, `auto` ends in a correct run, and says what happened. The software adapter is passed off as a fast GPU. */
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { chooseBackend, openBackend, type RunConfigInput, workloadOf } from '../../engine/index.ts'
 import { expectAsOnCpu, smallRun, trained, withBatchNorm } from './small-run.fixture.ts'

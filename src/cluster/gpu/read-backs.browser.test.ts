@@ -1,6 +1,7 @@
+// @module-tag long
 /* Counts how often a training step waits for the GPU, and checks that rounds on the GPU give the models and the bytes of rounds through the host. */
 
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, type RunConfigInput } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'
 import { datasetLoader } from '../datasets/dataset-loader.ts'
@@ -16,7 +17,9 @@ afterEach(() => void vi.useRealTimers())
 const STEPS = 4
 /** Five sketches of each of six workers. */
 const SKETCH_BYTES = 6 * 5 * 128 * 4
-const open = async (name: 'wgsl' | 'simd') => openBackend(await chooseBackend(name))
+// All tests share a device, so that each shader is compiled once.
+const driver = await watchDriver({}, afterAll)
+const backends = { wgsl: await openBackend(await chooseBackend('wgsl')), simd: await openBackend(await chooseBackend('simd')) }
 const everyStep = { id: 'd-sum', localSteps: 1 } as const
 
 const dense: Record<string, RunConfigInput> = {
@@ -46,7 +49,6 @@ const configOf = (settings: RunConfigInput) => smallRun({ ...(!settings.model &&
 
 /** Returns what a step reads back, after the first two. @param create prepares workers that tell when the counted ones pause */
 async function perStep(create: (onPaused: () => void) => Promise<Training[]>) {
-  const driver = await watchDriver()
   const counts: (typeof driver)[] = []
   const workers = await create(() => {
     counts.push({ ...driver })
@@ -69,7 +71,7 @@ describe('six simulated workers', () => {
       await createSimulation({
         run: 'counted',
         config: configOf({ ...settings, steps: STEPS + 3 }),
-        backend: await open('wgsl'),
+        backend: backends.wgsl,
         onPaused,
       }),
     ])
@@ -103,7 +105,7 @@ it.each([...Object.keys(dense), 'GMC with top-k', 'GT-Muon with 4 bits'])('a tab
   const { readBacks } = await perStep((onPaused) =>
     Promise.all(
       members.map(async (self) =>
-        createRunWorker({ ...common, self, transport: network.transport(self), backend: await open(self), onPaused }),
+        createRunWorker({ ...common, self, transport: network.transport(self), backend: backends[self], onPaused }),
       ),
     ),
   )
@@ -126,9 +128,8 @@ const compared: Record<string, RunConfigInput> = {
 }
 
 it.each(Object.keys(compared))('a simulation on the GPU gives the model and the bytes of the CPU: %s', async (name) => {
-  await watchDriver()
   const config = configOf(compared[name])
-  const found = await trained(config, await open('wgsl'))
+  const found = await trained(config, backends.wgsl)
   const expected = await expectAsOnCpu(config, found)
   const bytesIn = (events: MetricEvent[]) =>
     Object.fromEntries(events.flatMap((one) => (one.type === 'finished' ? [[one.rank, [one.sentBytes, one.serverScalars]]] : [])))
@@ -136,13 +137,12 @@ it.each(Object.keys(compared))('a simulation on the GPU gives the model and the 
 })
 
 it('a simulation on the GPU still ends when it diverges', async () => {
-  await watchDriver()
   const config = { ...configOf({ algorithm: everyStep, steps: 30 }), learningRate: 1e38 }
-  await expect(trained(config, await open('wgsl'))).rejects.toThrow('training diverged')
+  await expect(trained(config, backends.wgsl)).rejects.toThrow('training diverged')
 })
 
 it('compressed updates in both directions and a calibration give the model of the CPU', async () => {
   const compression = { compressUpdates: true, compressor: { id: 'top-k', ratio: 0.5 }, valueBits: 16, compressDownlink: true } as const
   const config = configOf({ algorithm: { id: 'diloco', localSteps: 2 }, aggregation: 'server', ...compression, calibrationImages: 24 })
-  await expectAsOnCpu(config, await trained(config, await open('wgsl')))
+  await expectAsOnCpu(config, await trained(config, backends.wgsl))
 })

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { beforeAll, describe, expect, it } from 'vitest'
 import { type Backend, chooseBackend, openBackend, parseRunConfig, type RunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { stepEvent } from '../results/events.fixture.ts'

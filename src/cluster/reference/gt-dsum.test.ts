@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it } from 'vitest'
 import { mixingMatrix, type TopologyName } from '../../engine/index.ts'
 import { inFloat64 } from './float64.fixture.ts'

@@ -106,35 +106,39 @@ describe('the repository’s own reference cases', () => {
     expect(await verifyTrajectory(JSON.parse(readFileSync(path.join(folder, file), 'utf8')), backend)).toMatchObject({ status: 'passed' })
   })
 
-  it.each(graphs)('what tracks gradients reaches the optimum on %s, and what does not stays beside it', async (topology) => {
-    const steps = 2_000
-    const workers = WORKERS[topology]
-    const problem = { curvature: table(workers, 0.5, 2, 1), minimizer: table(workers, -3, 3, 2) }
-    const optimum = problem.curvature[0].map((_, d) => {
-      const pull = problem.curvature.reduce((sum, row, i) => sum + row[d] * problem.minimizer[i][d], 0)
-      return pull / problem.curvature.reduce((sum, row) => sum + row[d], 0)
-    })
-    const distance = async (algorithm: Parameters<typeof inFloat64>[0]) => {
-      const run = {
-        steps,
-        problem,
-        kept: KEPT,
-        weightDecay: 0,
-        initial: table(1, -2, 2, 3)[0],
-        matrices: Array.from({ length: steps }, (_, round) => mixingMatrix(topology, workers, { seed: 1, round })),
-        learningRate: new Array<number>(steps).fill(0.02),
+  it.each(graphs)(
+    'what tracks gradients reaches the optimum on %s, and what does not stays beside it',
+    { tags: 'long' },
+    async (topology) => {
+      const steps = 2_000
+      const workers = WORKERS[topology]
+      const problem = { curvature: table(workers, 0.5, 2, 1), minimizer: table(workers, -3, 3, 2) }
+      const optimum = problem.curvature[0].map((_, d) => {
+        const pull = problem.curvature.reduce((sum, row, i) => sum + row[d] * problem.minimizer[i][d], 0)
+        return pull / problem.curvature.reduce((sum, row) => sum + row[d], 0)
+      })
+      const distance = async (algorithm: Parameters<typeof inFloat64>[0]) => {
+        const run = {
+          steps,
+          problem,
+          kept: KEPT,
+          weightDecay: 0,
+          initial: table(1, -2, 2, 3)[0],
+          matrices: Array.from({ length: steps }, (_, round) => mixingMatrix(topology, workers, { seed: 1, round })),
+          learningRate: new Array<number>(steps).fill(0.02),
+        }
+        const x = (await inFloat64(algorithm, run)).at(-1)?.x ?? []
+        return Math.max(...x.flatMap((row) => row.map((value, d) => Math.abs(value - optimum[d]))))
       }
-      const x = (await inFloat64(algorithm, run)).at(-1)?.x ?? []
-      return Math.max(...x.flatMap((row) => row.map((value, d) => Math.abs(value - optimum[d]))))
-    }
-    const tracking = [
-      { id: 'gt-dsgd' },
-      { id: 'gt-dsum', beta: 0.5, s: 0, localSteps: 2, momentumChanges: 'each-step' },
-      { id: 'gt-dsum', beta: 0.5, s: 0, localSteps: 2, momentumChanges: 'each-round' },
-      { id: 'momentum-tracking', beta: 0.5 },
-      { id: 'k-gt', localSteps: 2 },
-    ]
-    for (const algorithm of tracking) expect(await distance(algorithm), algorithm.id).toBeLessThan(1e-6)
-    expect(await distance({ id: 'd-psgd' })).toBeGreaterThan(1e-2)
-  })
+      const tracking = [
+        { id: 'gt-dsgd' },
+        { id: 'gt-dsum', beta: 0.5, s: 0, localSteps: 2, momentumChanges: 'each-step' },
+        { id: 'gt-dsum', beta: 0.5, s: 0, localSteps: 2, momentumChanges: 'each-round' },
+        { id: 'momentum-tracking', beta: 0.5 },
+        { id: 'k-gt', localSteps: 2 },
+      ]
+      for (const algorithm of tracking) expect(await distance(algorithm), algorithm.id).toBeLessThan(1e-6)
+      expect(await distance({ id: 'd-psgd' })).toBeGreaterThan(1e-2)
+    },
+  )
 })

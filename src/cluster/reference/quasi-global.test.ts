@@ -1,3 +1,4 @@
+// @module-tag long
 /* The algorithms whose momentum follows gossip: against the authors' form, and on the graphs where that feedback could swing up. */
 
 import { beforeAll, describe, expect, it } from 'vitest'

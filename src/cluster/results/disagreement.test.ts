@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { parseRunConfig, type RunConfigInput, resolve } from '../../engine/index.ts'
 import { simd as backend, runCluster, smallNetwork } from '../worker/cluster.fixture.ts'

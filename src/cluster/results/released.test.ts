@@ -49,7 +49,9 @@ it('a run of 41407ff that is repeated writes the same keys, the same kinds of va
   expect(summary.parametersSha256).toBe(summaryBefore.parametersSha256)
 })
 
-it('a run of eb034445 goes on with the same numbers, although shards, clients and steps would be others today', async () => {
+it('a run of eb034445 goes on with the same numbers, although shards, clients and steps would be others today', {
+  tags: 'long',
+}, async () => {
   const written = {
     ...{ clients: 30, clientsPerRound: 7, candidates: 20, localEpochs: 2, rounds: 3, algorithm: { id: 'fedadagrad' } },
     ...{ trainImages: 150, testImages: 20, sizeAlpha: 0.5, batchSize: 4, learningRate: 0.05, evaluateEvery: 0, workers: 1 },

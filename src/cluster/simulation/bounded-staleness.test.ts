@@ -66,7 +66,7 @@ async function runWithHiccups(input: RunConfigInput): Promise<{ seconds: number;
   return { seconds, evaluation, finals: new Set(events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))) }
 }
 
-it('stale vectors let a run go on while now and then one worker is slow', async () => {
+it('stale vectors let a run go on while now and then one worker is slow', { tags: 'long' }, async () => {
   const small: RunConfigInput = { workers: 5, steps: 40, trainImages: 200, testImages: 20, batchSize: 1 }
   const [exact, late] = [await runWithHiccups(small), await runWithHiccups({ ...small, maxStaleRounds: 4 })]
   // Alone, a worker needs 100 ms + 5 % of 1,000 ms per step. On a ring it also waits for the hiccups of the others.

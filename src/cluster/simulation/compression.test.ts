@@ -122,7 +122,7 @@ describe('on quadratics whose optima differ', () => {
       { compressUpdates: true },
     ]),
     ['qg-dsum', { compressUpdates: true, topology: 'base-2', compressor: { id: 'identity' } }],
-  ])('%s comes near the optimum with signs, %j', async (id, input) => {
+  ])('%s comes near the optimum with signs, %j', { tags: 'long' }, async (id, input) => {
     const [steps, rate] = [800, hasNoMomentum.includes(id) ? 0.02 : 0.002]
     const falling = Array.from({ length: steps }, (_, step) => rate * (1 - step / steps) * (1 - step / steps))
     expect(distance(await solved({ algorithm: { id }, ...signs, ...input }, falling), optimum) / distance(zeros, optimum)).toBeLessThan(
@@ -139,7 +139,7 @@ it('D-Muon is GT-Muon on the complete graph, where the tracker is the mean gradi
   expect(distance(found, await modelOf({ algorithm: { id: 'gt-muon' }, topology: 'ring' }))).toBeGreaterThan(1e-2)
 })
 
-it('the server answers with no more bytes than a worker sends', async () => {
+it('the server answers with no more bytes than a worker sends', { tags: 'long' }, async () => {
   const sentBy = async (compressDownlink: boolean) => {
     const compression = { compressUpdates: true, compressor: { id: 'top-k', ratio: 0.05 }, valueBits: 1, compressDownlink } as const
     const config = smallRun({ workers: 8, steps: 8, algorithm: { id: 'diloco', localSteps: 2 }, aggregation: 'server', ...compression })

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { beforeAll, expect, it } from 'vitest'
 import {
   type AlgorithmConfig,

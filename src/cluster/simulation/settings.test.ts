@@ -166,28 +166,32 @@ it('the changes cover all settings but those that need other data, another backe
 
 const known = new Map<Values, ReturnType<typeof trained>>()
 
-it.each(Object.entries(changes))('a change of %s changes the result, or is named in a note or refusal', async (path, value) => {
-  const holds = fc.asyncProperty(fc.oneof(...bases.map((some) => fc.constantFrom(...some))), async (drawn) => {
-    // Rare evaluations send so little that `sparing` leaves none out.
-    const base = path === 'evaluateAveraged' ? { ...drawn, evaluateEvery: 1 } : drawn
-    const before = resolve(base)
-    const { config, notes, issues } = tryResolve({ ...base, [path]: value }, { isSimulated: true })
-    if (before.values[path] === value || issues.length > 0 || notes.some(({ text }) => text.includes(writtenName(path)))) return
-    if (!known.has(base)) known.set(base, trained(before.config))
-    expect((await trained(config)).events === (await known.get(base))?.events).toBe(false)
-  })
-  await fc.assert(holds, { numRuns: 4, endOnFailure: true })
-})
+it.each(Object.entries(changes))(
+  'a change of %s changes the result, or is named in a note or refusal',
+  { tags: 'long' },
+  async (path, value) => {
+    const holds = fc.asyncProperty(fc.oneof(...bases.map((some) => fc.constantFrom(...some))), async (drawn) => {
+      // Rare evaluations send so little that `sparing` leaves none out.
+      const base = path === 'evaluateAveraged' ? { ...drawn, evaluateEvery: 1 } : drawn
+      const before = resolve(base)
+      const { config, notes, issues } = tryResolve({ ...base, [path]: value }, { isSimulated: true })
+      if (before.values[path] === value || issues.length > 0 || notes.some(({ text }) => text.includes(writtenName(path)))) return
+      if (!known.has(base)) known.set(base, trained(before.config))
+      expect((await trained(config)).events === (await known.get(base))?.events).toBe(false)
+    })
+    await fc.assert(holds, { numRuns: 4, endOnFailure: true })
+  },
+)
 
 it.each([
   ['gt-muon', 'gt-dsgd'],
   ['d-muon', 'dmsgd'],
-])('%s is %s with Muon, bitwise', async (preset, algorithm) => {
+])('%s is %s with Muon, bitwise', { tags: 'long' }, async (preset, algorithm) => {
   const hashOf = async (chosen: object) => (await trained(resolve({ ...small, valueBits: 2, ...chosen }).config)).hash
   expect(await hashOf({ algorithm, optimizer: { id: 'muon', matrixBeta: 0.8 } })).toBe(await hashOf({ algorithm: preset }))
 })
 
-it.each(['adamw', 'muon'])('%s leaves constant tensors as they are, which shrink in version 6', async (optimizer) => {
+it.each(['adamw', 'muon'])('%s leaves constant tensors as they are, which shrink in version 6', { tags: 'long' }, async (optimizer) => {
   const scalesIn = async (version: number) => {
     const { config } = resolve(
       { ...small, layers: undefined, model: 'fast-narrow-bn', algorithm: 'fedavg', optimizer, workers: 1, steps: 2 },

@@ -35,7 +35,7 @@ const run = (change: RunConfigInput = {}, onEvent?: (event: MetricEvent) => void
   })
 
 describe('simulate', () => {
-  it.each(algorithms.map(({ id }) => id))('runs %s to its end and says what happened', async (id) => {
+  it.each(algorithms.map(({ id }) => id))('runs %s to its end and says what happened', { tags: 'long' }, async (id) => {
     const workers = findAlgorithm(id)?.maxWorkers ?? 3
     const { summary, events } = await run({ algorithm: { id }, workers, steps: 4, evaluateEvery: 2 })
     expect(summary).toMatchObject({ schema: 'tabswarm/summary/1', status: 'finished', steps: 4 })
@@ -54,7 +54,9 @@ describe('simulate', () => {
     expect(new Set(events.filter((event) => event.type === 'finished').map((event) => event.parametersSha256)).size).toBe(1)
   })
 
-  it('loses gossip messages for good where it is asked to: the same ones in every run, and the less the closer to none', async () => {
+  it('loses gossip messages for good where it is asked to: the same ones in every run, and the less the closer to none', {
+    tags: 'long',
+  }, async () => {
     const distance = async (dropRate: number) => {
       const { summary } = await run({ algorithm: { id: 'd-psgd' }, workers: 4, topology: 'ring', steps: 20, evaluateEvery: 0, dropRate })
       return { sha: summary.parametersSha256, distance: summary.consensusDistance ?? Number.NaN, sent: summary.sentBytes.payload }
@@ -66,7 +68,9 @@ describe('simulate', () => {
     expect(most.sent, 'what is lost has been sent').toBe(none.sent)
   })
 
-  it('weighs the workers of DiLoCo by their images, as FedAvg does, which changes no bit where all have the same number', async () => {
+  it('weighs the workers of DiLoCo by their images, as FedAvg does, which changes no bit where all have the same number', {
+    tags: 'long',
+  }, async () => {
     const outcomeOf = async (sizeAlpha: number, algorithm: AlgorithmConfig) => {
       const { summary } = await run({ partition: 'iid', sizeAlpha, algorithm: { localSteps: 3, ...algorithm }, evaluateEvery: 0 })
       return { sha: summary.parametersSha256, loss: summary.loss?.averaged ?? Number.NaN }
@@ -112,6 +116,7 @@ describe('simulate', () => {
 
   it.each(['dmsgd', 'gmc', 'pr-sgd-m'])(
     '%s gives bitwise equal results through a server as from everybody to everybody; the bytes differ',
+    { tags: 'long' },
     async (id) => {
       const [all, server] = [await run({ algorithm: { id } }), await run({ algorithm: { id }, aggregation: 'server' })]
       expect(server.summary.parametersSha256).toBe(all.summary.parametersSha256)
@@ -151,7 +156,7 @@ describe('simulate', () => {
     expect(summary.relativeCommunicationCost).toBe(0.5)
   })
 
-  it('says how long a slow network would take, without changing a number', async () => {
+  it('says how long a slow network would take, without changing a number', { tags: 'long' }, async () => {
     const config = parseRunConfig({ ...small, model: 'cnn', algorithm: { id: 'd-psgd' }, topology: 'ring', evaluateEvery: 0 })
     const links = { bitsPerSecond: 20e6, latencyMs: 10 }
     const open = { run: 'test', config, backend }
@@ -166,6 +171,7 @@ describe('simulate', () => {
 
   it.each(topologyNames.filter(isChanging))(
     'on %s a worker speaks to one other each round, and evaluations change no neighbor',
+    { tags: 'long' },
     async (topology) => {
       const config = { workers: 4, topology, algorithm: { id: 'd-sum', localSteps: 2 } } as const
       const [often, never] = [await run({ ...config, evaluateEvery: 1 }), await run({ ...config, evaluateEvery: 0 })]
@@ -174,7 +180,7 @@ describe('simulate', () => {
     },
   )
 
-  it('gives the same parameters for the same seed, others for another', async () => {
+  it('gives the same parameters for the same seed, others for another', { tags: 'long' }, async () => {
     const hash = async (seed: number) => (await run({ seed })).summary.parametersSha256
     const first = await hash(1)
     expect(await hash(1)).toBe(first)
@@ -251,7 +257,7 @@ describe('createSimulation', () => {
     return { simulation, steps, pause }
   }
 
-  it('pauses all workers before the same step, at the end of a round, wherever each of them is', async () => {
+  it('pauses all workers before the same step, at the end of a round, wherever each of them is', { tags: 'long' }, async () => {
     const { simulation, steps, pause } = await steered({ steps: 40, workers: 5, algorithm: { id: 'd-sum', localSteps: 3 } })
     const finished = simulation.run()
     const pauses: number[] = []

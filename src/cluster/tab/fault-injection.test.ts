@@ -52,7 +52,7 @@ it('a straggler computes longer, the other waits for it, and the numbers are the
   expect(hashes(slow)).toEqual(hashes(await runWith(noFaults)))
 })
 
-it('a lost message holds the other up, and changes no number either', async () => {
+it('a lost message holds the other up, and changes no number either', { tags: 'long' }, async () => {
   const lossy = await runWith({ slowMs: 0, lossRate: 0.5 })
   expect(steps(lossy, 0)[0].exchangeMs).toBeGreaterThan(950)
   expect(hashes(lossy)).toEqual(hashes(await runWith(noFaults)))

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { beforeAll, describe, expect, it } from 'vitest'
 import { LabError, type MetricEvent, openBackend, parseRunConfig, type RunConfigInput } from '../../engine/index.ts'
 import { withLast } from '../checkpoint/checkpointing.ts'

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { chooseBackend, type MetricEvent, openBackend, parseRunConfig } from '../../engine/index.ts'
 import { simulate } from '../simulation/simulation.ts'

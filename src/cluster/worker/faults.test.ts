@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it } from 'vitest'
 import { randomStream, resolve } from '../../engine/index.ts'
 import { decodeFrame, encodeFrame } from '../../p2p/wire/frame.ts'
@@ -44,7 +46,7 @@ describe.each([
         { step: stepOf(), what: 'join', worker: 4 },
       ]
       const happenings = [...reloadAt(stored, gone, 3), ...others].sort((a, b) => a.step - b.step)
-      const { summary, states } = await runCluster({ ...config, steps: 16, trainImages: 400, testImages: 20 }, happenings)
+      const { summary, states } = await runCluster({ ...config, steps: 16, batchSize: 4, trainImages: 400, testImages: 20 }, happenings)
       expect(summary.warnings, JSON.stringify(happenings)).toEqual([])
       for (const { modelState } of states)
         expect([...(modelState ?? [])]).toEqual([...(states[0].modelState ?? [])].map((value) => expect.closeTo(value, 3)))
@@ -53,7 +55,7 @@ describe.each([
 })
 
 describe.each(['gt-muon', 'gt-dsgd', 'gt-dsum', 'k-gt', 'momentum-tracking'])('%s with lost messages', (algorithm) => {
-  const lossy = { algorithm, model: 'logistic', learningRate: 0.001, steps: 40, dropRate: 0.2 }
+  const lossy = { algorithm, model: 'logistic', learningRate: 0.001, steps: 40, testImages: 20, dropRate: 0.2 }
   it.each(['ring', 'star', 'exponential', 'one-peer-exponential', 'random-matching'])(
     'keeps the sum of its trackers on %s',
     async (topology) => {
@@ -104,12 +106,12 @@ it('names a worker that stays at chance, but only if the others learn', () => {
 })
 
 it('DMSGD freezes the same statistics on all workers', async () => {
-  const { states } = await runCluster(configOf({ ...smallNetwork, algorithm: 'dmsgd', freezeBatchNorm: 0.5, steps: 8 }))
+  const { states } = await runCluster(configOf({ ...smallNetwork, algorithm: 'dmsgd', freezeBatchNorm: 0.5, steps: 8, testImages: 20 }))
   for (const { modelState } of states) expect(modelState).toEqual(states[0].modelState)
 })
 
 it('a calibration leaves the own models of the baseline without exchange as they are', async () => {
-  const config = configOf({ ...smallNetwork, algorithm: 'local', steps: 20 })
+  const config = configOf({ ...smallNetwork, algorithm: 'local', steps: 20, trainImages: 400, testImages: 20 })
   const [plain, calibrated] = [await runCluster(config), await runCluster({ ...config, calibrationImages: 64 })]
   expect(calibrated.summary.workers.map(({ loss }) => loss)).toEqual(plain.summary.workers.map(({ loss }) => loss))
 })

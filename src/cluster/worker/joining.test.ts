@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { beforeAll, expect, it, vi } from 'vitest'
 import {
   type AlgorithmConfig,
@@ -116,7 +118,7 @@ it.each(['none', 'masks'] as const)('personal tensors outlast changes of the ros
 })
 
 it.each([
-  ['whitening filters', { model: 'fast-gn' }],
+  ['whitening filters', { model: 'cnn-tiny' }],
   ['frozen statistics', { model: 'fast-narrow-bn', freezeBatchNorm: 0.8, calibrationImages: 12 }],
 ] as const)('%s outlast changes of the roster with secure aggregation', async (_, input) => {
   const masked = { algorithm: { id: 'dmsgd' }, privacy: { id: 'masks' }, whitening: true, steps: 8, evaluateEvery: 0 } as const

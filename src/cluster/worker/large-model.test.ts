@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { LARGE_MODEL_SIZE, type LayerGraph, type MetricEvent, parseRunConfig, type WorkerState } from '../../engine/index.ts'
 import { createMemoryNetwork } from '../../p2p/index.ts'

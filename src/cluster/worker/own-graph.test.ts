@@ -9,6 +9,7 @@ const tree = { topology: 'own-graph', graph: '0 1;1 2;1 3' }
 
 it.each([{ algorithm: 'qg-dsum' }, { algorithm: 'd2' }, { algorithm: 'gt-dsum', valueBits: 4 }, { algorithm: 'gt-dsgd', dropRate: 0.2 }])(
   'the edges of a ring train as the ring, bitwise: %j',
+  { tags: 'long' },
   async (chosen) => {
     const hashOf = async (more: object) => (await runCluster(configOf({ ...chosen, ...more }))).summary.parametersSha256
     const ring = await hashOf({ topology: 'ring' })

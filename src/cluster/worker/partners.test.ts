@@ -17,7 +17,7 @@ const runs: [name: string, size: number, config: RunConfigInput, most: number][]
   ['ring all-reduce', 40, { algorithm: { id: 'dmsgd' }, aggregation: 'ring' }, 18],
 ]
 
-it.each(runs)('%s of %i: whoever anything is sent to is a partner', async (_, size, input, most) => {
+it.each(runs)('%s of %i: whoever anything is sent to is a partner', { tags: 'long' }, async (_, size, input, most) => {
   const config = parseRunConfig({ ...input, workers: size })
   const mixing = (n: number, round: number) => mixingMatrix(topologyOf(config), n, { seed: config.seed, round })
   const { exchanges, net } = swarm(size, { mixing, aggregation: config.aggregation })

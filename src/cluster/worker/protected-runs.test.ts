@@ -1,3 +1,4 @@
+// @module-tag long
 /* What leaves a worker in a run with secure aggregation or differential privacy: the list of docs/internals/threat-model.md. */
 
 import { readFileSync } from 'node:fs'

@@ -83,32 +83,36 @@ it('tells by checksums whether two places work out the same run', async () => {
 })
 
 describe('a run that loses a member', () => {
-  it.each(['d-sum', 'gossip-msgd', 'd-psgd', 'dmsgd'] as const)('%s goes on among the rest, and all agree in the end', async (id) => {
-    const { finished, events } = await runLosingC({ algorithm: { id }, topology: 'ring' }, 5)
-    expect(finished).toEqual([true, true, false, true])
-    const of = <T extends MetricEvent['type']>(type: T) =>
-      events.map(({ event }) => event).filter((event): event is Extract<MetricEvent, { type: T }> => event.type === type)
-    const last = of('finished')
-    expect(last.map((event) => event.steps)).toEqual([12, 12, 12])
-    expect(new Set(last.map((event) => event.parametersSha256)).size).toBe(1)
-    const evaluations = of('evaluation').filter((event) => event.step === 12)
-    expect(evaluations.map((event) => event.rank).sort()).toEqual([0, 1, 3])
-    if (id === 'dmsgd') for (const event of evaluations) expect(event.consensusDistance).toBeLessThan(1e-5)
-    expect(of('view').map((event) => [event.members, event.message])).toEqual(survivors.map(() => [3, 'c is gone']))
-  })
+  it.each(['d-sum', 'gossip-msgd', 'd-psgd', 'dmsgd'] as const)(
+    '%s goes on among the rest, and all agree in the end',
+    { tags: 'long' },
+    async (id) => {
+      const { finished, events } = await runLosingC({ algorithm: { id }, topology: 'ring' }, 5)
+      expect(finished).toEqual([true, true, false, true])
+      const of = <T extends MetricEvent['type']>(type: T) =>
+        events.map(({ event }) => event).filter((event): event is Extract<MetricEvent, { type: T }> => event.type === type)
+      const last = of('finished')
+      expect(last.map((event) => event.steps)).toEqual([12, 12, 12])
+      expect(new Set(last.map((event) => event.parametersSha256)).size).toBe(1)
+      const evaluations = of('evaluation').filter((event) => event.step === 12)
+      expect(evaluations.map((event) => event.rank).sort()).toEqual([0, 1, 3])
+      if (id === 'dmsgd') for (const event of evaluations) expect(event.consensusDistance).toBeLessThan(1e-5)
+      expect(of('view').map((event) => [event.members, event.message])).toEqual(survivors.map(() => [3, 'c is gone']))
+    },
+  )
 
-  it.each(topologyNames.filter(isChanging))('goes on with the rest on %s', async (topology) => {
+  it.each(topologyNames.filter(isChanging))('goes on with the rest on %s', { tags: 'long' }, async (topology) => {
     const { finished, events } = await runLosingC({ algorithm: { id: 'choco-sgd' }, topology }, 5)
     expect(finished).toEqual([true, true, false, true])
     expect(new Set(events.flatMap(({ event }) => (event.type === 'finished' ? [event.parametersSha256] : []))).size).toBe(1)
   })
 
-  it('takes a ring where its topology does not exist any more', async () => {
+  it('takes a ring where its topology does not exist any more', { tags: 'long' }, async () => {
     const { finished } = await runLosingC({ topology: 'torus' }, 2)
     expect(finished).toEqual([true, true, false, true])
   })
 
-  it('finishes also when the loss comes with the last step', async () => {
+  it('finishes also when the loss comes with the last step', { tags: 'long' }, async () => {
     const { finished, events } = await runLosingC({ topology: 'complete' }, 12)
     expect(finished.filter(Boolean)).toHaveLength(3)
     expect(new Set(events.flatMap(({ of, event }) => (event.type === 'finished' ? [`${of} ${event.steps}`] : []))).size).toBe(3)
@@ -166,15 +170,19 @@ describe('a run into which somebody comes', () => {
     ['d-sum', null],
     ['gt-dsum', 2],
     ['gmc', 10],
-  ] as const)('%s goes on from the step of those who were there, whatever the newcomer did before (%s)', async (id, stepsBefore) => {
-    const events = await runWithLatecomer({ algorithm: { id } }, stepsBefore)
-    const steps = events.flatMap((event) => (event.type === 'step' && event.rank === 2 ? [event.step] : []))
-    expect([5, 6]).toContain(steps[0])
-    expect(steps.at(-1)).toBe(12)
-    const ends = events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))
-    expect(ends).toHaveLength(3)
-    expect(new Set(ends).size).toBe(1)
-  })
+  ] as const)(
+    '%s goes on from the step of those who were there, whatever the newcomer did before (%s)',
+    { tags: 'long' },
+    async (id, stepsBefore) => {
+      const events = await runWithLatecomer({ algorithm: { id } }, stepsBefore)
+      const steps = events.flatMap((event) => (event.type === 'step' && event.rank === 2 ? [event.step] : []))
+      expect([5, 6]).toContain(steps[0])
+      expect(steps.at(-1)).toBe(12)
+      const ends = events.flatMap((event) => (event.type === 'finished' ? [event.parametersSha256] : []))
+      expect(ends).toHaveLength(3)
+      expect(new Set(ends).size).toBe(1)
+    },
+  )
 })
 
 it('pauses at the end of the round under way where the step to pause at has passed', async () => {
@@ -303,7 +311,7 @@ describe('a run in which a device is lost', () => {
     ['gmc', 'ring'],
     ['cser', 'ring'],
     ['local', 'ring'],
-  ] as const)('%s on a %s goes on with all members, from where it was', async (id, topology) => {
+  ] as const)('%s on a %s goes on with all members, from where it was', { tags: 'long' }, async (id, topology) => {
     const algorithm: AlgorithmConfig = id === 'k-gt' || id === 'scaffold' || id === 'gt-dsum' ? { id, localSteps: 1 } : { id }
     const { finished, events } = await runLosingDevice({ algorithm, topology, compressor: { id: 'top-k', ratio: 0.5 } }, [7])
     expect(finished).toEqual([true, true, true])

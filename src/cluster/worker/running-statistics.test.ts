@@ -46,13 +46,13 @@ describe('running statistics', () => {
     ['fedavg', { algorithm: { id: 'fedavg', localSteps: 1 } }],
     ['d-psgd', {}],
     ['relay-sgd', { topology: 'chain' }],
-  ] as const)('are averaged where %s averages models, and counted', async (id, change) => {
+  ] as const)('are averaged where %s averages models, and counted', { tags: 'long' }, async (id, change) => {
     const { summary, losses, averagedLoss } = await run({ algorithm: { id }, ...change })
     for (const loss of losses) expect(Math.abs(loss - averagedLoss)).toBeLessThan(1e-4)
     expect(summary.sentBytes.payload).toBe(2 * STEPS * 4 * (PARAMETERS + STATE))
   })
 
-  it('stay as they are in the last share of a run that freezes them', async () => {
+  it('stay as they are in the last share of a run that freezes them', { tags: 'long' }, async () => {
     const statisticsAfter = async (steps: number, freezeBatchNorm: number) => {
       const size = { workers: 1, trainImages: 40, testImages: 10, batchSize: 10, schedule: 'constant' } as const
       const config = parseRunConfig({ model: 'resnet20-bn', algorithm: { id: 'local' }, ...size, steps, freezeBatchNorm })
@@ -68,13 +68,13 @@ describe('running statistics', () => {
     expect(frozen.algorithm).not.toEqual(half.algorithm)
   })
 
-  it('follow the model where that travels while workers compute', async () => {
+  it('follow the model where that travels while workers compute', { tags: 'long' }, async () => {
     const { summary, losses } = await run({ algorithm: { id: 'oldsgd', localSteps: 1 } })
     expect(losses.every(Number.isFinite)).toBe(true)
     expect(summary.sentBytes.payload).toBe(2 * STEPS * 4 * (PARAMETERS + STATE))
   })
 
-  it('stay with their worker where only gradients are sent, and are averaged to evaluate', async () => {
+  it('stay with their worker where only gradients are sent, and are averaged to evaluate', { tags: 'long' }, async () => {
     const { summary, losses, averagedLoss } = await run({ algorithm: { id: 'dmsgd', beta: 0 } })
     expect(summary.consensusDistance).toBe(0)
     // FedAvg with one local step is the same method. Averaging is linear, so averaging often or once at the end results in the same statistics.
@@ -85,7 +85,7 @@ describe('running statistics', () => {
     expect(summary.sentBytes.payload).toBe(2 * STEPS * 4 * PARAMETERS)
   })
 
-  it('come with the same filters for all workers, from the images of all', async () => {
+  it('come with the same filters for all workers, from the images of all', { tags: 'long' }, async () => {
     const filters = async (change: RunConfigInput) => {
       const simulation = await createSimulation({
         run: 'test',
@@ -114,12 +114,12 @@ describe('running statistics', () => {
     expect((await filters({ workers: 1, trainImages: 20 }))[0]).not.toEqual(first)
   })
 
-  it('are never rounded to float16', async () => {
+  it('are never rounded to float16', { tags: 'long' }, async () => {
     const { summary } = await run({ algorithm: { id: 'fedavg', localSteps: 1 }, float16: true })
     expect(summary.sentBytes.payload).toBe(2 * STEPS * (2 * PARAMETERS + 4 * STATE))
   })
 
-  it('are each worker’s own again after an evaluation', async () => {
+  it('are each worker’s own again after an evaluation', { tags: 'long' }, async () => {
     const rare = await run({ algorithm: { id: 'dmsgd' } })
     const often = await run({ algorithm: { id: 'dmsgd' }, evaluateEvery: 1, evaluateAveraged: 'always' })
     expect(often.losses).toEqual(rare.losses)

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { sha256 } from '@noble/hashes/sha2.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { expect, it } from 'vitest'

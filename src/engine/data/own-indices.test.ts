@@ -138,7 +138,7 @@ describe('of a data set', () => {
   })
 })
 
-it('shards may overlap, and a test split gives the personalized accuracy', async () => {
+it('shards may overlap, and a test split gives the personalized accuracy', { tags: 'long' }, async () => {
   const splits = [
     { train: upTo(20), test: upTo(7, 100) },
     { train: upTo(20, 15), test: [0, 200, 201] },

@@ -63,7 +63,7 @@ describe('partition', () => {
     )
   })
 
-  it('is disjoint, complete up to the remainder, and equal in size', () => {
+  it('is disjoint, complete up to the remainder, and equal in size', { tags: 'long' }, () => {
     fc.assert(
       fc.property(
         fc.record({

@@ -25,7 +25,7 @@ describe('Shapes-10', () => {
     expect((await shapes10.testLabels()).length).toBe(testRecords)
   })
 
-  it('leaves a linear model below 60 %', async () => {
+  it('leaves a linear model below 60 %', { tags: 'long' }, async () => {
     const test = batchOf(await shapes10.testImages(1_000), (await shapes10.testLabels()).slice(0, 1_000))
     const accuracies: number[] = []
     for await (const predictions of linearModel(await shapes10.trainImages(0, 10_000), test, 5))

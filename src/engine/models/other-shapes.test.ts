@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { chooseBackend } from '../backends/choose.ts'
 import { expectClose } from '../backends/contract/float64.fixture.ts'

@@ -333,7 +333,7 @@ function plainly(text: string, steps: number): number[] {
   return current('x')
 }
 
-it('does what its lines say one after the other, whatever they are', async () => {
+it('does what its lines say one after the other, whatever they are', { tags: 'long' }, async () => {
   const random = randomStream(7, 'rules')
   const pick = <T>(all: readonly T[]): T => all[random.integer(all.length)]
   const expression = (names: readonly string[], depth = 0): string =>

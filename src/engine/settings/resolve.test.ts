@@ -29,7 +29,7 @@ it('knows the origin of every value', () => {
 })
 
 describe.each(recipeNames)('the recipe %s', (recipe) => {
-  it('works with every algorithm, which brings its own learning rate, and is stored as what it is', () => {
+  it('works with every algorithm, which brings its own learning rate, and is stored as what it is', { tags: 'long' }, () => {
     const { dataset, model, algorithm: own } = resolve({ recipe }).config
     for (const { id, topologies, maxWorkers } of algorithms as readonly AlgorithmDefinition[]) {
       const chosen = { algorithm: id, workers: maxWorkers, topology: topologies?.names.includes('ring') ? undefined : topologies?.names[0] }

@@ -34,7 +34,7 @@ describe('mixing matrices', () => {
     )
   })
 
-  it('mix: every topology is connected, so the spectral gap is positive and at most 1', () => {
+  it('mix: every topology is connected, so the spectral gap is positive and at most 1', { tags: 'long' }, () => {
     fc.assert(
       fc.property(anyTopology, ({ topology, n }) => {
         const gap = gapPerRound(topology, n)

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it } from 'vitest'
 import type { Algorithm } from '../algorithms/types.ts'
 import { openBackend } from '../backends/index.ts'

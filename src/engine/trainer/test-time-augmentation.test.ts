@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it, onTestFinished } from 'vitest'
 import { batchOf } from '../../extras/measure/device/device-speed.ts'
 import { openSimd } from '../backends/simd/backend.ts'

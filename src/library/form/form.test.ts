@@ -126,7 +126,7 @@ describe('drafts', () => {
     expect(checkDraft(draftOf(config)).config).toEqual(config)
   })
 
-  it('never throw, whatever is typed', () => {
+  it('never throw, whatever is typed', { tags: 'long' }, () => {
     const path = fc.oneof(
       fc.constantFrom(...allFields(runFields).map((field) => field.path)),
       fc.string(),

@@ -61,6 +61,7 @@ describe('dense arrays', () => {
 
   test.each([...SIZES, 17, 40, 65])(
     '%i workers: to evaluate, bitwise equal results come in shares, for the bytes of 2 arrays up to 8 workers, of 3 up to 64',
+    { tags: 'long' },
     async (size) => {
       const length = size * 100
       const uniform = uniformFrom(size)
@@ -146,6 +147,7 @@ describe('messages', () => {
 
   test.each(MESSAGE_KINDS.flatMap((kind) => AGGREGATIONS.map((aggregation) => [kind, aggregation] as const)))(
     '%s by %s: the same for 1 to 9 workers',
+    { tags: 'long' },
     async (kind, aggregation) => {
       for (const size of SIZES) {
         const messages = messagesFor(kind, size)

@@ -80,7 +80,7 @@ describe('frames that do not belong', () => {
     expect(exchange.dropped).toEqual({ unexpected: 1 })
   })
 
-  test('no peer can fill the memory', async () => {
+  test('no peer can fill the memory', { tags: 'long' }, async () => {
     const { exchange, receive } = alone()
     for (let round = 0; round < 30; round++) await receive(1, { round: 1_000 + round })
     expect(exchange.dropped).toEqual({ overflow: 20 })

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { isChanging, mixingMatrix, topologyNames } from '../../engine/index.ts'

@@ -8,6 +8,7 @@ const SIZES = [1, 2, 7, 8, 9, 10, 12, 16, 17, 23, 40, 63, 64, 65, 100]
 
 test.each(SIZES)(
   '%i workers: all get the mean of all in rank order, over few links and with no byte more than all to all',
+  { tags: 'long' },
   async (size) => {
     const { exchanges, net } = swarm(size)
     const arraysOf = (i: number): RoundArray[] => [

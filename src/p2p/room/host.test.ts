@@ -85,7 +85,7 @@ describe('handing over', () => {
     expectTogether([second, third], third)
   })
 
-  it('ends in one room with one host, whoever comes, goes and hands over, however slow the network is', async () => {
+  it('ends in one room with one host, whoever comes, goes and hands over, however slow the network is', { tags: 'long' }, async () => {
     const waitMs = fc.integer({ min: 0, max: 300 })
     interface Step {
       type: 'join' | 'leave' | 'close' | 'handOver'

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { expectTogether, RoomWorld, run } from './room-world.fixture.ts'
 

@@ -70,7 +70,7 @@ it('passes on nothing in the name of another tab', async () => {
   expect(heard).toEqual([])
 })
 
-it('carries 30 values a second from each of 12 tabs without anybody being cut off', async () => {
+it('carries 30 values a second from each of 12 tabs without anybody being cut off', { tags: 'long' }, async () => {
   const rooms = await join(12)
   const chats = rooms.map(chatIn)
   for (let i = 0; i < 450; i++) {

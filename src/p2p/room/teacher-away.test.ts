@@ -147,7 +147,7 @@ describe.each(SEEDS)('the returning teacher gets the pupils back (seed %i)', (se
     },
   }
 
-  it.each(Object.keys(refusals))('from a stand-in that %s', async (how) => {
+  it.each(Object.keys(refusals))('from a stand-in that %s', { tags: 'long' }, async (how) => {
     const [changed, ...others] = await pupilsOf(4, seed)
     await run(2_000)
     world.rooms[0].leave()

@@ -120,7 +120,7 @@ describe('what goes wrong', () => {
     expect(reassembler.heldBytes).toBe(2 ** 20)
   })
 
-  test('arbitrary chunks never throw, nothing is held beyond the cap, and no message is longer than it', () => {
+  test('arbitrary chunks never throw, nothing is held beyond the cap, and no message is longer than it', { tags: 'long' }, () => {
     const header = fc.tuple(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 0, max: 3 }), fc.nat(2), fc.nat(30), fc.nat(30), fc.nat(20))
     const chunk = fc.oneof(
       { weight: 1, arbitrary: fc.uint8Array({ maxLength: 40 }).map((bytes) => new Uint8Array(bytes).buffer) },

@@ -80,7 +80,7 @@ describe('hostile frames', () => {
     ]
   }
 
-  test('100,000 random, truncated and changed frames: nothing is thrown, nothing large is set aside', () => {
+  test('100,000 random, truncated and changed frames: nothing is thrown, nothing large is set aside', { tags: 'long' }, () => {
     const uniform = uniformFrom(7)
     const arrays = samples(uniform)
     const codecs = new Set(arrays.map(({ message, float16 }) => codingOf(message, float16).codec))

@@ -19,7 +19,7 @@ test('every half is the value of the standard, and comes back bit for bit', () =
   expect(toFloat16(values)).toEqual(ALL)
 })
 
-test('rounds to the nearest half, of two equally near to the even one', () => {
+test('rounds to the nearest half, of two equally near to the even one', { tags: 'long' }, () => {
   const uniform = uniformFrom(1)
   const finite = [...fromFloat16(ALL.subarray(0, 0x7c00))]
   const values: number[] = []

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { parseRunConfig } from '../../../engine/index.ts'
 import { runWith } from '../../base/state.fixture.ts'
+import { ActionsProvider, type LabActions } from '../../lab/actions.ts'
 import { setDraft } from '../../lab/page-actions.ts'
 import { useLab } from '../../lab/store.ts'
 import { accuracy, testBits } from '../../record/charts/accuracy.ts'
@@ -18,7 +19,9 @@ it('has the charts of what has been trained, whatever the next run will learn fr
   const root = createRoot(document.body.appendChild(document.createElement('div')))
   root.render(
     <MantineProvider>
-      <Charts />
+      <ActionsProvider value={{} as LabActions}>
+        <Charts />
+      </ActionsProvider>
     </MantineProvider>,
   )
   await expect.poll(firstTitle).toContain(accuracy.title)

@@ -27,7 +27,7 @@ it('names the lessons and steps there are', () => {
   expect(problems).toEqual([{ field: 'step', message: 'got "9"; allowed: 1 to 3' }])
 })
 
-it('is read back as it was written, at every step, changed in the form or not', () => {
+it('is read back as it was written, at every step, changed in the form or not', { tags: 'long' }, () => {
   for (const lesson of allLessons())
     for (const step of lesson.steps.keys()) {
       const place = { lesson, step, code: null }

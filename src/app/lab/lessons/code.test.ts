@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { deflateSync, strToU8 } from 'fflate'
 import { expect, it } from 'vitest'
 import { parseUrl } from '../url-state.ts'

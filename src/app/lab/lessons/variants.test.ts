@@ -31,7 +31,7 @@ const ran = (input: RunConfigInput) => ({
   figures: { steps: 1, seconds: 1, accuracy: null, sentBytes: 0 },
 })
 
-it('knows which runs of a step have been tried, and which comes next', () => {
+it('knows which runs of a step have been tried, and which comes next', { tags: 'long' }, () => {
   const run = finishedRun('a', ran({ alpha: 2 }).config)
   expect(progressAt(at(1), true, run, [ran({})])).toEqual({
     tried: [false, true, false],
@@ -46,7 +46,7 @@ it('knows which runs of a step have been tried, and which comes next', () => {
   })
 })
 
-it('finds the run that was skipped, also after a reload or with another seed', () => {
+it('finds the run that was skipped, also after a reload or with another seed', { tags: 'long' }, () => {
   expect(progressAt(at(2), true, null, []).missing).toEqual({ step: 0, trial: 0, label: 'One' })
   const kept = [ran({ seed: 7 }), ran({ alpha: 1 })]
   expect(progressAt(at(2), true, null, kept).missing).toEqual({ step: 1, trial: 1, label: 'B' })

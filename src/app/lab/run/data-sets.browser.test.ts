@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterEach, expect, it } from 'vitest'
 import { idxFiles } from '../../../engine/data/sets/idx.fixture.ts'
 import { idxFormats } from '../../../engine/data/sets/index.ts'

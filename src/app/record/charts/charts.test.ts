@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest'
+import { evaluationEvent } from '../../../cluster/results/events.fixture.ts'
 import { scores, type Task } from '../../../engine/index.ts'
+import { storeOf } from '../metrics/store.fixture.ts'
+import { accuracy } from './accuracy.ts'
 import { axisFor, type Chart } from './chart.ts'
 import { chartsFor, namedChartsFor } from './index.ts'
 
@@ -20,4 +23,9 @@ it('lists every chart of this folder', () => {
   const written = Object.values(files).flatMap((file) => Object.values(file).filter((value) => value?.rows && value.follows))
   const listed = (Object.keys(scores) as Task[]).flatMap((task) => [...namedChartsFor(task), ...chartsFor(task, true)])
   expect(written.filter((chart) => !listed.includes(chart as Chart))).toEqual([])
+})
+
+it('plots the averaged model, and the mean and the worst of the local models, as three series', () => {
+  const events = [0.25, 0.5].map((local, rank) => evaluationEvent(rank, 10, { accuracy: local, averagedAccuracy: 0.75 }))
+  expect(accuracy.rows(storeOf(events), 'steps', 'off')).toMatchObject([{ averaged: 75, mean: 37.5, worst: 25 }])
 })

@@ -94,7 +94,9 @@ describe('MetricsStore', () => {
     expect(store.events()).toEqual([stepEvent(0, 1)])
   })
 
-  it('holds a long run thinned, the same steps of all workers, and tells every event to a script that asks in time', () => {
+  it('holds a long run thinned, the same steps of all workers, and tells every event to a script that asks in time', {
+    tags: 'long',
+  }, () => {
     const [store, ranks, steps] = [new MetricsStore(), [0, 1, 2, 3], 80_000]
     // This worker left early.
     store.add(stepEvent(4, 1))

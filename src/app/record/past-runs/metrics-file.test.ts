@@ -96,7 +96,7 @@ it.each([
   ['with line ends of Windows', (text: string) => Buffer.from(text.replaceAll('\n', '\r\n'))],
   ['in UTF-16, as Windows does', (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le')],
   ['with a byte-order mark', (text: string) => Buffer.from(`\ufeff${text}`)],
-])('reads what an editor has saved %s', async (_, saved) => {
+])('reads what an editor has saved %s', { tags: 'long' }, async (_, saved) => {
   const { header, metrics, cutOff } = await readMetrics(new Blob([saved(metricLines(headerOf(run), events))]))
   expect(header.facts?.names).toEqual(['Ann', 'Bo'])
   expect(metrics.events()).toEqual(events)
@@ -112,7 +112,7 @@ it('says where a file is damaged', async () => {
   await expect(readMetrics(new Blob([Buffer.from(text, 'latin1')]))).rejects.toThrow(/^the file is not in UTF-8 \(line 1: “.*Zo\ufffd/)
 })
 
-it('stops unpacking a file that is far larger than it weighs', async () => {
+it('stops unpacking a file that is far larger than it weighs', { tags: 'long' }, async () => {
   const line = `${JSON.stringify(stepEvent(0, 1))}${' '.repeat(100_000)}\n`
   const text = new Blob([metricLines(metricHeader({ run: 'r', simulated: true, config }), []), ...Array(1_000).fill(line)])
   const packed = await new Response(text.stream().pipeThrough(new CompressionStream('gzip'))).blob()

@@ -188,7 +188,7 @@ export function convContract(target: Target): void {
       'many weights over one pixel': { channels: 96, outChannels: 80, height: 1, width: 1, batch: 3, variant: 1 },
       'many weights from 2x2 pixels to one': { channels: 80, outChannels: 96, height: 2, width: 2, stride: 2, addend: true },
     }
-    it.each(Object.keys(others))('%s', (name) => check({ ...usual, ...others[name] }))
+    it.each(Object.keys(others))('%s', { tags: 'long' }, (name) => check({ ...usual, ...others[name] }))
 
     const few = fc.constantFrom(1, 3, 6, 8, 12)
     const cases: fc.Arbitrary<Case> = fc
@@ -207,6 +207,8 @@ export function convContract(target: Target): void {
         variant: fc.nat(100),
       })
       .filter(({ height, width, kernel, pad }) => Math.min(height, width) + 2 * pad >= kernel)
-    it('in random shapes and variants', () => fc.assert(fc.asyncProperty(cases, check), { seed: 1, numRuns: 8, endOnFailure: true }))
+    it('in random shapes and variants', { tags: 'long' }, () =>
+      fc.assert(fc.asyncProperty(cases, check), { seed: 1, numRuns: 8, endOnFailure: true }),
+    )
   })
 }

@@ -48,7 +48,7 @@ function product(layout: (typeof layouts)[number], [m, k, n]: number[], a: Matri
   return c
 }
 
-it.each(layouts)('%s: is exact for any shape, if the values are whole multiples of their scale', (layout) => {
+it.each(layouts)('%s: is exact for any shape, if the values are whole multiples of their scale', { tags: 'long' }, (layout) => {
   const sixteens = fc.integer({ min: 1, max: 10 }).map((count) => 16 * count)
   const shapes = fc.tuple(fc.integer({ min: 1, max: 140 }), sixteens, sixteens)
   fc.assert(
@@ -95,23 +95,27 @@ it.each(layouts)('%s: passes NaN and infinity on to their row and column, and to
   }
 })
 
-it.each(['vit', 'vit-sl'] as const)('gives the gradient of %s within half a percent of simd’s, in every tensor', async (network) => {
-  const model = buildModel(network, shapes10.manifest)
-  const gradientOn = async (name: 'simd' | 'int16') => {
-    const runner = (await backendOf(name)).runner(model)
-    const [x, g] = [runner.space.zeros(), runner.space.zeros()]
-    x.write(initialParameters(model, 1))
-    await runner.gradient(x, trialBatch(model, 3), g)
-    return g.read()
-  }
-  const [exact, rounded] = [await gradientOn('simd'), await gradientOn('int16')]
-  const errors = rounded.map((value, i) => value - exact[i])
-  for (const { name, offset, size } of model.parameters) {
-    const lengthOf = (all: Float32Array) => Math.sqrt(all.subarray(offset, offset + size).reduce((sum, value) => sum + value * value, 0))
-    expect(lengthOf(errors) / lengthOf(exact), name).toBeLessThan(0.005)
-    expect(lengthOf(errors), name).toBeGreaterThan(0)
-  }
-})
+it.each(['vit', 'vit-sl'] as const)(
+  'gives the gradient of %s within half a percent of simd’s, in every tensor',
+  { tags: 'long' },
+  async (network) => {
+    const model = buildModel(network, shapes10.manifest)
+    const gradientOn = async (name: 'simd' | 'int16') => {
+      const runner = (await backendOf(name)).runner(model)
+      const [x, g] = [runner.space.zeros(), runner.space.zeros()]
+      x.write(initialParameters(model, 1))
+      await runner.gradient(x, trialBatch(model, 3), g)
+      return g.read()
+    }
+    const [exact, rounded] = [await gradientOn('simd'), await gradientOn('int16')]
+    const errors = rounded.map((value, i) => value - exact[i])
+    for (const { name, offset, size } of model.parameters) {
+      const lengthOf = (all: Float32Array) => Math.sqrt(all.subarray(offset, offset + size).reduce((sum, value) => sum + value * value, 0))
+      expect(lengthOf(errors) / lengthOf(exact), name).toBeLessThan(0.005)
+      expect(lengthOf(errors), name).toBeGreaterThan(0)
+    }
+  },
+)
 
 const floats = await openHeap('simd')
 
@@ -152,7 +156,7 @@ function expectAsFloats(inputs: number[], size: number, scratchOf: (k: Kernels) 
 const between = (min: number, max: number, times = 1) => fc.integer({ min, max }).map((count) => times * count)
 const few = { seed: 1, numRuns: 12 }
 
-it('convolves by Winograd’s method within a percent, forward and in both gradients', () => {
+it('convolves by Winograd’s method within a percent, forward and in both gradients', { tags: 'long' }, () => {
   const shapes = fc.tuple(between(1, 5), between(1, 3, 4), between(6, 36, 4), between(2, 5, 16), between(0, 1))
   fc.assert(
     fc.property(shapes, ([batch, side, from, to, border]) => {

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { sha256 } from '@noble/hashes/sha2.js'
 import { expose } from 'comlink'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'

@@ -58,7 +58,7 @@ it.each([
   [4, 384],
   [37, 21],
   [1, 5],
-])('orthogonalizes %i x %i as float64 does, whatever its rank and scale', async (rows, columns) => {
+])('orthogonalizes %i x %i as float64 does, whatever its rank and scale', { tags: 'long' }, async (rows, columns) => {
   const [left, right, full] = [noise(rows), noise(columns), noise(rows * columns)]
   const nearRankOne = (share: number) => full.map((value, k) => left[Math.floor(k / columns)] * right[k % columns] + share * value)
   // as the gradient of a convolution whose outer taps see only padding

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it, vi } from 'vitest'
 import { algorithms } from '../../algorithms/index.ts'
 import { Memory } from '../../base/memory.ts'

@@ -1,3 +1,4 @@
+// @module-tag long
 /* Mutation tests of the self-test: each shader is corrupted in turn, as a wrong driver might, and the self-test must notice. */
 
 import { beforeAll, describe, expect, it } from 'vitest'

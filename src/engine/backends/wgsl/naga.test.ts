@@ -1,3 +1,4 @@
+// @module-tag long
 /* Firefox compiles WGSL with naga, which is stricter than Chromium's compiler in places. `cargo install naga-cli` installs it. */
 
 import { spawnSync } from 'node:child_process'

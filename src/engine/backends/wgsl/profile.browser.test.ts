@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { shapes10 } from '../../data/shapes10.ts'
 import { buildModel } from '../../models/index.ts'

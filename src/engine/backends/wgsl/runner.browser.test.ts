@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { batchOf } from '../../../extras/measure/device/device-speed.ts'
 import { randomStream } from '../../base/random.ts'
@@ -21,6 +23,14 @@ let backend: Backend
 beforeAll(async () => {
   backend = await openBackend(await chooseBackend('wgsl'))
 })
+
+const hardwareBackends: Record<string, Backend> = {}
+
+/** A backend with the kernels that GPUs get. Tests share it, so that each shader is compiled once. */
+async function openAsHardware(name: 'wgsl' | 'wgsl-f16'): Promise<Backend> {
+  hardwareBackends[name] ??= await openBackend({ ...(await chooseBackend(name)), hardware: true })
+  return hardwareBackends[name]
+}
 
 /** Builds a model with a dense layer over the mean colors. */
 function smallModel() {
@@ -82,8 +92,7 @@ describe('training on wgsl', () => {
   })
 
   it('passes its own test with the kernels that GPUs get for ResNet20', async () => {
-    const onHardware = await openBackend({ ...(await chooseBackend('wgsl')), hardware: true })
-    const runner = onHardware.runner(buildModel('resnet20-gn', shapes10.manifest))
+    const runner = (await openAsHardware('wgsl')).runner(buildModel('resnet20-gn', shapes10.manifest))
     const found = await runner.prepare(2, () => {})
     expect(found?.loss).toBeLessThan(1e-4)
     expect(found?.gradient).toBeLessThan(1e-3)
@@ -92,7 +101,7 @@ describe('training on wgsl', () => {
 
   it.each(modelsWithEveryLayer)('passes its own test with the kernels that GPUs get for $name, also in float16', async (model) => {
     for (const name of (await hasHalves()) ? (['wgsl', 'wgsl-f16'] as const) : (['wgsl'] as const)) {
-      const runner = (await openBackend({ ...(await chooseBackend(name)), hardware: true })).runner(model)
+      const runner = (await openAsHardware(name)).runner(model)
       expect((await runner.prepare(8, () => {}))?.loss).toBeLessThan(name === 'wgsl' ? 1e-4 : 4e-3)
       runner.dispose()
     }

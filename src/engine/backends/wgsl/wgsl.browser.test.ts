@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe } from 'vitest'
 import { contract, operationsContract } from '../contract/index.fixture.ts'
 import { hasHalves } from '../gpu.ts'

@@ -78,7 +78,7 @@ it('images are not whitened where that would share something that is protected o
   expect(whitens({ dataset: 'own', classNames: ['cat', 'dog'] })).toBe(false)
 })
 
-it.each(imageModels)('%s has the plain defaults in settings of earlier versions, with every algorithm', (model) => {
+it.each(imageModels)('%s has the plain defaults in settings of earlier versions, with every algorithm', { tags: 'long' }, (model) => {
   for (const { id } of algorithms)
     for (const version of [undefined, 3, 5]) {
       const settings = { version, dataset: 'cifar10', model, algorithm: { id }, workers: 1, topology: 'chain' }

@@ -30,7 +30,7 @@ describe('a recipe follows the number of workers', () => {
     expect(resolve({ ...short, workers: 16 }).config).toMatchObject({ batchSize: 48, steps, learningRate })
   })
 
-  it('without refusing anything that version 7 allowed', () => {
+  it('without refusing anything that version 7 allowed', { tags: 'long' }, () => {
     const others = [{ participation: 0.5 }, { dropRate: 0.1 }, { defence: 'median' }, { secureAggregation: true }, { clients: 100 }]
     for (const { id } of algorithms)
       for (const other of [{}, ...others]) {

@@ -152,7 +152,7 @@ describe('the file to hand in', () => {
   })
 })
 
-it('opens what a course system has collected: pages, also packed ones, and names everything else', async () => {
+it('opens what a course system has collected: pages, also packed ones, and names everything else', { tags: 'long' }, async () => {
   const page = (student: string) => strToU8(handInPage(handInOfStudent(student)))
   const archive = zipSync({
     '9b/Ada_1_file/ada.html': page('Ada'),

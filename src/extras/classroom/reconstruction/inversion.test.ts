@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, test } from 'vitest'
 import { IMAGE_BYTES } from '../../../engine/data/sets/cifar.fixture.ts'
 import {

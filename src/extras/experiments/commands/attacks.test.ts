@@ -17,7 +17,7 @@ const lab = async (...flags: string[]) => {
   return written.join('')
 }
 
-it('fills a table run by run, and takes from its file what is there already', async () => {
+it('fills a table run by run, and takes from its file what is there already', { tags: 'long' }, async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'attacks-'))
   try {
     const out = path.join(folder, 'table.json')

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { type DeviceSpeed, measureDevice } from './device-speed.ts'
 import { speedLine } from './report.ts'
 
-it('measures the engines that work here, says what limits the first, and why others do not work', async () => {
+it('measures the engines that work here, says what limits the first, and why others do not work', { tags: 'long' }, async () => {
   let speed: DeviceSpeed | null = null
   let measured = 0
   for await (speed of measureDevice({ models: ['cnn-tiny'], engines: ['simd', 'webgpu'], batch: 2, seconds: 0.01 })) measured++

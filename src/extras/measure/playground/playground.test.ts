@@ -19,7 +19,7 @@ it('the gain goes with its cause', async () => {
   expect(dgc).toBeCloseTo(gmc, 4)
 })
 
-it.each(names)('the preset %s stays in the picture with the strongest compression, on every topology', async (show) => {
+it.each(names)('the preset %s stays in the picture with the strongest compression, on every topology', { tags: 'long' }, async (show) => {
   for (const topology of ['chain', 'ring', 'complete'] as const)
     for (const distance of await distancesOf({ ...sceneOf(show), topology, dropped: 7 })) expect(distance).toBeLessThan(8)
 })

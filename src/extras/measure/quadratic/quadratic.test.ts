@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it } from 'vitest'
 import { ConfigError } from '../../../engine/index.ts'
 import { curvesOf, type Milestones, milestonesOf, runCurve } from './curve.ts'

@@ -18,6 +18,7 @@ function exported(settings: object) {
 
 it.each(['resnet20-bn', 'resnet20-evonorm', 'vit-sl', 'cnn-dropout'])(
   'every tensor of %s is in the state_dict, under a layer of the module',
+  { tags: 'long' },
   (model) => {
     const { own, module, tensors } = exported({ model })
     expect([...tensors.values()].map(({ values }) => values.length).sort()).toEqual(own.map(({ values }) => values.length).sort())

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { backendOf } from '../../../engine/backends/contract/target.fixture.ts'
 import { plainModelOf, resolve, withGroups } from '../../../engine/index.ts'

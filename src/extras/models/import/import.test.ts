@@ -184,7 +184,7 @@ describe('what is refused', () => {
     expect(issues).toMatchObject([{ field: 'layers', message: expect.stringMatching(/parameters; allowed/) }])
   })
 
-  it('any damage gives a model or a message', async () => {
+  it('any damage gives a model or a message', { tags: 'long' }, async () => {
     const files = [...caseNames, '../kinds/fine-tuned', '../kinds/norms'].map((name) => read(`${name}.onnx`))
     const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
     await fc.assert(

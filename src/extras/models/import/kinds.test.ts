@@ -52,7 +52,7 @@ describe('the witness', () => {
     },
   )
 
-  it.each(['fine-tuned', 'tied', 'norms'])('agrees for %s with tfjs', async (name) => {
+  it.each(['fine-tuned', 'tied', 'norms'])('agrees for %s with tfjs', { tags: 'long' }, async (name) => {
     expect(await notesOf(name, { backend: await backendOf('cpu') })).toMatch(/e-[4-9] in the worst gradient/)
   })
 

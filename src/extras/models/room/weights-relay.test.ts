@@ -28,17 +28,21 @@ function start(page: Page, sent: Float32Array = values) {
 const startsOf = ({ orders }: Page) =>
   orders.flatMap((order) => (order.type === 'restore' ? hashOfWeights(order.worker.algorithm.vectors.model) : []))
 
-it.each([0, 2])('the weights of tab %i reach each other tab once, with progress, and not again for the next run', async (opener) => {
-  const pages = await world.join(3)
-  const spies = pages.map(({ room }) => vi.spyOn(room, 'sendData'))
-  await start(pages[opener])
-  expect(pages[0].state.tabs.get(pages[1].id)?.preparing).toEqual({ stage: 'weights', fraction: 1 })
-  await pages[0].coordinator.stop()
-  await start(pages[1], weightsRelayOf(pages[1]).held?.values)
-  expect(pages.map(startsOf)).toEqual(pages.map(() => [sha256, sha256]))
-  const pieces = spies.flatMap(({ mock }) => mock.calls.map(([, , piece]) => piece.byteLength - 4))
-  expect(pieces.reduce((all, bytes) => all + bytes)).toBe(2 * values.byteLength)
-})
+it.each([0, 2])(
+  'the weights of tab %i reach each other tab once, with progress, and not again for the next run',
+  { tags: 'long' },
+  async (opener) => {
+    const pages = await world.join(3)
+    const spies = pages.map(({ room }) => vi.spyOn(room, 'sendData'))
+    await start(pages[opener])
+    expect(pages[0].state.tabs.get(pages[1].id)?.preparing).toEqual({ stage: 'weights', fraction: 1 })
+    await pages[0].coordinator.stop()
+    await start(pages[1], weightsRelayOf(pages[1]).held?.values)
+    expect(pages.map(startsOf)).toEqual(pages.map(() => [sha256, sha256]))
+    const pieces = spies.flatMap(({ mock }) => mock.calls.map(([, , piece]) => piece.byteLength - 4))
+    expect(pieces.reduce((all, bytes) => all + bytes)).toBe(2 * values.byteLength)
+  },
+)
 
 it('a host that does not train passes them on', async () => {
   const [host, opener, other] = await world.join(3)

@@ -33,7 +33,7 @@ describe('the classes in a folder', () => {
     expect(() => classesIn(['train/a/cat/1.png', 'train/b/cat/1.png', 'val/a/cat/1.png'])).toThrow('have the same name')
   })
 
-  it('may be many', () => {
+  it('may be many', { tags: 'long' }, () => {
     const pictures = Array.from({ length: 200_000 }, (_, i) => `part/${i % 5_000}/${i}.png`)
     expect(classesIn(pictures).classes).toHaveLength(5_000)
   })

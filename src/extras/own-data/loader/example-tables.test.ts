@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { simulate, trainedIn } from '../../../cluster/index.ts'
 import { chooseBackend, meanOf, openBackend, parseRunConfig, tableRecipe } from '../../../engine/index.ts'

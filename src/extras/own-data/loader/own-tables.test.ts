@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { readSafetensors, simulate, trainedIn, workersFrom, writeSafetensors } from '../../../cluster/index.ts'
 import { withEvents } from '../../../cluster/results/events.fixture.ts'

@@ -52,7 +52,9 @@ async function train(brought: (Examples | null)[]) {
   return { ...(await withEvents(simulate, options)), insights }
 }
 
-it('workers with much and little text learn what all of them say, and are tested on texts that none of them has learned from', async () => {
+it('workers with much and little text learn what all of them say, and are tested on texts that none of them has learned from', {
+  tags: 'long',
+}, async () => {
   const { summary, events, insights } = await train([textOf('yes ', 10), textOf('no ', 60), textOf('maybe ', 20)])
   expect(summary.config.model).toBe('gpt-tiny')
   const evaluations = events.filter((event) => event.type === 'evaluation')

@@ -1,3 +1,4 @@
+// @module-tag long
 /* User data from `prepare` to the summary: are the figures what their names say? */
 
 import { InferenceSession, Tensor } from 'onnxruntime-web'

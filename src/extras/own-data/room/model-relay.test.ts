@@ -73,22 +73,26 @@ it('takes no model from a tab that only watches, and removes a worker that sends
   expect(host.room.getState().tabs.map(({ id }) => id)).toEqual([host.page.id, watcher.page.id])
 })
 
-it.each([1, 2, 3])('gives a latecomer the model once, whoever is host by then and whoever still has it (seed %i)', async (seed) => {
-  const [host, worker, watcher] = (await world.slowRoom(3, seed)).map(equip)
-  await teach(host.page, [host, worker])
-  const late = await enter()
-  await world.leave(host.page)
-  const reloaded = await enter(host.page.storage)
-  expect(reloaded.room.isHost).toBe(true)
-  // Only tabs that did not train are left to have it.
-  await world.leave(worker.page)
-  await world.leave(reloaded.page)
-  const again = await enter(host.page.storage)
-  expect(again.room.isHost).toBe(true)
-  const last = await enter()
-  expect([watcher, late, reloaded, again, last].map(({ heard }) => heard.length)).toEqual([1, 1, 1, 1, 1])
-  expect(last.heard).toEqual([taught(0.5)])
-})
+it.each([1, 2, 3])(
+  'gives a latecomer the model once, whoever is host by then and whoever still has it (seed %i)',
+  { tags: 'long' },
+  async (seed) => {
+    const [host, worker, watcher] = (await world.slowRoom(3, seed)).map(equip)
+    await teach(host.page, [host, worker])
+    const late = await enter()
+    await world.leave(host.page)
+    const reloaded = await enter(host.page.storage)
+    expect(reloaded.room.isHost).toBe(true)
+    // Only tabs that did not train are left to have it.
+    await world.leave(worker.page)
+    await world.leave(reloaded.page)
+    const again = await enter(host.page.storage)
+    expect(again.room.isHost).toBe(true)
+    const last = await enter()
+    expect([watcher, late, reloaded, again, last].map(({ heard }) => heard.length)).toEqual([1, 1, 1, 1, 1])
+    expect(last.heard).toEqual([taught(0.5)])
+  },
+)
 
 it('hands out no model once the next run has begun, and then that of the next run', async () => {
   const [host, watcher] = (await world.slowRoom(2, 1)).map(equip)

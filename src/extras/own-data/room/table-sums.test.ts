@@ -54,7 +54,7 @@ it.each([
   [3, 3],
   [4, 3],
   [12, 12],
-])('%i tabs with %i tables agree on a slow network on what one process gets, whoever asks', async (tabs, tables) => {
+])('%i tabs with %i tables agree on a slow network on what one process gets, whoever asks', { tags: 'long' }, async (tabs, tables) => {
   const pages = await room(tabs, tables)
   const { layout } = agreeHere(towns.slice(0, tables), { label: 'dear' })
   expect(await agreed(pages[tabs - 1])).toEqual(layout)

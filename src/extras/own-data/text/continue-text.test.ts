@@ -44,7 +44,7 @@ async function written(by: TrainedModel, beginning: string, count: number, optio
 it.each([
   ['shorter than the context', 'wor'],
   ['longer than the context', `${'hello '.repeat(30)}wor`],
-])('continues a beginning %s, one character at a time', async (_, beginning) => {
+])('continues a beginning %s, one character at a time', { tags: 'long' }, async (_, beginning) => {
   expect(await written(reciting('world é'), beginning, 8, { temperature: 0 })).toEqual([...'ld éworl'])
 })
 

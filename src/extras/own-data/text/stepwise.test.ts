@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, it } from 'vitest'
 import { openSimd } from '../../../engine/backends/simd/backend.ts'
 import { textFormat } from '../../../engine/data/passages.ts'

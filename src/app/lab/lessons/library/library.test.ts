@@ -47,7 +47,7 @@ describe.each([...allLessons(), ...cifarEditions()])('$id', (lesson) => {
     }
   })
 
-  it('can be the beginning of another lesson, which lacks nothing', () => {
+  it('can be the beginning of another lesson, which lacks nothing', { tags: 'long' }, () => {
     const { version, id, config, controls = [], steps, ...texts } = lesson
     const other = parseLesson(lessonOf(compositionOf(lesson)))
     expect(other).toMatchObject({ ...texts, ...(controls.length > 0 && { controls }) })

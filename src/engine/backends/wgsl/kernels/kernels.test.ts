@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, expect, it } from 'vitest'
 import type { ImageShape } from '../../../data/dataset.ts'
 import { shapes10 } from '../../../data/shapes10.ts'

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { projectFolder } from '../../../../cli/system/paths.ts'

@@ -122,7 +122,7 @@ it('refuses a folder without sweeps', async () => {
   await expect(sweepsIn(folder)).rejects.toThrow(/^got ".*"; expected the folder of a sweep/)
 })
 
-it('compares rows with different tuned settings, and leaves the rows out on request', async () => {
+it('compares rows with different tuned settings, and leaves the rows out on request', { tags: 'long' }, async () => {
   const sweeps = await sweepsIn(path.join(projectFolder, 'docs/results/server-steps-night.json'))
   expect(reportOf(sweeps, 'figures').page).toMatch(/\| fedavgm .*, of 0\.05 and 0\.1, .*\| -6\.6 \[/)
   const { page } = reportOf(sweeps, 'figures', false)

@@ -68,7 +68,7 @@ describe('the numbers of a typed rule', () => {
 })
 
 describe('a sweep', () => {
-  it('is every combination, with trials for what is tuned and then a run for each seed', async () => {
+  it('is every combination, with trials for what is tuned and then a run for each seed', { tags: 'long' }, async () => {
     const plan = await planned(`
       name: heterogeneity
       base: { dataset: cifar10, model: cnn, workers: 8, epochs: 20, schedule: cosine }

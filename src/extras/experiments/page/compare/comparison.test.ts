@@ -40,13 +40,13 @@ it('controls take one thing away from the run, even if its own value is not tick
   expect(alone).toMatchObject({ algorithm: { id: 'local' }, workers: 4, alpha: 0.1, steps, learningRate, optimizer })
 })
 
-it.each(algorithms.map(({ id }) => id).filter((id) => id !== 'centralized'))('a run of %s has its controls', (id) => {
+it.each(algorithms.map(({ id }) => id).filter((id) => id !== 'centralized'))('a run of %s has its controls', { tags: 'long' }, (id) => {
   expect(
     planFor(parseRunConfig({ algorithm: { id }, ...(id === 'relay-sgd' && { topology: 'chain' }) }), { controls: controlIds }).rows,
   ).toHaveLength(id === 'local' ? 3 : 4)
 })
 
-it.each([parseRunConfig({}), mainJob])('every main setting of $model can be varied', (config) => {
+it.each([parseRunConfig({}), mainJob])('every main setting of $model can be varied', { tags: 'long' }, (config) => {
   const fields = variableFields(config, true).filter(({ path }) => isBasicField(path))
   expect(fields.map(({ path }) => path)).toEqual(expect.arrayContaining(['valueBits', 'alpha', 'topology', 'learningRate', 'model']))
   for (const field of fields) {
@@ -67,7 +67,7 @@ it.each([
   expect(planOfText(text)).toEqual({ plan: null, problems: [expect.stringMatching(message)] })
 })
 
-it('finds the results of a plan among the kept runs, and groups runs that were started by hand', async () => {
+it('finds the results of a plan among the kept runs, and groups runs that were started by hand', { tags: 'long' }, async () => {
   const config = parseRunConfig({ workers: 2, steps: 8, batchSize: 4, trainImages: 100, testImages: 20, evaluateEvery: 4, backend: 'simd' })
   const plan = planFor(config, { path: 'valueBits', values: ['32', '2'], seeds: 2 })
   for (const [i, { key, config }] of plan.rows.flatMap(({ choices }) => choices[0].runs).entries()) {

@@ -49,7 +49,7 @@ it('twelve long runs fit into a link, with their table, their verdict and the en
   expect(got[0].points.at(-1)?.step).toBe(1_000)
 })
 
-it('the largest comparison is too long for a link, but opens from its page', () => {
+it('the largest comparison is too long for a link, but opens from its page', { tags: 'long' }, () => {
   const large = comparisonOf(50)
   expect(large.link.length).toBeGreaterThan(MAX_LINK)
   expect(reportedIn(large.code, large.plan).size).toBe(200)

@@ -12,7 +12,7 @@ const open = (engine: EngineName, name: ModelName) =>
   openLoop(engine, buildModel(name, shapes10.manifest), { images, labels: Uint8Array.of(3) })
 
 // ResNet20 is not here, because it has the same layers as cnn. The bench also compares the losses of every model that it measures.
-it.each(['cnn', 'vit'] as const)('jax-js trains the same %s as tfjs', async (name) => {
+it.each(['cnn', 'vit'] as const)('jax-js trains the same %s as tfjs', { tags: 'long' }, async (name) => {
   const [jax, tfjs] = [await open('jax-js-wasm', name), await open('tfjs-wasm', name)]
   for (let step = 0; step < 3; step++) {
     const expected = await tfjs.step()

@@ -42,7 +42,7 @@ function sidesOf({ shards, config }: Pick<Awaited<ReturnType<typeof preparedBy>>
   return { learned, tested, allLearned: sorted(learned), allTested: sorted(tested) }
 }
 
-it.each(['pets', 'saved', 'saved/mnist'])('the split of %s is kept', async (place) => {
+it.each(['pets', 'saved', 'saved/mnist'])('the split of %s is kept', { tags: 'long' }, async (place) => {
   const run = await preparedBy({ ...flags, dataset: `folder:${root}/${place}` })
   expect(sidesOf(run)).toMatchObject({ allLearned: of('train'), allTested: of('test') })
   expect(storedConfig(run.config)).toMatchObject({ version: 7, pipelineVersion: 7, trainImages: 20 })
@@ -57,7 +57,7 @@ it('workers are tested on the classes that they have, and validation images come
   expect([...tuned.allLearned, ...tuned.allTested].sort((a, b) => a - b)).toEqual(of('train'))
 })
 
-it('earlier versions and their stored runs mix all parts, and so does a model that has learned from them', async () => {
+it('earlier versions and their stored runs mix all parts, and so does a model that has learned from them', { tags: 'long' }, async () => {
   const old = await preparedBy({ ...flags, defaults: 6 })
   expect(storedConfig(old.config)).toMatchObject({ version: 6, pipelineVersion: 6, trainImages: 24 })
   expect(sidesOf(old).allLearned).toHaveLength(24)
@@ -84,7 +84,7 @@ it('indices count only the training images', async () => {
   expect([run.indices(), run.config.trainImages]).toEqual([JSON.parse(indices), 10])
 })
 
-it('an owner is tested on its own test images', async () => {
+it('an owner is tested on its own test images', { tags: 'long' }, async () => {
   const owners = path.join(root, 'owners.csv')
   const lines = all.map(
     ({ split, name, number }) => `${split}/${name}/${number}.png,${number % 50 < 2 || (number > 15 && number < 50) ? 'ada' : 'ben'}`,

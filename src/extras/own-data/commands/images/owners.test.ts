@@ -56,7 +56,7 @@ describe('a table of owners is refused, and the message says why', () => {
     await expect(read(content)).rejects.toThrow(message)
   })
 
-  it('before more is done, where everybody of very many owns one image', async () => {
+  it('before more is done, where everybody of very many owns one image', { tags: 'long' }, async () => {
     const many = Array.from({ length: 20_000 }, (_, i) => `cat/${i}.png`)
     const owned = (people: number) => `file,owner\n${many.map((file, i) => `${file},${i % people}`).join('\n')}`
     await expect(read(owned(20_000), many)).rejects.toThrow('names 20000 owners; at most 128 can train, each as a worker')

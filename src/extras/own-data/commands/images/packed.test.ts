@@ -99,7 +99,7 @@ describe('.npz', () => {
           Float32Array.from(valuesOf(images, 'NHWC'), (value) => value / 255),
         ),
     ],
-  ])('images may be %s', async (_, x, isGray) => {
+  ])('images may be %s', { tags: 'long' }, async (_, x, isGray) => {
     expectImages(await read(keras(x), inOrder, 'set.npz'), isGray)
   })
 

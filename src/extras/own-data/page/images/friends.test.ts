@@ -43,7 +43,7 @@ const house: Line[] = [
   ],
 ]
 
-it('after five drawings of fish, this tab recognizes a house, which only its friend has drawn', async () => {
+it('after five drawings of fish, this tab recognizes a house, which only its friend has drawn', { tags: 'long' }, async () => {
   const config = parseRunConfig({ ...teachingRun(['Fish', 'Sun', 'House'], 3, 60), workers: 3 })
   const drawn = drawingsOf('Fish', 5).map((picture) => atSize(picture, config.pictureSize))
   const images = new Uint8Array(drawn.length * drawn[0].length)

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import fc from 'fast-check'
 import { strToU8, zipSync } from 'fflate'
 import { describe, expect, it } from 'vitest'
