@@ -35,7 +35,7 @@ async function copyCore(core: string): Promise<void> {
 const node = async (cwd: string, ...args: string[]) =>
   (await promisify(execFile)(process.execPath, args, { cwd }).catch((error) => Promise.reject(new Error(`${error}${error.stdout}`)))).stdout
 
-test('without src/extras, page and command compile, and four tabs train ResNet20 to the hash of the whole lab', async ({ page }) => {
+test('without src/extras, page and command compile, and four tabs train ResNet20 to the hash of the whole lab @slow', async ({ page }) => {
   const core = await mkdtemp(path.join(tmpdir(), 'tabswarm-core-'))
   try {
     await copyCore(core)

@@ -32,11 +32,11 @@ const listFirstLosses = (events: MetricEvent[]) =>
     .flatMap((event) => (event.type === 'step' && event.step <= COMPARED_STEPS ? `${event.rank} ${event.step} ${event.loss}` : []))
     .sort()
 
-for (const { model, option, tag = [] } of [
+for (const { model, option } of [
   { model: 'resnet20-gn', option: /^ResNet20 \(GroupNorm/ },
-  { model: 'vit', option: /ViT/, tag: ['@slow'] },
+  { model: 'vit', option: /ViT/ },
 ])
-  test(`with nothing set but CIFAR-10 and ${model}, four tabs take the simulator’s steps, and the simulator learns`, { tag }, async ({
+  test(`with nothing set but CIFAR-10 and ${model}, four tabs take the simulator’s steps, and the simulator learns @slow`, async ({
     openTabs,
   }) => {
     test.skip(!hasCifar, 'CIFAR-10 is neither prepared nor at hand')

@@ -27,9 +27,9 @@ const suites = {
     groups: allGroups,
     length: 'short',
     scenarios: '--grep=@core',
-    announcement: 'These tests cover every layer in a few minutes. `npm run test:full` has the long ones too.',
+    announcement: 'These tests cover every layer in about 8 minutes on two slow cores. `npm run test:full` has the long ones too.',
   },
-  full: { groups: allGroups, length: 'all', announcement: 'All tests take about 85 minutes on two slow cores.' },
+  full: { groups: allGroups, length: 'all', announcement: 'All tests take about 90 minutes on two slow cores.' },
   rest: {
     groups: testGroups,
     length: 'long',

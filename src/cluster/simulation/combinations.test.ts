@@ -62,7 +62,7 @@ it.each(algorithms.map(({ id }, index) => [id, index] as const))(
   async (algorithm, index) => {
     const random = randomStream(index, 'losses')
     for (let trial = 0; trial < Number(process.env.TABSWARM_COMBINATIONS ?? 2); trial++) {
-      const plain = { algorithm, steps: 13, trainImages: 200, testImages: 20, batchSize: 2, evaluateEvery: 0, schedule: 'constant' }
+      const plain = { algorithm, steps: 13, trainImages: 200, testImages: 40, batchSize: 2, evaluateEvery: 0, schedule: 'constant' }
       let chosen = chosenOf(algorithm === 'relay-sgd' ? { ...plain, topology: 'chain' } : plain)
       for (let tries = 0; tries < 6; tries++) {
         const more = { ...chosen, ...chosenOf(features[random.integer(features.length)]) }
